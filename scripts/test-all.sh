@@ -25,7 +25,7 @@ check_native() {
   npm run --silent build:native &&
     cargo test --quiet --release --locked --manifest-path packages/file-io-native/native/Cargo.toml &&
     node --input-type=module -e "await (await import('@stratakv/file-io-native')).openNativeFileSystem().close()" &&
-    npx vitest run packages/file-io-native/test packages/server/test/node-disk.test.ts
+    npx vitest run packages/file-io-native/test packages/server/test/node-file-system.test.ts
 }
 
 # Shows that every benchmark runs. The numbers mean nothing.

@@ -11,7 +11,7 @@ export interface BenchContext {
   /** The commit to compare with (`--against`), for benchmarks that compare builds. */
   readonly against: string | undefined
   /** Returns whether `--only` selects a part of the benchmark. `part` is the common name of that part's cases. */
-  wants(part: string): boolean
+  isSelected(part: string): boolean
 }
 
 /** One benchmark, listed in `registry.ts`. */

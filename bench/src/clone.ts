@@ -15,7 +15,7 @@ export class Clone implements Disposable {
   }
 
   /** @param commit any git revision */
-  static async of(commit: string): Promise<Clone> {
+  static async create(commit: string): Promise<Clone> {
     const clone = new Clone(mkdtempSync(join(tmpdir(), 'stratakv-clone-')))
     await runCommand('git', ['clone', '--quiet', root, clone.directory], '.')
     const id = (await runCommand('git', ['rev-parse', commit], root)).trim()
@@ -24,8 +24,8 @@ export class Clone implements Disposable {
   }
 
   /** Creates a clone, installs its dependencies and builds it. */
-  static async built(commit: string): Promise<Clone> {
-    const clone = await Clone.of(commit)
+  static async createAndBuild(commit: string): Promise<Clone> {
+    const clone = await Clone.create(commit)
     await clone.npm('ci')
     await clone.npm('run', 'build')
     return clone
@@ -38,7 +38,7 @@ export class Clone implements Disposable {
 
   /** Runs npm to completion, without the environment variables of a parent npm. */
   npm(...args: readonly string[]): Promise<string> {
-    return runCommand('env', [...withoutNpm(), 'npm', ...args], this.directory)
+    return runCommand('env', [...unsetNpmEnvArgs(), 'npm', ...args], this.directory)
   }
 
   [Symbol.dispose](): void {
@@ -50,7 +50,7 @@ export class Clone implements Disposable {
  * Arguments for `env` that unset npm's variables. `npm run bench` passes its settings to child processes, where they
  * would override the clone's.
  */
-export function withoutNpm(): string[] {
+export function unsetNpmEnvArgs(): string[] {
   return Object.keys(process.env)
     .filter((name) => /^npm_/i.test(name))
     .flatMap((name) => ['-u', name])

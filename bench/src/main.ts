@@ -51,7 +51,7 @@ async function main(args: string[]): Promise<number> {
     console.error(`${bench.name} does not support --against: it does not compare builds`)
     return 2
   }
-  const wants = (part: string): boolean => words === undefined || words.some((word) => part.includes(word))
+  const isSelected = (part: string): boolean => words === undefined || words.some((word) => part.includes(word))
   const quick = values.quick === true
   const json = values.json === true
   const report = createReport({
@@ -63,7 +63,7 @@ async function main(args: string[]): Promise<number> {
     // With --json the table goes to stderr, so that stdout contains only JSON lines.
     writeTable: (line) => (json ? console.error(line) : console.log(line)),
   })
-  await bench.run({ quick, report, seed, against, wants })
+  await bench.run({ quick, report, seed, against, isSelected })
   report.end()
   return 0
 }

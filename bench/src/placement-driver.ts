@@ -4,7 +4,7 @@ import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import type { StoreDescription } from '@stratakv/raftstore'
 
 /** Opens an in-memory PD for a new cluster. */
-export function newPlacementDriver(random: Random): Promise<PlacementDriver> {
+export function openMemoryPlacementDriver(random: Random): Promise<PlacementDriver> {
   const fs = createMemoryDisk({ random })
   return openPlacementDriver(
     { fs, clock: systemClock(), random, telemetry: noTelemetry() },
@@ -13,7 +13,7 @@ export function newPlacementDriver(random: Random): Promise<PlacementDriver> {
 }
 
 /** Returns minimal store metadata for registering a store at `address` with PD. */
-export function storeAt(address: string): StoreDescription {
+export function describeStore(address: string): StoreDescription {
   return {
     address,
     peerAddress: '',

@@ -14,7 +14,7 @@ export interface Measurement {
   readonly unit: string
   readonly better: Better
   /** Extra table columns, by title. Not part of the JSON line. */
-  readonly shown?: Readonly<Record<string, string>>
+  readonly extraColumns?: Readonly<Record<string, string>>
 }
 
 /** StrataKV's result relative to one baseline, in one case. */
@@ -86,17 +86,23 @@ export function createReport(options: ReportOptions): Report {
     measure(measurement) {
       measurements.push(measurement)
       const { case: name, impl, value, unit, better } = measurement
-      json({ bench, case: name, impl, value: significant(value), unit, better })
+      json({ bench, case: name, impl, value: roundToSignificantDigits(value), unit, better })
     },
     ratio(ratio) {
       ratios.push(ratio)
-      json({ bench, case: ratio.case, ratio: significant(ratio.ratio), against: ratio.against, better: ratio.better })
+      json({
+        bench,
+        case: ratio.case,
+        ratio: roundToSignificantDigits(ratio.ratio),
+        against: ratio.against,
+        better: ratio.better,
+      })
     },
     note(sentence) {
       notes.push(sentence)
     },
     end() {
-      for (const line of table(measurements, ratios)) options.writeTable(line)
+      for (const line of formatTable(measurements, ratios)) options.writeTable(line)
       for (const note of notes) options.writeTable(note)
     },
   }
@@ -106,9 +112,9 @@ export function createReport(options: ReportOptions): Report {
  * Formats one row per measurement. A case name appears only in its first row, and each baseline's row shows the ratio
  * of StrataKV to that baseline.
  */
-function table(measurements: readonly Measurement[], ratios: readonly Ratio[]): string[] {
-  const shownTitles = [...new Set(measurements.flatMap((measurement) => Object.keys(measurement.shown ?? {})))]
-  const titles = ['case', 'impl', 'value', 'unit', ...shownTitles, 'ours / theirs']
+function formatTable(measurements: readonly Measurement[], ratios: readonly Ratio[]): string[] {
+  const extraTitles = [...new Set(measurements.flatMap((measurement) => Object.keys(measurement.extraColumns ?? {})))]
+  const titles = ['case', 'impl', 'value', 'unit', ...extraTitles, 'ours / theirs']
   let previousCase = ''
   const rows = measurements.map((measurement) => {
     const ratio = ratios.find((each) => each.case === measurement.case && each.against === measurement.impl)
@@ -117,14 +123,14 @@ function table(measurements: readonly Measurement[], ratios: readonly Ratio[]): 
     return [
       caseCell,
       measurement.impl,
-      significant(measurement.value).toLocaleString('en-US', { maximumFractionDigits: 3 }),
+      roundToSignificantDigits(measurement.value).toLocaleString('en-US', { maximumFractionDigits: 3 }),
       measurement.unit,
-      ...shownTitles.map((title) => measurement.shown?.[title] ?? ''),
+      ...extraTitles.map((title) => measurement.extraColumns?.[title] ?? ''),
       ratio ? `${ratio.ratio.toFixed(2)} (${ratio.better} is better)` : '',
     ]
   })
   const widths = titles.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column]!.length)))
-  const numeric = new Set([2, ...shownTitles.map((_, index) => 4 + index)])
+  const numeric = new Set([2, ...extraTitles.map((_, index) => 4 + index)])
   const line = (cells: readonly string[]): string =>
     cells
       .map((cell, column) => (numeric.has(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!)))
@@ -134,6 +140,6 @@ function table(measurements: readonly Measurement[], ratios: readonly Ratio[]): 
 }
 
 /** Rounds to four significant digits. Further digits would be noise. */
-function significant(value: number): number {
+function roundToSignificantDigits(value: number): number {
   return Number(value.toPrecision(4))
 }

@@ -33,7 +33,7 @@ export const wasmBench: Bench = {
     context.report.begin({
       inputs: `${inputCount} alternating, hot in cache: random bytes, and for LZ4 also JSON-like text`,
       rounds: rounds.rounds,
-      turnMs: rounds.trialMs,
+      trialMs: rounds.trialMs,
       statistic: 'median of rounds',
     })
     const compare: Compare = (name, inputBytes, contenders) =>
@@ -134,7 +134,7 @@ function reportCase(context: BenchContext, name: string, inputBytes: number, med
       value: 1e9 / ns,
       unit: 'ops/s',
       better: 'higher',
-      shown: { 'ns/op': ns.toFixed(1), 'MiB/s': ((inputBytes * 1e9) / ns / 2 ** 20).toFixed(0) },
+      extraColumns: { 'ns/op': ns.toFixed(1), 'MiB/s': ((inputBytes * 1e9) / ns / 2 ** 20).toFixed(0) },
     })
   }
   const [, oursNs] = entries[0]!

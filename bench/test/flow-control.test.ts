@@ -22,11 +22,11 @@ describe('files at level 0', () => {
 })
 
 describe('the chart', () => {
-  it('has a column for each side, and no line where there is no latency', () => {
-    const side = { written: [5, 0, 5], p99Ms: [10, 0, 1000], level0Files: [1, 12, 4], refused: [0, 5, 0] }
-    const image = drawChart('Two sides', [
-      { name: 'adaptive', ...side },
-      { name: 'off', ...side },
+  it('has a column for each variant, and no line where there is no latency', () => {
+    const series = { written: [5, 0, 5], p99Ms: [10, 0, 1000], level0Files: [1, 12, 4], rejected: [0, 5, 0] }
+    const image = drawChart('Two variants', [
+      { name: 'adaptive', ...series },
+      { name: 'off', ...series },
     ])
     expect(image.match(/class="side"/g)).toHaveLength(2)
     expect(image.match(/class="line"/g)).toHaveLength(8)

@@ -15,7 +15,7 @@ function recorded(): { report: Report; measured: Measurement[]; ratios: Ratio[] 
   return { report, measured, ratios }
 }
 
-const sides = (ours: number, leveldb: number, rocksdb: number, crate: number) =>
+const resultsOf = (ours: number, leveldb: number, rocksdb: number, crate: number) =>
   new Map([
     ['raft-engine', ours],
     ['leveldb', leveldb],
@@ -26,13 +26,13 @@ const sides = (ours: number, leveldb: number, rocksdb: number, crate: number) =>
 describe('a Raft log comparison', () => {
   it('uses the better KV engine and the crate as baselines', () => {
     const { report, ratios } = recorded()
-    const goals = { replaced: 2, crate: 0.7 }
+    const goals = { kvEngine: 2, crate: 0.7 }
     const missed = reportComparison(report, {
       case: 'c',
       unit: 'ops/s',
       better: 'higher',
       goals,
-      values: sides(90, 20, 30, 100),
+      values: resultsOf(90, 20, 30, 100),
     })
     expect(ratios.map(({ against, ratio }) => [against, ratio])).toEqual([
       ['rocksdb', 3],
@@ -43,13 +43,13 @@ describe('a Raft log comparison', () => {
 
   it('respects whether higher or lower is better', () => {
     const { report, ratios } = recorded()
-    const goals = { replaced: 0.5 }
+    const goals = { kvEngine: 0.5 }
     const missed = reportComparison(report, {
       case: 'c',
       unit: 'ms',
       better: 'lower',
       goals,
-      values: sides(12, 20, 30, 4),
+      values: resultsOf(12, 20, 30, 4),
     })
     expect(ratios.map(({ against, ratio }) => [against, ratio])).toEqual([
       ['leveldb', 0.6],
@@ -60,7 +60,7 @@ describe('a Raft log comparison', () => {
 
   it('reports a missed goal against the crate', () => {
     const goals = { crate: 0.7 }
-    const values = sides(60, 1, 1, 100)
+    const values = resultsOf(60, 1, 1, 100)
     const missed = reportComparison(recorded().report, { case: 'c', unit: 'ops/s', better: 'higher', goals, values })
     expect(missed).toEqual(['c: 0.60 against raft-engine-rs, at least 0.7 is the goal'])
   })

@@ -22,7 +22,7 @@ function run(json: boolean): { json: unknown[]; table: string[] } {
     value: 100,
     unit: 'ops/s',
     better: 'higher',
-    shown: { 'ns/op': '1.0' },
+    extraColumns: { 'ns/op': '1.0' },
   })
   report.ratio({ case: 'crc/64B', ratio: 2.000449, against: 'theirs', better: 'higher' })
   report.note('On a quiet machine.')
@@ -31,7 +31,7 @@ function run(json: boolean): { json: unknown[]; table: string[] } {
 }
 
 describe('report', () => {
-  it('writes a header, each side and each ratio as JSON lines that name the benchmark', () => {
+  it('writes a header, each measurement and each ratio as JSON lines that name the benchmark', () => {
     const [header, ...lines] = run(true).json
     expect(header).toMatchObject({ bench: 'sample', node: process.version, seed: 7, inputs: { bytes: 64 } })
     expect(header).toHaveProperty('cpu', expect.stringMatching(/\S/))

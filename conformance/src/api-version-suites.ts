@@ -1,6 +1,6 @@
-import { type ApiSpace, createKeyspace, regionKey, serverConfig, splitRegions } from './api-space.ts'
+import { type ApiMode, createKeyspace, regionKey, serverConfig, splitRegions } from './api-mode.ts'
 import type { Language, ProgramName } from './client-programs.ts'
-import { onFreshNode, runChecks, type Suite } from './client-suites.ts'
+import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
 
 /**
  * Split keys inside the ranges that the test programs scan, checksum and delete, so that those operations span several
@@ -26,58 +26,68 @@ const splitKeys = {
  * Split keys that are omitted for client-rust, which sends a multi-region reverse scan to the lowest region instead of
  * the highest, and applies the limit of a batch scan per region.
  */
-const unsplitForRust: readonly string[] = ['raw/batch-scan/000040', 'raw/reverse/000150']
+const splitKeysSkippedForRust: readonly string[] = ['raw/batch-scan/000040', 'raw/reverse/000150']
 
-interface SpaceSuite {
+interface ApiModeSuiteOptions {
   readonly name: string
   readonly language: Language
   readonly program: ProgramName
   readonly command: 'raw' | 'txn'
-  readonly space: ApiSpace
+  readonly apiMode: ApiMode
   /** Command-line arguments that select the API mode in the test program. */
-  readonly spaceArgs: readonly string[]
-  readonly slow?: string
+  readonly apiModeArgs: readonly string[]
+  readonly slowReason?: string
 }
 
 /** Creates a suite that runs one of the API V1 test programs under another API version, with pre-split regions. */
-function spaceSuite({ name, language, program, command, space, spaceArgs, slow }: SpaceSuite): Suite {
+function createApiModeSuite({
+  name,
+  language,
+  program,
+  command,
+  apiMode,
+  apiModeArgs,
+  slowReason,
+}: ApiModeSuiteOptions): Suite {
   return {
     name,
     languages: [language],
-    ...(slow !== undefined && { slow }),
-    run: ({ programs, tally }) =>
-      onFreshNode(
-        tally,
+    ...(slowReason !== undefined && { slowReason }),
+    run: ({ programs, reporter }) =>
+      withFreshNode(
+        reporter,
         name,
         async ({ pdAddress }) => {
-          const isNamed = space.version === 'v2' && space.keyspace !== undefined
-          const keyspaceId = isNamed ? await createKeyspace(pdAddress, space.keyspace) : 0
-          const names = splitKeys[command].filter((key) => language !== 'rust' || !unsplitForRust.includes(key))
-          const keys = names.map((key) => regionKey(space, command, keyspaceId, key))
+          const isNamed = apiMode.version === 'v2' && apiMode.keyspace !== undefined
+          const keyspaceId = isNamed ? await createKeyspace(pdAddress, apiMode.keyspace) : 0
+          const names = splitKeys[command].filter(
+            (key) => language !== 'rust' || !splitKeysSkippedForRust.includes(key),
+          )
+          const keys = names.map((key) => regionKey(apiMode, command, keyspaceId, key))
           await splitRegions(pdAddress, keys)
-          await runChecks(tally, name, programs.get(program), [command, '--pd', pdAddress, ...spaceArgs])
+          await runChecks(reporter, name, programs.get(program), [command, '--pd', pdAddress, ...apiModeArgs])
         },
-        { config: serverConfig(space) },
+        { config: serverConfig(apiMode) },
       ),
   }
 }
 
 const keyspace = 'orders'
-const inKeyspace: ApiSpace = { version: 'v2', keyspace }
-const inDefault: ApiSpace = { version: 'v2' }
+const inKeyspace: ApiMode = { version: 'v2', keyspace }
+const inDefault: ApiMode = { version: 'v2' }
 
 /** Checks that three applications in one cluster are isolated from each other's keys. */
 const neighbors: Suite = {
   name: 'neighbors',
   languages: ['go'],
-  run: ({ programs, tally }) =>
-    onFreshNode(
-      tally,
+  run: ({ programs, reporter }) =>
+    withFreshNode(
+      reporter,
       'neighbors',
       async ({ pdAddress }) => {
         await createKeyspace(pdAddress, keyspace)
         const args = ['neighbors', '--pd', pdAddress, '--api', 'v2', '--keyspace', keyspace]
-        await runChecks(tally, 'neighbors', programs.get('clientsHead'), args)
+        await runChecks(reporter, 'neighbors', programs.get('clientsHead'), args)
       },
       { config: serverConfig(inDefault) },
     ),
@@ -86,70 +96,70 @@ const neighbors: Suite = {
 const go = { language: 'go', program: 'clientsHead' } as const
 
 export const apiVersionSuites: readonly Suite[] = [
-  spaceSuite({
+  createApiModeSuite({
     name: 'raw-head-v1ttl',
     ...go,
     command: 'raw',
-    space: { version: 'v1ttl' },
-    spaceArgs: ['--api', 'v1ttl'],
+    apiMode: { version: 'v1ttl' },
+    apiModeArgs: ['--api', 'v1ttl'],
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'raw-2022-v2',
     language: 'go',
     program: 'clients2022',
     command: 'raw',
-    space: inDefault,
-    spaceArgs: ['--api', 'v2'],
-    slow: 'raw-head-v2-keyspace sends the same requests',
+    apiMode: inDefault,
+    apiModeArgs: ['--api', 'v2'],
+    slowReason: 'raw-head-v2-keyspace sends the same requests',
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'raw-head-v2',
     ...go,
     command: 'raw',
-    space: inDefault,
-    spaceArgs: ['--api', 'v2'],
-    slow: 'raw-head-v2-keyspace sends the same requests',
+    apiMode: inDefault,
+    apiModeArgs: ['--api', 'v2'],
+    slowReason: 'raw-head-v2-keyspace sends the same requests',
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'raw-head-v2-keyspace',
     ...go,
     command: 'raw',
-    space: inKeyspace,
-    spaceArgs: ['--api', 'v2', '--keyspace', keyspace],
+    apiMode: inKeyspace,
+    apiModeArgs: ['--api', 'v2', '--keyspace', keyspace],
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'txn-head-v2-keyspace',
     ...go,
     command: 'txn',
-    space: inKeyspace,
-    spaceArgs: ['--api', 'v2', '--keyspace', keyspace],
+    apiMode: inKeyspace,
+    apiModeArgs: ['--api', 'v2', '--keyspace', keyspace],
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'raw-rust-v2-keyspace',
     language: 'rust',
     program: 'rust',
     command: 'raw',
-    space: inKeyspace,
-    spaceArgs: ['--keyspace', keyspace],
-    slow: 'raw-head-v2-keyspace has the same keys',
+    apiMode: inKeyspace,
+    apiModeArgs: ['--keyspace', keyspace],
+    slowReason: 'raw-head-v2-keyspace has the same keys',
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'txn-rust-v2-keyspace',
     language: 'rust',
     program: 'rust',
     command: 'txn',
-    space: inKeyspace,
-    spaceArgs: ['--keyspace', keyspace],
-    slow: 'txn-head-v2-keyspace has the same keys',
+    apiMode: inKeyspace,
+    apiModeArgs: ['--keyspace', keyspace],
+    slowReason: 'txn-head-v2-keyspace has the same keys',
   }),
-  spaceSuite({
+  createApiModeSuite({
     name: 'raw-java-v2',
     language: 'java',
     program: 'java',
     command: 'raw',
-    space: inDefault,
-    spaceArgs: ['--api', 'v2'],
-    slow: 'raw-head-v2-keyspace sends the same requests',
+    apiMode: inDefault,
+    apiModeArgs: ['--api', 'v2'],
+    slowReason: 'raw-head-v2-keyspace sends the same requests',
   }),
   neighbors,
 ]

@@ -43,7 +43,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 /** One child process, always signaled by PID and never by name. */
 export class ChildProgram {
   readonly command: string
-  readonly ended: Promise<ExitStatus>
+  readonly exited: Promise<ExitStatus>
   private readonly child: ChildProcess
 
   constructor(command: string, args: readonly string[], options: ProgramOptions = {}) {
@@ -58,7 +58,7 @@ export class ChildProgram {
     this.child = child
     running.add(child)
     const drained = [child.stdout, child.stderr].map((stream) => drain(stream, options.onLine))
-    this.ended = new Promise<ExitStatus>((resolve, reject) => {
+    this.exited = new Promise<ExitStatus>((resolve, reject) => {
       child.once('error', (cause) => {
         running.delete(child)
         reject(new ProgramFailedError(command, cause.message, { cause }))
@@ -70,7 +70,7 @@ export class ChildProgram {
       })
     })
     // A spawn failure surfaces when `exited` is awaited. Until then it must not be an unhandled rejection.
-    this.ended.catch(() => {})
+    this.exited.catch(() => {})
   }
 
   get pid(): number {
@@ -90,11 +90,11 @@ export class ChildProgram {
   /** Sends `signal`, then SIGKILL if the process has not exited after `graceMs`. */
   async stop(signal: NodeJS.Signals, graceMs: number, clock: Clock = systemClock()): Promise<ExitStatus> {
     this.signal(signal)
-    const lost = clock.after(graceMs, () => this.signal('SIGKILL'))
+    const killTimer = clock.after(graceMs, () => this.signal('SIGKILL'))
     try {
-      return await this.ended
+      return await this.exited
     } finally {
-      lost.cancel()
+      killTimer.cancel()
     }
   }
 }
@@ -120,7 +120,7 @@ export async function runProgram(
     program.signal('SIGKILL')
   })
   try {
-    return { ...(await program.ended), lines, timedOut }
+    return { ...(await program.exited), lines, timedOut }
   } finally {
     timer.cancel()
   }

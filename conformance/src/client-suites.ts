@@ -1,12 +1,12 @@
 import { runProgram } from './child-program.ts'
 import type { ClientProgram, ClientPrograms, Language, ProgramName } from './client-programs.ts'
 import { StrataNode, type StrataNodeOptions } from './strata-node.ts'
-import type { Tally } from './tally.ts'
+import type { TestReporter } from './test-reporter.ts'
 
 /** The programs, reporter and options that the runner passes to a suite. */
 export interface SuiteContext {
   readonly programs: ClientPrograms
-  readonly tally: Tally
+  readonly reporter: TestReporter
   /** Run the long version instead of the few minutes used in CI. */
   readonly long: boolean
   /** False with `--fast`, which CI runs alongside other work. Latencies are then printed but not checked. */
@@ -23,7 +23,7 @@ export interface Suite {
   /** The toolchains of all programs that it runs. The suite is skipped if one is missing. */
   readonly languages: readonly Language[]
   /** If set, `--fast` skips the suite and prints this reason. */
-  readonly slow?: string
+  readonly slowReason?: string
   run(context: SuiteContext): Promise<void>
 }
 
@@ -34,7 +34,7 @@ const maxProgramMs = 10 * 60_000
  * `fail` line is a failure too.
  */
 export async function runChecks(
-  tally: Tally,
+  reporter: TestReporter,
   suite: string,
   program: ClientProgram,
   args: readonly string[],
@@ -47,7 +47,7 @@ export async function runChecks(
     maxProgramMs,
     {
       onLine: (line) => {
-        tally.take(suite, line)
+        reporter.recordLine(suite, line)
         hasFailure ||= line.startsWith('fail ')
         onLine(line)
       },
@@ -55,7 +55,7 @@ export async function runChecks(
   )
   if (code !== 0 && !hasFailure) {
     const end = timedOut ? `timed out after ${maxProgramMs / 60_000} minutes` : `exited with ${signal ?? code}`
-    tally.fail(suite, `${args[0]} ${end}: ${lines.slice(-5).join(' | ')}`)
+    reporter.fail(suite, `${args[0]} ${end}: ${lines.slice(-5).join(' | ')}`)
   }
 }
 
@@ -63,8 +63,8 @@ export async function runChecks(
  * Runs `body` on a fresh node, checks that the node is still running afterwards and shuts down cleanly, and deletes its
  * data.
  */
-export async function onFreshNode(
-  tally: Tally,
+export async function withFreshNode(
+  reporter: TestReporter,
   suite: string,
   body: (node: StrataNode) => Promise<void>,
   options: StrataNodeOptions = {},
@@ -73,9 +73,9 @@ export async function onFreshNode(
   try {
     await body(node)
     await node.stop()
-    tally.pass(`${suite}/clean-shutdown`)
+    reporter.pass(`${suite}/clean-shutdown`)
   } catch (error) {
-    tally.fail(suite, error instanceof Error ? error.message : String(error))
+    reporter.fail(suite, error instanceof Error ? error.message : String(error))
   } finally {
     await node.remove()
   }
@@ -89,16 +89,16 @@ function clientSuite(
   command: string,
   {
     extraArgs = () => [],
-    slow,
-  }: { readonly extraArgs?: (programs: ClientPrograms) => readonly string[]; readonly slow?: string } = {},
+    slowReason,
+  }: { readonly extraArgs?: (programs: ClientPrograms) => readonly string[]; readonly slowReason?: string } = {},
 ): Suite {
   return {
     name,
     languages: [language],
-    ...(slow !== undefined && { slow }),
-    run: ({ programs, tally }) =>
-      onFreshNode(tally, name, (node) =>
-        runChecks(tally, name, programs.get(program), [command, '--pd', node.pdAddress, ...extraArgs(programs)]),
+    ...(slowReason !== undefined && { slowReason }),
+    run: ({ programs, reporter }) =>
+      withFreshNode(reporter, name, (node) =>
+        runChecks(reporter, name, programs.get(program), [command, '--pd', node.pdAddress, ...extraArgs(programs)]),
       ),
   }
 }
@@ -117,20 +117,20 @@ const faultRules = [
  * Runs the same checks with injected faults. Every fault must fire, and the client must retry and return correct
  * results.
  */
-function faultySuite(name: string, program: ProgramName): Suite {
+function createFaultInjectionSuite(name: string, program: ProgramName): Suite {
   return {
     name,
     languages: ['go'],
-    run: ({ programs, tally }) =>
-      onFreshNode(
-        tally,
+    run: ({ programs, reporter }) =>
+      withFreshNode(
+        reporter,
         name,
         async (node) => {
-          await runChecks(tally, name, programs.get(program), ['raw', '--pd', node.pdAddress])
+          await runChecks(reporter, name, programs.get(program), ['raw', '--pd', node.pdAddress])
           const { rules } = (await (await fetch(`http://${node.statusAddress}/faults`)).json()) as FaultReport
-          const idle = rules.filter(({ firedCount }) => firedCount === 0).map(({ text }) => text)
-          if (rules.length === faultRules.length && idle.length === 0) tally.pass(`${name}/every-fault-fired`)
-          else tally.fail(`${name}/every-fault-fired`, `not fired: ${idle.join(', ')}`)
+          const unfired = rules.filter(({ firedCount }) => firedCount === 0).map(({ text }) => text)
+          if (rules.length === faultRules.length && unfired.length === 0) reporter.pass(`${name}/every-fault-fired`)
+          else reporter.fail(`${name}/every-fault-fired`, `not fired: ${unfired.join(', ')}`)
         },
         { faultRules },
       ),
@@ -144,12 +144,14 @@ interface FaultReport {
 export const clientSuites: readonly Suite[] = [
   clientSuite('raw-2022', 'go', 'clients2022', 'raw'),
   clientSuite('raw-head', 'go', 'clientsHead', 'raw'),
-  faultySuite('raw-head-faults', 'clientsHead'),
+  createFaultInjectionSuite('raw-head-faults', 'clientsHead'),
   clientSuite('txn-2022', 'go', 'clients2022', 'txn', {
-    slow: 'txn-head checks the same, and ycsb-txn runs this revision',
+    slowReason: 'txn-head checks the same, and ycsb-txn runs this revision',
   }),
   clientSuite('txn-head', 'go', 'clientsHead', 'txn'),
-  clientSuite('pessimistic-2022', 'go', 'clients2022', 'pessimistic', { slow: 'pessimistic-head checks the same' }),
+  clientSuite('pessimistic-2022', 'go', 'clients2022', 'pessimistic', {
+    slowReason: 'pessimistic-head checks the same',
+  }),
   clientSuite('pessimistic-head', 'go', 'clientsHead', 'pessimistic'),
   // Runs one worker on each client-go revision, to check that the revisions interoperate.
   clientSuite('counters', 'go', 'clientsHead', 'counters', {

@@ -2,12 +2,12 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import { ChildProgram } from './child-program.ts'
 import { runChecks, type SuiteContext } from './client-suites.ts'
-import { firstAcknowledgement, ServiceGaps } from './service-gaps.ts'
 import { StrataCluster } from './strata-cluster.ts'
+import { WriteGapMonitor, waitForFirstAck } from './write-gap-monitor.ts'
 import type { Api } from './ycsb.ts'
 
 /** TOML configuration that shortens the election timeout to between one and two seconds. */
-export const quickElections = `[raftstore]
+export const fastElectionConfig = `[raftstore]
 raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"
 pd-store-heartbeat-tick-interval = "1s"
@@ -15,7 +15,7 @@ pd-store-heartbeat-tick-interval = "1s"
 const maxWriterStopMs = 60_000
 
 /** The cluster operations that {@link runUnderLoad} needs. */
-export interface LoadedCluster {
+export interface ClusterUnderTest {
   /** Address of PD, for clients. */
   readonly pdAddress: string
   /** Root directory of the cluster's data and of the writer's journal. `remove` deletes it. */
@@ -33,7 +33,7 @@ export interface LoadedCluster {
 /** A cluster under a write workload while faults are injected. */
 export interface ClusterLoad<Cluster = StrataCluster> {
   readonly cluster: Cluster
-  readonly gaps: ServiceGaps
+  readonly gaps: WriteGapMonitor
   readonly clock: Clock
 }
 
@@ -47,15 +47,15 @@ export interface LoadOptions {
  * Calls {@link runUnderLoad} with PD and three stores, one process each. `config` is extra TOML for the stores; its
  * first lines belong to the `[raftstore]` table.
  */
-export function underClusterLoad(
+export function runUnderClusterLoad(
   context: SuiteContext,
   { config = '', ...options }: LoadOptions & { readonly config?: string },
   injectFaults: (load: ClusterLoad) => Promise<void>,
 ): Promise<void> {
-  return underLoad(
+  return runUnderLoad(
     context,
     options,
-    () => StrataCluster.start({ storeCount: 3, config: quickElections + config }),
+    () => StrataCluster.start({ storeCount: 3, config: fastElectionConfig + config }),
     injectFaults,
   )
 }
@@ -64,8 +64,8 @@ export function underClusterLoad(
  * Starts a cluster and a client-go writer, runs `injectFaults`, stops the writer, and verifies every acknowledged
  * write. Any exception fails the suite `name`.
  */
-export async function underLoad<Cluster extends LoadedCluster>(
-  { programs, tally }: SuiteContext,
+export async function runUnderLoad<Cluster extends ClusterUnderTest>(
+  { programs, reporter }: SuiteContext,
   { name, api }: LoadOptions,
   start: () => Promise<Cluster>,
   injectFaults: (load: ClusterLoad<Cluster>) => Promise<void>,
@@ -78,11 +78,11 @@ export async function underLoad<Cluster extends LoadedCluster>(
     const target = ['--pd', cluster.pdAddress, '--mode', api, '--journal', journal]
     const { command, args } = programs.get('clientsHead')
     const writer = new ChildProgram(command, [...args, 'journal-write', ...target], {
-      onLine: (line) => tally.take(name, line),
+      onLine: (line) => reporter.recordLine(name, line),
     })
     try {
-      await firstAcknowledgement(journal, clock)
-      const gaps = new ServiceGaps(journal, clock)
+      await waitForFirstAck(journal, clock)
+      const gaps = new WriteGapMonitor(journal, clock)
       try {
         await injectFaults({ cluster, gaps, clock })
       } finally {
@@ -90,13 +90,13 @@ export async function underLoad<Cluster extends LoadedCluster>(
       }
     } finally {
       const end = await writer.stop('SIGTERM', maxWriterStopMs)
-      if (end.code !== 0) tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}`)
+      if (end.code !== 0) reporter.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}`)
     }
-    await runChecks(tally, name, programs.get('clientsHead'), ['journal-check', ...target])
+    await runChecks(reporter, name, programs.get('clientsHead'), ['journal-check', ...target])
     await cluster.stop()
-    tally.pass(`${name}/clean-shutdown`)
+    reporter.pass(`${name}/clean-shutdown`)
   } catch (error) {
-    tally.fail(name, error instanceof Error ? error.message : String(error))
+    reporter.fail(name, error instanceof Error ? error.message : String(error))
   } finally {
     await cluster?.remove()
   }

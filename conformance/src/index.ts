@@ -3,7 +3,7 @@
  * benchmarks: helpers to run nodes and other child processes, programs built from pinned modules, and test data that is
  * generated identically in TypeScript and Rust.
  */
-export { regionKey, splitRegions } from './api-space.ts'
+export { regionKey, splitRegions } from './api-mode.ts'
 export { ChildProgram, type ExitStatus, ProgramFailedError, type ProgramOptions, runProgram } from './child-program.ts'
 export { freePorts } from './free-ports.ts'
 export { buildGo, findGo } from './go-toolchain.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type Clock, randomBelow, sleep, systemClock, systemRandom } from '@stratakv/core'
 import { ChildProgram } from './child-program.ts'
 import type { Language, ProgramName } from './client-programs.ts'
-import { onFreshNode, runChecks, type Suite } from './client-suites.ts'
+import { runChecks, type Suite, withFreshNode } from './client-suites.ts'
 import type { StrataNode } from './strata-node.ts'
 import type { Api } from './ycsb.ts'
 
@@ -13,7 +13,7 @@ import type { Api } from './ycsb.ts'
  */
 const minAcknowledged = 300
 /** Timeout for the writer to make progress after a restart. Client backoff takes seconds, not minutes. */
-const maxProgressMs = 90_000
+const progressTimeoutMs = 90_000
 const pollIntervalMs = 50
 const maxWriterStopMs = 60_000
 
@@ -24,20 +24,20 @@ interface KillSuiteOptions {
   readonly writer: ProgramName
   readonly killCount: number
   readonly killCountLong: number
-  readonly slow?: string
+  readonly slowReason?: string
 }
 
 /**
  * Repeatedly kills the node under load with SIGKILL and restarts it on the same directory and ports, then verifies
  * every acknowledged write. Verification always uses client-go, regardless of the writer.
  */
-function killSuite({ name, api, language, writer: writerName, slow, ...options }: KillSuiteOptions): Suite {
+function killSuite({ name, api, language, writer: writerName, slowReason, ...options }: KillSuiteOptions): Suite {
   return {
     name,
     languages: language === 'go' ? ['go'] : [language, 'go'],
-    ...(slow === undefined ? {} : { slow }),
-    run: ({ programs, tally, long }) =>
-      onFreshNode(tally, name, async (node) => {
+    ...(slowReason === undefined ? {} : { slowReason }),
+    run: ({ programs, reporter, long }) =>
+      withFreshNode(reporter, name, async (node) => {
         const killCount = long ? options.killCountLong : options.killCount
         // The writer keeps the journal outside the data directory, independent of the node.
         const journal = join(node.dataDir, '..', 'journal')
@@ -47,50 +47,50 @@ function killSuite({ name, api, language, writer: writerName, slow, ...options }
         const writer = new ChildProgram(command, [...args, 'journal-write', ...target], {
           onLine: (line) => {
             lines.push(line)
-            tally.take(name, line)
+            reporter.recordLine(name, line)
           },
         })
         try {
           for (let kill = 1; kill <= killCount; kill++) await killOnce(node, writer, journal)
-          await waitForGrowth(journal, minAcknowledged, writer)
+          await waitForJournalGrowth(journal, minAcknowledged, writer)
         } finally {
           const end = await writer.stop('SIGTERM', maxWriterStopMs)
           if (end.code !== 0)
-            tally.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
+            reporter.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
         }
         // Kill the node once more right after the last write, before it has had idle time to flush.
         await node.kill()
         await node.restart()
-        tally.pass(`${name}/restarts`, `${killCount + 1} kills, ${await lineCount(journal)} acknowledgements`)
-        await runChecks(tally, name, programs.get('clientsHead'), ['journal-check', ...target])
+        reporter.pass(`${name}/restarts`, `${killCount + 1} kills, ${await lineCount(journal)} acknowledgements`)
+        await runChecks(reporter, name, programs.get('clientsHead'), ['journal-check', ...target])
       }),
   }
 }
 
 async function killOnce(node: StrataNode, writer: ChildProgram, journal: string, clock = systemClock()): Promise<void> {
-  await waitForGrowth(journal, minAcknowledged, writer, clock)
+  await waitForJournalGrowth(journal, minAcknowledged, writer, clock)
   await sleep(clock, randomBelow(systemRandom(), 1000))
   await node.kill()
   await node.restart()
 }
 
 /** Resolves once the journal has `lines` more lines than now. */
-async function waitForGrowth(
+async function waitForJournalGrowth(
   journal: string,
   lines: number,
   writer: ChildProgram,
   clock: Clock = systemClock(),
 ): Promise<void> {
   const goal = (await lineCount(journal)) + lines
-  const deadline = clock.now() + maxProgressMs
+  const deadline = clock.now() + progressTimeoutMs
   let hasEnded = false
-  void writer.ended.finally(() => {
+  void writer.exited.finally(() => {
     hasEnded = true
   })
   while ((await lineCount(journal)) < goal) {
     if (hasEnded) throw new Error('the writer exited early')
     if (clock.now() > deadline)
-      throw new Error(`fewer than ${lines} writes acknowledged within ${maxProgressMs / 1000} s`)
+      throw new Error(`fewer than ${lines} writes acknowledged within ${progressTimeoutMs / 1000} s`)
     await sleep(clock, pollIntervalMs)
   }
 }
@@ -119,7 +119,7 @@ export const killSuites: readonly Suite[] = [
         writer: language,
         killCount: 1,
         killCountLong: 5,
-        slow: 'crash recovery does not depend on which client wrote the data',
+        slowReason: 'crash recovery does not depend on which client wrote the data',
       }),
     ),
   ),

@@ -1,6 +1,6 @@
 import { sleep } from '@stratakv/core'
 import type { Suite } from './client-suites.ts'
-import { underClusterLoad } from './cluster-load.ts'
+import { runUnderClusterLoad } from './cluster-load.ts'
 import type { Api } from './ycsb.ts'
 
 const killEveryMs = 15_000
@@ -17,22 +17,22 @@ function leaderKillSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    slow: 'kills stores for a full minute',
+    slowReason: 'kills stores for a full minute',
     run: (context) =>
-      underClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
-        const { tally, long, checksLatency } = context
+      runUnderClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
+        const { reporter, long, checksLatency } = context
         const killCount = long ? 20 : 4
         for (let kill = 1; kill <= killCount; kill++) {
           const leader = await cluster.leader()
-          await leader.end('SIGKILL')
+          await leader.stop('SIGKILL')
           await sleep(clock, downMs)
           await cluster.restart(leader)
           await sleep(clock, killEveryMs - downMs)
         }
         const gapMs = gaps.takeLongestMs()
         const text = `${killCount} kills, longest gap ${gapMs} ms (limit ${maxGapMs} ms)`
-        if (!checksLatency || gapMs <= maxGapMs) tally.pass(`${name}/service`, text)
-        else tally.fail(`${name}/service`, text)
+        if (!checksLatency || gapMs <= maxGapMs) reporter.pass(`${name}/service`, text)
+        else reporter.fail(`${name}/service`, text)
       }),
   }
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import { ProgramFailedError } from './child-program.ts'
-import type { LoadedCluster } from './cluster-load.ts'
+import type { ClusterUnderTest } from './cluster-load.ts'
 import { freePorts } from './free-ports.ts'
 import { poll } from './poll.ts'
 import { maxStartMs } from './ready-program.ts'
@@ -21,7 +21,7 @@ export interface Machine {
 }
 
 /** A self-contained cluster of three machines, each started with one command as an operator would. */
-export class MachineCluster implements LoadedCluster {
+export class MachineCluster implements ClusterUnderTest {
   readonly directory: string
   /** PD address of the first machine. Clients discover the other members through it. */
   readonly pdAddress: string
@@ -79,7 +79,7 @@ export class MachineCluster implements LoadedCluster {
   }
 
   /** The machine with the PD leader. All machines must be running. */
-  async leading(): Promise<Machine> {
+  async pdLeaderMachine(): Promise<Machine> {
     const leader = (await this.request('leader')) as { readonly client_urls: readonly string[] } | null
     const found = this.machines.find(({ pdAddress }) => leader?.client_urls[0] === `http://${pdAddress}`)
     if (found === undefined) throw new Error(`no machine is the PD leader: ${JSON.stringify(leader)}`)
@@ -93,13 +93,13 @@ export class MachineCluster implements LoadedCluster {
   /** Stops the machines one at a time, as an operator would. The last ones cannot transfer their leaders. */
   async stop(): Promise<void> {
     for (const { process } of this.machines) {
-      const end = await process.end('SIGTERM')
+      const end = await process.stop('SIGTERM')
       if (end !== '0') throw new ProgramFailedError(process.name, `unclean shutdown (${end})`)
     }
   }
 
   async remove(): Promise<void> {
-    for (const { process } of this.machines) await process.end('SIGKILL').catch(() => {})
+    for (const { process } of this.machines) await process.stop('SIGKILL').catch(() => {})
     await rm(this.directory, { recursive: true, force: true })
   }
 

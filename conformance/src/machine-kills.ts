@@ -1,6 +1,6 @@
 import { sleep } from '@stratakv/core'
 import type { Suite } from './client-suites.ts'
-import { type ClusterLoad, quickElections, underLoad } from './cluster-load.ts'
+import { type ClusterLoad, fastElectionConfig, runUnderLoad } from './cluster-load.ts'
 import { MachineCluster } from './machine-cluster.ts'
 import { TimestampChecker } from './timestamp-checker.ts'
 import type { Api } from './ycsb.ts'
@@ -20,35 +20,37 @@ function machineKillSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    ...(api === 'raw' && { slow: 'kill-machine-txn does the same with transactions' }),
+    ...(api === 'raw' && { slowReason: 'kill-machine-txn does the same with transactions' }),
     run: (context) =>
-      underLoad(
+      runUnderLoad(
         context,
         { name, api },
-        () => MachineCluster.start(quickElections),
+        () => MachineCluster.start(fastElectionConfig),
         async (load) => {
-          const { tally, long, checksLatency } = context
-          const watch = new TimestampChecker([load.cluster.pdAddress], load.clock)
+          const { reporter, long, checksLatency } = context
+          const timestampChecker = new TimestampChecker([load.cluster.pdAddress], load.clock)
           const rounds = long
             ? { leaderCount: 20, machines: load.cluster.machines, everyMs: killEveryMs }
             : { leaderCount: 2, machines: [], everyMs: killEveryMs / 2 }
           try {
             for (let kill = 1; kill <= rounds.leaderCount; kill++) {
-              await killOnce(load, await load.cluster.leading(), rounds.everyMs)
+              await killOnce(load, await load.cluster.pdLeaderMachine(), rounds.everyMs)
             }
             for (const machine of rounds.machines) await killOnce(load, machine, rounds.everyMs)
           } finally {
-            await watch.stop()
+            await timestampChecker.stop()
           }
           const killCount = rounds.leaderCount + rounds.machines.length
           const writesGapMs = load.gaps.takeLongestMs()
-          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${watch.longestGapMs} ms for timestamps (limit ${maxGapMs} ms)`
-          const isInTime = Math.max(writesGapMs, watch.longestGapMs) <= maxGapMs
-          if (!checksLatency || isInTime) tally.pass(`${name}/service`, text)
-          else tally.fail(`${name}/service`, text)
-          const [first] = watch.faults
-          if (first === undefined) tally.pass(`${name}/timestamps`, `${watch.count}, all unique and monotonic`)
-          else tally.fail(`${name}/timestamps`, `${watch.faults.length} violations, the first: ${first}`)
+          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${timestampChecker.longestGapMs} ms for timestamps (limit ${maxGapMs} ms)`
+          const isInTime = Math.max(writesGapMs, timestampChecker.longestGapMs) <= maxGapMs
+          if (!checksLatency || isInTime) reporter.pass(`${name}/service`, text)
+          else reporter.fail(`${name}/service`, text)
+          const [first] = timestampChecker.violations
+          if (first === undefined)
+            reporter.pass(`${name}/timestamps`, `${timestampChecker.count}, all unique and monotonic`)
+          else
+            reporter.fail(`${name}/timestamps`, `${timestampChecker.violations.length} violations, the first: ${first}`)
         },
       ),
   }
@@ -59,7 +61,7 @@ async function killOnce(
   machine: MachineCluster['machines'][number],
   everyMs: number,
 ): Promise<void> {
-  await machine.process.end('SIGKILL')
+  await machine.process.stop('SIGKILL')
   await sleep(clock, downMs)
   await cluster.restart(machine)
   await sleep(clock, everyMs - downMs)

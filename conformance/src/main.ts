@@ -18,7 +18,7 @@ import { raftEngineToolchain } from './raft-engine-toolchain.ts'
 import { rollingRestartSuites } from './rolling-restarts.ts'
 import { rustToolchain } from './rust-toolchain.ts'
 import { staleReadSuites } from './stale-reads.ts'
-import { Tally } from './tally.ts'
+import { TestReporter } from './test-reporter.ts'
 import { ycsbSuites } from './ycsb.ts'
 
 const suites: readonly Suite[] = [
@@ -72,26 +72,26 @@ async function main(args: string[]): Promise<number> {
   const only = values.only ?? []
   const seed = values.seed === undefined ? undefined : Number(values.seed)
   const recordCount = values.records === undefined ? undefined : Number(values.records)
-  const wrong = wrongArguments(only, { seed, recordCount }, values.fast === true && values.long === true)
-  if (wrong !== undefined) {
-    console.error(wrong)
+  const usageError = validateArguments(only, { seed, recordCount }, values.fast === true && values.long === true)
+  if (usageError !== undefined) {
+    console.error(usageError)
     console.error(usage)
     return 2
   }
 
   const clock = systemClock()
-  const tally = new Tally((line) => console.log(line))
-  const chosen = suites.filter(({ name, slow }) =>
-    only.length === 0 ? !(values.fast && slow !== undefined) : only.includes(name),
+  const reporter = new TestReporter((line) => console.log(line))
+  const selected = suites.filter(({ name, slowReason }) =>
+    only.length === 0 ? !(values.fast && slowReason !== undefined) : only.includes(name),
   )
-  const built = await buildPrograms(tally, new Set(chosen.flatMap(({ languages }) => languages)))
-  const runnable = chosen.filter(({ languages }) => languages.every((language) => built.languages.has(language)))
+  const built = await buildPrograms(reporter, new Set(selected.flatMap(({ languages }) => languages)))
+  const runnable = selected.filter(({ languages }) => languages.every((language) => built.languages.has(language)))
   const runNext = async (): Promise<void> => {
     for (let suite = runnable.shift(); suite !== undefined; suite = runnable.shift()) {
       const startedAt = clock.now()
       await suite.run({
         programs: built.programs,
-        tally,
+        reporter,
         long: values.long === true,
         checksLatency: values.fast !== true,
         ...(seed === undefined ? {} : { seed }),
@@ -102,13 +102,14 @@ async function main(args: string[]): Promise<number> {
   }
   await Promise.all(Array.from({ length: values.fast ? fastConcurrency : 1 }, runNext))
   if (values.fast && only.length === 0) {
-    for (const { name, slow } of suites) if (slow !== undefined) console.log(`     ${name}: not in --fast: ${slow}`)
+    for (const { name, slowReason } of suites)
+      if (slowReason !== undefined) console.log(`     ${name}: not in --fast: ${slowReason}`)
   }
-  console.log(tally.summary())
-  return tally.exitCode
+  console.log(reporter.summary())
+  return reporter.exitCode
 }
 
-function wrongArguments(
+function validateArguments(
   only: readonly string[],
   { seed, recordCount }: { readonly seed: number | undefined; readonly recordCount: number | undefined },
   fastAndLong: boolean,
@@ -128,7 +129,7 @@ function wrongArguments(
  * failed in CI, and does not affect the other languages.
  */
 async function buildPrograms(
-  tally: Tally,
+  reporter: TestReporter,
   needed: ReadonlySet<Language>,
 ): Promise<{ readonly programs: ClientPrograms; readonly languages: ReadonlySet<Language> }> {
   const languages = new Set<Language>()
@@ -136,7 +137,7 @@ async function buildPrograms(
   for (const { language, installHint, find, build } of toolchains.filter(({ language }) => needed.has(language))) {
     const found = await find()
     if ('missing' in found) {
-      tally[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${installHint}`)
+      reporter[process.env.CI ? 'fail' : 'skip'](language, `${found.missing}; ${installHint}`)
       continue
     }
     console.log(`building the clients with ${found.version}`)
@@ -145,7 +146,7 @@ async function buildPrograms(
       languages.add(language)
     } catch (error) {
       if (!(error instanceof ProgramFailedError)) throw error
-      tally.fail(`${language}/build`, error.message.replaceAll('\n', ' | '))
+      reporter.fail(`${language}/build`, error.message.replaceAll('\n', ' | '))
     }
   }
   return { programs: new ClientPrograms(built), languages }

@@ -16,8 +16,8 @@ export interface LoadPhase {
   readonly failed: number
   readonly firstFailure: string
   /** Number of reads that did not return the value that was written. */
-  readonly wrong: number
-  readonly firstWrong: string
+  readonly mismatches: number
+  readonly firstMismatch: string
 }
 
 /**
@@ -26,7 +26,7 @@ export interface LoadPhase {
  */
 const callerCount = 64
 
-type Line = LoadPhase | { readonly loaded: number } | { readonly checked: number }
+type ReportLine = LoadPhase | { readonly loaded: number } | { readonly checked: number }
 
 export interface MigrationLoadOptions {
   readonly pdAddress: string
@@ -44,8 +44,8 @@ export class MigrationLoad {
   readonly #lines: string[] = []
   #hasBegun = false
   /** Reports that arrived before they were awaited. */
-  readonly #reports: Line[] = []
-  #waiting: ((line: Line) => void) | undefined
+  readonly #reports: ReportLine[] = []
+  #waiting: ((line: ReportLine) => void) | undefined
 
   private constructor({ command, args }: ClientProgram, options: MigrationLoadOptions) {
     const flags = [
@@ -54,7 +54,7 @@ export class MigrationLoad {
     ]
     this.#program = new ChildProgram(command, [...args, 'migration-load', ...flags], {
       hasStdin: true,
-      onLine: (line) => this.#take(line),
+      onLine: (line) => this.#onLine(line),
     })
   }
 
@@ -66,12 +66,12 @@ export class MigrationLoad {
   }
 
   /** Ends a phase and begins the next one. The first call begins the load. */
-  async next(name: string, clients: LoadClients): Promise<void> {
+  async startPhase(name: string, clients: LoadClients): Promise<void> {
     const isFirst = !this.#hasBegun
     this.#hasBegun = true
     // The program splits its lines at spaces.
     this.#program.writeLine(`phase ${name.replaceAll(' ', '-')} ${clients}`)
-    if (!isFirst) await this.#phase()
+    if (!isFirst) await this.#collectPhaseReport()
   }
 
   /**
@@ -81,40 +81,40 @@ export class MigrationLoad {
    */
   async end(clients: LoadClients): Promise<number> {
     this.#program.writeLine(`end ${clients}`)
-    await this.#phase()
+    await this.#collectPhaseReport()
     const line = await this.#nextReport('the keys were not compared')
-    await this.#program.ended
+    await this.#program.exited
     return 'checked' in line ? line.checked : 0
   }
 
   async kill(): Promise<void> {
     this.#program.signal('SIGKILL')
-    await this.#program.ended
+    await this.#program.exited
   }
 
-  async #phase(): Promise<void> {
+  async #collectPhaseReport(): Promise<void> {
     const line = await this.#nextReport('no report')
     if ('phase' in line) this.phases.push(line)
   }
 
-  #take(text: string): void {
+  #onLine(text: string): void {
     this.#lines.push(text)
     if (!text.startsWith('{')) return
-    const line = JSON.parse(text) as Line
+    const line = JSON.parse(text) as ReportLine
     if (this.#waiting === undefined) this.#reports.push(line)
     else this.#waiting(line)
     this.#waiting = undefined
   }
 
   /** Resolves to the program's next JSON line. Must not be called concurrently. */
-  async #nextReport(failure: string): Promise<Line> {
-    const ended = this.#program.ended.then(() => {
+  async #nextReport(failure: string): Promise<ReportLine> {
+    const ended = this.#program.exited.then(() => {
       throw new ProgramFailedError('migration-load', `${failure}: ${this.#lines.slice(-5).join(' | ')}`)
     })
     ended.catch(() => {})
     const reported = this.#reports.shift()
     if (reported !== undefined) return reported
-    const line = new Promise<Line>((resolve) => {
+    const line = new Promise<ReportLine>((resolve) => {
       this.#waiting = resolve
     })
     return Promise.race([line, ended])

@@ -1,7 +1,7 @@
 import { sleep, systemClock } from '@stratakv/core'
 import { runProgram } from './child-program.ts'
 import type { Suite, SuiteContext } from './client-suites.ts'
-import { quickElections } from './cluster-load.ts'
+import { fastElectionConfig } from './cluster-load.ts'
 import { type LoadPhase, MigrationLoad } from './migration-load.ts'
 import { commandPath } from './ready-program.ts'
 import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
@@ -18,15 +18,15 @@ const downMs = 2000
  */
 const maxP99Ratio = 2
 
-interface Size {
+interface WorkloadSize {
   readonly recordCount: number
   readonly opsPerSecond: number
   /** Length of the phases that are compared with each other. */
   readonly steadyMs: number
 }
 
-const short: Size = { recordCount: 10_000, opsPerSecond: 200, steadyMs: 1500 }
-const long: Size = { recordCount: 1_000_000, opsPerSecond: 500, steadyMs: 30_000 }
+const short: WorkloadSize = { recordCount: 10_000, opsPerSecond: 200, steadyMs: 1500 }
+const long: WorkloadSize = { recordCount: 1_000_000, opsPerSecond: 500, steadyMs: 30_000 }
 
 /** Runs `stratakv migrate api-v2 ...` to completion. */
 async function migrate(
@@ -39,7 +39,7 @@ async function migrate(
 }
 
 async function killOnce(cluster: StrataCluster, store: ClusterProcess): Promise<void> {
-  await store.end('SIGKILL')
+  await store.stop('SIGKILL')
   await sleep(systemClock(), downMs)
   await cluster.restart(store)
 }
@@ -53,56 +53,56 @@ function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
   return {
     name,
     languages: ['go'],
-    ...(end === 'rollback' && { slow: 'online-migration-commit covers all phases except the last' }),
-    async run({ programs, tally, long: isLong, checksLatency, recordCount }: SuiteContext) {
+    ...(end === 'rollback' && { slowReason: 'online-migration-commit covers all phases except the last' }),
+    async run({ programs, reporter, long: isLong, checksLatency, recordCount }: SuiteContext) {
       const clock = systemClock()
-      const usual = isLong ? long : short
-      const size: Size = { ...usual, recordCount: recordCount ?? usual.recordCount }
+      const defaultSize = isLong ? long : short
+      const size: WorkloadSize = { ...defaultSize, recordCount: recordCount ?? defaultSize.recordCount }
       let cluster: StrataCluster | undefined
       let load: MigrationLoad | undefined
       try {
-        cluster = await StrataCluster.start({ storeCount: 3, config: quickElections }, clock)
+        cluster = await StrataCluster.start({ storeCount: 3, config: fastElectionConfig }, clock)
         const { pdAddress, stores } = cluster
         load = await MigrationLoad.start(programs.get('clientsHead'), { pdAddress, ...size })
-        await load.next('before', 'v1')
+        await load.startPhase('before', 'v1')
         await sleep(clock, size.steadyMs)
 
-        await load.next('copying', 'v1')
+        await load.startPhase('copying', 'v1')
         const begunAt = clock.now()
         const begun = migrate(pdAddress)
         await sleep(clock, size.steadyMs)
-        await load.next('copying, a store is killed', 'v1')
+        await load.startPhase('copying, a store is killed', 'v1')
         await killOnce(cluster, stores[0]!)
         const copied = await begun
         if (copied.code !== 0) throw new Error(`migrate api-v2 exited with ${copied.code}: ${copied.text}`)
         const copySeconds = Math.round((clock.now() - begunAt) / 1000)
-        tally.pass(`${name}/copied`, `${size.recordCount} keys in ${copySeconds} s`)
+        reporter.pass(`${name}/copied`, `${size.recordCount} keys in ${copySeconds} s`)
 
-        await load.next('both kinds of clients', 'both')
+        await load.startPhase('both kinds of clients', 'both')
         await sleep(clock, size.steadyMs)
-        await load.next('both, a store is killed', 'both')
+        await load.startPhase('both, a store is killed', 'both')
         await killOnce(cluster, stores[1]!)
         const rejected = await migrate(pdAddress, 'commit')
-        if (rejected.code !== 0 && rejected.text.includes('127.0.0.1:')) tally.pass(`${name}/v1-clients-are-named`)
-        else tally.fail(`${name}/v1-clients-are-named`, rejected.text)
+        if (rejected.code !== 0 && rejected.text.includes('127.0.0.1:')) reporter.pass(`${name}/v1-clients-are-named`)
+        else reporter.fail(`${name}/v1-clients-are-named`, rejected.text)
 
         const last = end === 'commit' ? 'v2' : 'v1'
-        await load.next(`${end}, a store is killed`, last)
+        await load.startPhase(`${end}, a store is killed`, last)
         if (end === 'commit') await sleep(clock, idleMs)
         const ended = end === 'commit' ? commit(pdAddress) : migrate(pdAddress, 'rollback')
         await killOnce(cluster, stores[2]!)
         const { code, text } = await ended
         if (code !== 0) throw new Error(`migrate api-v2 ${end} exited with ${code}: ${text}`)
 
-        await load.next('after', last)
+        await load.startPhase('after', last)
         await sleep(clock, size.steadyMs)
         const keyCount = await load.end(last)
-        tally.pass(`${name}/every-key`, `${keyCount} keys have their last written value`)
-        checkPhases(load.phases, { name, tally, checksLatency })
+        reporter.pass(`${name}/every-key`, `${keyCount} keys have their last written value`)
+        checkPhases(load.phases, { name, reporter, checksLatency })
         await cluster.stop()
-        tally.pass(`${name}/clean-shutdown`)
+        reporter.pass(`${name}/clean-shutdown`)
       } catch (error) {
-        tally.fail(name, error instanceof Error ? error.message : String(error))
+        reporter.fail(name, error instanceof Error ? error.message : String(error))
       } finally {
         await load?.kill().catch(() => {})
         await cluster?.remove()
@@ -120,18 +120,18 @@ async function commit(pdAddress: string): ReturnType<typeof migrate> {
 
 function checkPhases(
   phases: readonly LoadPhase[],
-  { name, tally, checksLatency }: { readonly name: string } & Pick<SuiteContext, 'tally' | 'checksLatency'>,
+  { name, reporter, checksLatency }: { readonly name: string } & Pick<SuiteContext, 'reporter' | 'checksLatency'>,
 ): void {
   const p99MsBefore = phases[0]!.p99Ms
-  for (const { phase, requests, failed, firstFailure, wrong, firstWrong, p50Ms, p99Ms, maxMs } of phases) {
+  for (const { phase, requests, failed, firstFailure, mismatches, firstMismatch, p50Ms, p99Ms, maxMs } of phases) {
     const check = `${name}/${phase.replaceAll(',', '').replaceAll(' ', '-')}`
     const text = `${requests} requests, p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
     const isSlow = !phase.includes('killed') && p99Ms > maxP99Ratio * p99MsBefore
-    if (wrong > 0) tally.fail(check, `${wrong} reads returned a wrong value, the first: ${firstWrong}`)
-    else if (failed > 0) tally.fail(check, `${failed} requests failed, the first: ${firstFailure}`)
+    if (mismatches > 0) reporter.fail(check, `${mismatches} reads returned a wrong value, the first: ${firstMismatch}`)
+    else if (failed > 0) reporter.fail(check, `${failed} requests failed, the first: ${firstFailure}`)
     else if (isSlow && checksLatency)
-      tally.fail(check, `${text}: p99 is more than ${maxP99Ratio} times the ${p99MsBefore} ms before the migration`)
-    else tally.pass(check, text)
+      reporter.fail(check, `${text}: p99 is more than ${maxP99Ratio} times the ${p99MsBefore} ms before the migration`)
+    else reporter.pass(check, text)
   }
 }
 

@@ -1,7 +1,7 @@
 import { runChecks, type Suite } from './client-suites.ts'
-import { quickElections } from './cluster-load.ts'
+import { fastElectionConfig } from './cluster-load.ts'
 import { StrataCluster } from './strata-cluster.ts'
-import type { Tally } from './tally.ts'
+import type { TestReporter } from './test-reporter.ts'
 
 /** The line that a test program prints to request that the leader of the first region be killed. */
 const killLine = 'note kill-leader'
@@ -10,7 +10,7 @@ interface ClusterSuiteOptions {
   /** Additional TOML configuration. Its first lines belong to the `[raftstore]` table. */
   readonly config?: string
   /** Called after the test program has exited, while the cluster is still running. */
-  readonly after?: (cluster: StrataCluster, tally: Tally) => Promise<void>
+  readonly after?: (cluster: StrataCluster, reporter: TestReporter) => Promise<void>
 }
 
 /** Creates a suite that runs one test program against three stores, one process each. */
@@ -22,23 +22,23 @@ export function clusterSuite(
   return {
     name,
     languages: ['go'],
-    async run({ programs, tally, long }) {
+    async run({ programs, reporter, long }) {
       let cluster: StrataCluster | undefined
       try {
-        cluster = await StrataCluster.start({ storeCount: 3, config: quickElections + config })
+        cluster = await StrataCluster.start({ storeCount: 3, config: fastElectionConfig + config })
         const { pdAddress } = cluster
         const killed: Promise<unknown>[] = []
-        await runChecks(tally, name, programs.get('clientsHead'), [...argsOf(long), '--pd', pdAddress], (line) => {
-          if (line === killLine) killed.push(cluster!.leader().then((leader) => leader.end('SIGKILL')))
+        await runChecks(reporter, name, programs.get('clientsHead'), [...argsOf(long), '--pd', pdAddress], (line) => {
+          if (line === killLine) killed.push(cluster!.leader().then((leader) => leader.stop('SIGKILL')))
         })
         await Promise.all(killed)
-        await after?.(cluster, tally)
+        await after?.(cluster, reporter)
         // A killed store cannot shut down cleanly.
         if (killed.length > 0) return
         await cluster.stop()
-        tally.pass(`${name}/clean-shutdown`)
+        reporter.pass(`${name}/clean-shutdown`)
       } catch (error) {
-        tally.fail(name, error instanceof Error ? error.message : String(error))
+        reporter.fail(name, error instanceof Error ? error.message : String(error))
       } finally {
         await cluster?.remove()
       }

@@ -1,6 +1,6 @@
 import { runProgram } from './child-program.ts'
 import type { Suite } from './client-suites.ts'
-import { underClusterLoad } from './cluster-load.ts'
+import { runUnderClusterLoad } from './cluster-load.ts'
 import { commandPath } from './ready-program.ts'
 import type { Api } from './ycsb.ts'
 
@@ -26,15 +26,15 @@ function plannedRestartSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    ...(api === 'raw' && { slow: 'planned-restart-txn does the same with transactions' }),
+    ...(api === 'raw' && { slowReason: 'planned-restart-txn does the same with transactions' }),
     run: (context) =>
-      underClusterLoad(context, { name, api, config: smallRegions }, async ({ cluster, gaps, clock }) => {
-        const { tally, long, checksLatency } = context
-        const drain = async (address: string, how: '--wait' | '--until-back') => {
+      runUnderClusterLoad(context, { name, api, config: smallRegions }, async ({ cluster, gaps, clock }) => {
+        const { reporter, long, checksLatency } = context
+        const drain = async (address: string, waitFlag: '--wait' | '--until-back') => {
           const startedAt = clock.now()
-          const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, how]
+          const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, waitFlag]
           const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
-          if (code !== 0) throw new Error(`stratakv drain ${how} exited with ${code}: ${lines.join(' | ')}`)
+          if (code !== 0) throw new Error(`stratakv drain ${waitFlag} exited with ${code}: ${lines.join(' | ')}`)
           return Math.round(clock.now() - startedAt)
         }
         gaps.takeLongestMs()
@@ -43,15 +43,15 @@ function plannedRestartSuite(api: Api): Suite {
             const address = cluster.addressOf(store)
             const drainMs = await drain(address, '--wait')
             const drainGapMs = gaps.takeLongestMs()
-            const end = await store.end('SIGTERM')
+            const end = await store.stop('SIGTERM')
             await cluster.restart(store)
             const backMs = await drain(address, '--until-back')
             const restartGapMs = gaps.takeLongestMs()
             const text = `drained in ${drainMs} ms, back after ${backMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
             const isInTime = Math.max(drainGapMs, restartGapMs) <= maxGapMs
             const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
-            if (end === '0' && (!checksLatency || isInTime)) tally.pass(check, text)
-            else tally.fail(check, `${text}; the store exited with ${end}`)
+            if (end === '0' && (!checksLatency || isInTime)) reporter.pass(check, text)
+            else reporter.fail(check, `${text}; the store exited with ${end}`)
           }
         }
       }),

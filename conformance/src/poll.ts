@@ -29,7 +29,7 @@ export async function poll<T>(
  *
  * @throws Error after `timeoutMs`, with a message that starts with `failure`; `work` is not cancelled
  */
-export function within<T>(clock: Clock, timeoutMs: number, failure: string, work: Promise<T>): Promise<T> {
+export function withTimeout<T>(clock: Clock, timeoutMs: number, failure: string, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = clock.after(timeoutMs, () => reject(new Error(`${failure} within ${timeoutMs / 1000} s`)))
     work.then(resolve, reject).finally(() => timer.cancel())

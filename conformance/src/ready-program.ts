@@ -26,10 +26,10 @@ export interface ReadyOptions extends ProgramOptions {
  *
  * @throws ProgramFailedError if the process exits first
  */
-export async function startReady(
+export async function startAndWaitForReady(
   name: string,
   args: readonly string[],
-  log: LastLines,
+  log: LogTail,
   clock: Clock = systemClock(),
   options: ReadyOptions = {},
 ): Promise<ChildProgram> {
@@ -41,13 +41,13 @@ export async function startReady(
     ...options,
     onLine: (line) => {
       options.onLine?.(line)
-      log.take(line)
+      log.append(line)
       if (/\bready\b/.test(line)) ready()
     },
   })
   options.onSpawn?.(program)
   const timeout = clock.after(maxStartMs, () => program.signal('SIGKILL'))
-  const ended = program.ended.then((end) => {
+  const ended = program.exited.then((end) => {
     throw new ProgramFailedError(name, `exited (${end.signal ?? end.code}) before it was ready\n${log.text}`)
   })
   try {
@@ -60,7 +60,7 @@ export async function startReady(
 }
 
 /** The tail of a process's log, shown when something fails. */
-export class LastLines {
+export class LogTail {
   readonly #lines: string[] = []
   readonly #maxCount: number
 
@@ -68,7 +68,7 @@ export class LastLines {
     this.#maxCount = maxCount
   }
 
-  take(line: string): void {
+  append(line: string): void {
     if (line.trim() === '') return
     this.#lines.push(line)
     if (this.#lines.length > this.#maxCount) this.#lines.shift()

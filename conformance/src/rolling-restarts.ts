@@ -1,9 +1,9 @@
 import type { Suite } from './client-suites.ts'
-import { underClusterLoad } from './cluster-load.ts'
+import { runUnderClusterLoad } from './cluster-load.ts'
 import type { Api } from './ycsb.ts'
 
 /** Maximum shutdown time. Supervisors such as systemd and Kubernetes wait longer than this before sending SIGKILL. */
-const maxEndMs = 10_000
+const maxShutdownMs = 10_000
 /**
  * Maximum time between two acknowledged writes. It is shorter than an election, so it can be met only if leaders are
  * transferred before shutdown.
@@ -20,26 +20,26 @@ function rollingRestartSuite(api: Api): Suite {
   return {
     name,
     languages: ['go'],
-    ...(api === 'raw' && { slow: 'rolling-restart-txn does the same with transactions' }),
+    ...(api === 'raw' && { slowReason: 'rolling-restart-txn does the same with transactions' }),
     run: (context) =>
-      underClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
-        const { tally, long, checksLatency } = context
+      runUnderClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
+        const { reporter, long, checksLatency } = context
         const roundCount = long ? 10 : 2
         for (let round = 1; round <= roundCount; round++) {
-          const endMs: number[] = []
+          const shutdownTimesMs: number[] = []
           const unclean: string[] = []
           for (const store of cluster.stores) {
             const signaledAt = clock.now()
-            const end = await store.end('SIGTERM')
-            endMs.push(Math.round(clock.now() - signaledAt))
+            const end = await store.stop('SIGTERM')
+            shutdownTimesMs.push(Math.round(clock.now() - signaledAt))
             if (end !== '0') unclean.push(`${store.name} exited with ${end}`)
             await cluster.restart(store)
           }
           const gapMs = gaps.takeLongestMs()
-          const text = `stopped in ${endMs.join(', ')} ms, longest gap ${gapMs} ms`
-          const isInTime = Math.max(...endMs) <= maxEndMs && gapMs <= maxGapMs
-          if (unclean.length === 0 && (!checksLatency || isInTime)) tally.pass(`${name}/round-${round}`, text)
-          else tally.fail(`${name}/round-${round}`, [text, ...unclean].join('; '))
+          const text = `stopped in ${shutdownTimesMs.join(', ')} ms, longest gap ${gapMs} ms`
+          const isInTime = Math.max(...shutdownTimesMs) <= maxShutdownMs && gapMs <= maxGapMs
+          if (unclean.length === 0 && (!checksLatency || isInTime)) reporter.pass(`${name}/round-${round}`, text)
+          else reporter.fail(`${name}/round-${round}`, [text, ...unclean].join('; '))
         }
       }),
   }

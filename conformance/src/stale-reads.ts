@@ -2,7 +2,7 @@ import { sleep, systemClock } from '@stratakv/core'
 import type { Suite } from './client-suites.ts'
 import { clusterSuite } from './pessimistic-clusters.ts'
 import type { StrataCluster } from './strata-cluster.ts'
-import type { Tally } from './tally.ts'
+import type { TestReporter } from './test-reporter.ts'
 
 const config = `report-min-resolved-ts-interval = "100ms"
 [resolved-ts]
@@ -18,7 +18,7 @@ interface ClusterResolvedTs {
 }
 
 /** Checks that PD collects the minimum resolved timestamp from all stores, and that it advances. */
-async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally): Promise<void> {
+async function checkClusterResolvedTs({ pdAddress }: StrataCluster, reporter: TestReporter): Promise<void> {
   const name = 'stale-reads/min-resolved-ts-advances'
   const clock = systemClock()
   const end = clock.now() + maxWaitMs
@@ -27,13 +27,13 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, tally: Tally
     const response = await fetch(`http://${pdAddress}/pd/api/v1/min-resolved-ts`)
     const { is_real_time: isKnown, min_resolved_ts: resolvedTs } = (await response.json()) as ClusterResolvedTs
     if (first > 0 && resolvedTs > first) {
-      tally.pass(name)
+      reporter.pass(name)
       return
     }
     if (isKnown && first === 0) first = resolvedTs
     await sleep(clock, pollIntervalMs)
   }
-  tally.fail(name, `stuck at ${first} for ${maxWaitMs / 1000} s`)
+  reporter.fail(name, `stuck at ${first} for ${maxWaitMs / 1000} s`)
 }
 
 /** Stale reads: client-go reads at a past timestamp from any of three stores, without contacting the leader. */

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
 import { type ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
-import { commandPath, LastLines, maxStartMs, maxStopMs, startReady } from './ready-program.ts'
+import { commandPath, LogTail, maxStartMs, maxStopMs, startAndWaitForReady } from './ready-program.ts'
 
 const pollIntervalMs = 50
 
@@ -36,14 +36,14 @@ export class ClusterProcess {
 
   async start(clock: Clock): Promise<void> {
     const { nodeArgs = [], onUnexpectedExit, ...options } = this.options
-    const log = new LastLines()
-    const program = await startReady(this.name, [...nodeArgs, commandPath(), ...this.#args], log, clock, {
+    const log = new LogTail()
+    const program = await startAndWaitForReady(this.name, [...nodeArgs, commandPath(), ...this.#args], log, clock, {
       ...options,
       onSpawn: (spawned) => {
         this.#program = spawned
       },
     })
-    void program.ended.then(({ code, signal }) => {
+    void program.exited.then(({ code, signal }) => {
       if (this.#stopped === program) return
       onUnexpectedExit?.(new ProgramFailedError(this.name, `exited unexpectedly (${signal ?? code})\n${log.text}`))
     })
@@ -54,10 +54,10 @@ export class ClusterProcess {
    *
    * @returns the exit code or signal
    */
-  async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
+  async stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
     this.#stopped = this.#program
-    const end = await this.#program?.stop(signal, maxStopMs)
-    return String(end?.signal ?? end?.code ?? 'not started')
+    const status = await this.#program?.stop(signal, maxStopMs)
+    return String(status?.signal ?? status?.code ?? 'not started')
   }
 }
 
@@ -93,7 +93,7 @@ export class StrataCluster {
     const [pd, ...stores] = ports.map((port) => `127.0.0.1:${port}`)
     this.pdAddress = pd!
     this.#storeAddresses = stores
-    const config = ['--config', configOf(directory)]
+    const config = ['--config', configPathIn(directory)]
     this.#pd = new ClusterProcess('pd', ['pd', '--addr', pd!, '--data-dir', join(directory, 'pd'), ...config])
     this.stores = stores.map(
       (address, at) =>
@@ -110,7 +110,7 @@ export class StrataCluster {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-cluster-'))
     const cluster = new StrataCluster(directory, await freePorts(1 + options.storeCount), clock)
     try {
-      await writeFile(configOf(directory), options.config ?? '')
+      await writeFile(configPathIn(directory), options.config ?? '')
       await cluster.#pd.start(clock)
       for (const store of cluster.stores) await store.start(clock)
       const deadline = clock.now() + maxStartMs
@@ -151,14 +151,14 @@ export class StrataCluster {
    */
   async stop(): Promise<void> {
     for (const one of [...this.stores, this.#pd]) {
-      const end = await one.end('SIGTERM')
-      if (end !== '0') throw new ProgramFailedError(one.name, `unclean shutdown (${end})`)
+      const status = await one.stop('SIGTERM')
+      if (status !== '0') throw new ProgramFailedError(one.name, `unclean shutdown (${status})`)
     }
   }
 
   /** Kills the remaining processes and deletes the data. */
   async remove(): Promise<void> {
-    for (const one of [...this.stores, this.#pd]) await one.end('SIGKILL').catch(() => {})
+    for (const one of [...this.stores, this.#pd]) await one.stop('SIGKILL').catch(() => {})
     await rm(this.directory, { recursive: true, force: true })
   }
 
@@ -182,6 +182,6 @@ export function voterCount({ peers, pending_peers = [] }: PdRegion): number {
   return peers.filter(({ role_name }) => role_name === 'Voter').length - pending_peers.length
 }
 
-function configOf(directory: string): string {
+function configPathIn(directory: string): string {
   return join(directory, 'stores.toml')
 }

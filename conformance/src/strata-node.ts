@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import { type ChildProgram, type ExitStatus, ProgramFailedError } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
-import { commandPath, LastLines, maxStopMs, startReady } from './ready-program.ts'
+import { commandPath, LogTail, maxStopMs, startAndWaitForReady } from './ready-program.ts'
 
 export interface StrataNodeOptions {
   /** Where the temporary data directory is created. Default: the system's temporary directory. */
@@ -31,7 +31,7 @@ export class StrataNode {
   readonly dataDir: string
   private readonly directory: string
   private readonly options: StrataNodeOptions
-  private readonly log = new LastLines()
+  private readonly log = new LogTail()
   private process: ChildProgram | undefined
 
   private constructor(directory: string, ports: readonly number[], options: StrataNodeOptions) {
@@ -49,7 +49,7 @@ export class StrataNode {
     const directory = await mkdtemp(join(options.parentDir ?? tmpdir(), 'stratakv-'))
     const node = new StrataNode(directory, await freePorts(3), options)
     try {
-      await node.writeAddresses()
+      await node.writeConfig()
       await node.restart()
     } catch (error) {
       await node.remove()
@@ -70,7 +70,7 @@ export class StrataNode {
   /** Starts the process again on the same directory and ports. Resolves when the node reports that it is ready. */
   async restart(clock: Clock = systemClock()): Promise<void> {
     const args = [...(this.options.nodeArgs ?? []), ...this.arguments()]
-    this.process = await startReady('stratakv server', args, this.log, clock)
+    this.process = await startAndWaitForReady('stratakv server', args, this.log, clock)
   }
 
   /** Kills the process with SIGKILL, so nothing is flushed. */
@@ -96,7 +96,7 @@ export class StrataNode {
     return join(this.directory, 'node.toml')
   }
 
-  private async writeAddresses(): Promise<void> {
+  private async writeConfig(): Promise<void> {
     const server = `addr = "${this.storeAddress}"\nstatus-addr = "${this.statusAddress}"\n`
     const { config = '' } = this.options
     await writeFile(this.configPath, `[server]\n${server}[embedded-pd]\naddr = "${this.pdAddress}"\n${config}`)

@@ -12,12 +12,12 @@ export class TimestampChecker {
   readonly #clock: Clock
   readonly #clients: readonly { readonly rpc: Rpc; readonly client: PdClient }[]
   readonly #seen = new Set<Timestamp>()
-  readonly #faults: string[] = []
+  readonly #violations: string[] = []
   readonly #done: Promise<unknown>
-  #greatest: Timestamp = 0n
+  #maxTimestamp: Timestamp = 0n
   #lastResponseAt: number
   #longestGapMs = 0
-  #isOver = false
+  #isStopped = false
 
   constructor(endpoints: readonly string[], clock: Clock, pauseMs = 5) {
     this.#clock = clock
@@ -35,8 +35,8 @@ export class TimestampChecker {
   }
 
   /** Descriptions of the violations found so far. */
-  get faults(): readonly string[] {
-    return this.#faults
+  get violations(): readonly string[] {
+    return this.#violations
   }
 
   /** Longest time without a timestamp, ms. */
@@ -45,7 +45,7 @@ export class TimestampChecker {
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true
+    this.#isStopped = true
     await this.#done
     for (const { client, rpc } of this.#clients) {
       client.close()
@@ -54,25 +54,25 @@ export class TimestampChecker {
   }
 
   async #request(client: PdClient, pauseMs: number): Promise<void> {
-    while (!this.#isOver) {
-      const greatestBefore = this.#greatest
+    while (!this.#isStopped) {
+      const maxBeforeRequest = this.#maxTimestamp
       try {
-        this.#take(await client.timestamps(1), greatestBefore)
+        this.#record(await client.timestamps(1), maxBeforeRequest)
       } catch (error) {
         // Unavailability already shows up as a gap.
-        if (!(error instanceof PdUnavailableError)) this.#faults.push(String(error))
+        if (!(error instanceof PdUnavailableError)) this.#violations.push(String(error))
       }
       await sleep(this.#clock, pauseMs)
     }
   }
 
-  #take(timestamp: Timestamp, greatestBefore: Timestamp): void {
+  #record(timestamp: Timestamp, maxBeforeRequest: Timestamp): void {
     const now = this.#clock.now()
     this.#longestGapMs = Math.max(this.#longestGapMs, now - this.#lastResponseAt)
     this.#lastResponseAt = now
-    if (timestamp <= greatestBefore) this.#faults.push(`${timestamp} was returned after ${greatestBefore}`)
-    if (this.#seen.has(timestamp)) this.#faults.push(`${timestamp} was returned twice`)
+    if (timestamp <= maxBeforeRequest) this.#violations.push(`${timestamp} was returned after ${maxBeforeRequest}`)
+    if (this.#seen.has(timestamp)) this.#violations.push(`${timestamp} was returned twice`)
     this.#seen.add(timestamp)
-    if (timestamp > this.#greatest) this.#greatest = timestamp
+    if (timestamp > this.#maxTimestamp) this.#maxTimestamp = timestamp
   }
 }

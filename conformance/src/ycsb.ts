@@ -1,6 +1,6 @@
-import { type ApiSpace, serverConfig } from './api-space.ts'
+import { type ApiMode, serverConfig } from './api-mode.ts'
 import { runProgram } from './child-program.ts'
-import { onFreshNode, runChecks, type Suite, type SuiteContext } from './client-suites.ts'
+import { runChecks, type Suite, type SuiteContext, withFreshNode } from './client-suites.ts'
 import type { StrataNode } from './strata-node.ts'
 
 export type Api = 'raw' | 'txn'
@@ -34,7 +34,7 @@ export interface YcsbOutcome {
 }
 
 /** Reads the summary; undefined when go-ycsb printed none. */
-export function readOutcome(lines: readonly string[]): YcsbOutcome | undefined {
+export function parseOutcome(lines: readonly string[]): YcsbOutcome | undefined {
   const total = lines.findLast((line) => line.startsWith('TOTAL'))
   const [, seconds, count, ops] = /Takes\(s\): ([\d.]+), Count: (\d+), OPS: ([\d.]+)/.exec(total ?? '') ?? []
   if (seconds === undefined || count === undefined || ops === undefined) return undefined
@@ -85,26 +85,26 @@ async function runYcsb(
     maxRunMs,
   )
   const check = `${suite}/${step.check}`
-  const outcome = readOutcome(lines)
+  const outcome = parseOutcome(lines)
   if (code !== 0 || !outcome) {
     const end = timedOut ? 'timed out' : `exited with ${signal ?? code}`
-    context.tally.fail(check, `go-ycsb ${end}: ${lines.slice(-3).join(' | ')}`)
+    context.reporter.fail(check, `go-ycsb ${end}: ${lines.slice(-3).join(' | ')}`)
     return
   }
   const unexpected = unexpectedErrors(api, outcome.errors)
   if (unexpected.length > 0) {
-    context.tally.fail(check, `${unexpected.length} failed operations, the first: ${unexpected[0]}`)
+    context.reporter.fail(check, `${unexpected.length} failed operations, the first: ${unexpected[0]}`)
     return
   }
   const conflicts = outcome.errors.length > 0 ? `, ${outcome.errors.length} conflicts` : ''
   const seconds = outcome.seconds.toFixed(1)
-  context.tally.pass(
+  context.reporter.pass(
     check,
     `${outcome.operationCount} operations in ${seconds} s, ${outcome.opsPerSecond}/s${conflicts}`,
   )
 }
 
-function runStep(workload: Workload, recordCount: number, operationCount: number, target?: number): YcsbStep {
+function createRunStep(workload: Workload, recordCount: number, operationCount: number, target?: number): YcsbStep {
   const { read, update, readmodifywrite } = workloads[workload]
   return {
     check: target === undefined ? `run-${workload}` : `run-${workload}-${longRunSeconds}-seconds`,
@@ -124,47 +124,52 @@ function runStep(workload: Workload, recordCount: number, operationCount: number
  * Loads the records, runs the four workloads, and verifies the records with a separate scan before and after, because
  * go-ycsb counts a missing row as a successful read.
  */
-function ycsbSuite(api: Api, space?: ApiSpace): Suite {
-  const name = space === undefined ? `ycsb-${api}` : `ycsb-${api}-${space.version}`
-  const spaceArgs = space === undefined ? [] : ['--api', space.version]
-  const spaceProperties = space === undefined ? {} : { 'tikv.apiversion': space.version }
+function ycsbSuite(api: Api, apiMode?: ApiMode): Suite {
+  const name = apiMode === undefined ? `ycsb-${api}` : `ycsb-${api}-${apiMode.version}`
+  const apiModeArgs = apiMode === undefined ? [] : ['--api', apiMode.version]
+  const apiModeProperties = apiMode === undefined ? {} : { 'tikv.apiversion': apiMode.version }
   return {
     name,
     languages: ['go'],
-    ...(space !== undefined && { slow: 'ycsb-raw sends the same requests, and raw-head-v2-keyspace uses API V2' }),
+    ...(apiMode !== undefined && {
+      slowReason: 'ycsb-raw sends the same requests, and raw-head-v2-keyspace uses API V2',
+    }),
     run: (context) =>
-      onFreshNode(
-        context.tally,
+      withFreshNode(
+        context.reporter,
         name,
         async (node) => {
           const recordCount = context.long ? 100_000 : 10_000
           const operationCount = context.long ? 100_000 : 2_000
           const verify = (after: string): Promise<void> =>
-            runChecks(context.tally, `${name}/${after}`, context.programs.get('clientsHead'), [
+            runChecks(context.reporter, `${name}/${after}`, context.programs.get('clientsHead'), [
               'verify',
-              ...['--pd', node.pdAddress, '--mode', api, '--records', String(recordCount), ...spaceArgs],
+              ...['--pd', node.pdAddress, '--mode', api, '--records', String(recordCount), ...apiModeArgs],
             ])
           await runYcsb(context, node, name, api, {
             check: 'load',
             command: 'load',
-            properties: { recordcount: recordCount, ...spaceProperties },
+            properties: { recordcount: recordCount, ...apiModeProperties },
           })
           await verify('after-load')
           for (const workload of Object.keys(workloads) as Workload[]) {
-            const step = runStep(workload, recordCount, operationCount)
-            await runYcsb(context, node, name, api, { ...step, properties: { ...step.properties, ...spaceProperties } })
+            const step = createRunStep(workload, recordCount, operationCount)
+            await runYcsb(context, node, name, api, {
+              ...step,
+              properties: { ...step.properties, ...apiModeProperties },
+            })
           }
           if (context.long && api === 'txn') {
             // Throttled to a rate that any machine sustains, so that the duration is predictable.
             const target = 200
-            await runYcsb(context, node, name, api, runStep('a', recordCount, target * longRunSeconds, target))
+            await runYcsb(context, node, name, api, createRunStep('a', recordCount, target * longRunSeconds, target))
           }
           await verify('after-runs')
           await node.stop()
           await node.restart()
           await verify('after-restart')
         },
-        space && { config: serverConfig(space) },
+        apiMode && { config: serverConfig(apiMode) },
       ),
   }
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { dataBytes, dataText, encodeEntry, toHex } from '../src/raft-engine/data.ts'
+import { dataBytes, encodeEntry, formatData, toHex } from '../src/raft-engine/data.ts'
 
 describe('generated data', () => {
   // The same vectors are in raft-engine-rs/src/data.rs.
@@ -12,8 +12,8 @@ describe('generated data', () => {
   })
 
   it('is written in scripts by its generator', () => {
-    expect(dataText({ kind: 'json', seed: 7, length: 300 })).toBe('json:7:300')
-    expect(dataText({ kind: 'bytes', bytes: Uint8Array.of(0, 255) })).toBe('x:00ff')
+    expect(formatData({ kind: 'json', seed: 7, length: 300 })).toBe('json:7:300')
+    expect(formatData({ kind: 'bytes', bytes: Uint8Array.of(0, 255) })).toBe('x:00ff')
   })
 
   it('becomes an entry with the fields that a node writes', () => {

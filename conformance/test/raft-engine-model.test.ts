@@ -45,7 +45,7 @@ describe('a comparison', () => {
   it('finds every difference', () => {
     expect(firstDifference(dump, dump)).toBeUndefined()
     expect(firstDifference(dump, [])).toContain('region 3 is missing')
-    expect(firstDifference([], dump)).toContain('should not be there')
+    expect(firstDifference([], dump)).toContain('unexpected region 3')
     expect(firstDifference(dump, after(append(5, 1, 3), { type: 'put', region: 3, key, value: key }))).toContain(
       'entry 6',
     )

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readOutcome, unexpectedErrors } from '../src/ycsb.ts'
+import { parseOutcome, unexpectedErrors } from '../src/ycsb.ts'
 
 const conflict = 'operation err: write conflict { txnStartTS=1, key=k }'
 const timeout = 'operation err: loadStore from PD failed'
@@ -13,11 +13,11 @@ const lines = [
 
 describe('go-ycsb output', () => {
   it('is read from the last summary', () => {
-    expect(readOutcome(lines)).toEqual({ seconds: 1.9, operationCount: 199, opsPerSecond: 104.7, errors: [conflict] })
+    expect(parseOutcome(lines)).toEqual({ seconds: 1.9, operationCount: 199, opsPerSecond: 104.7, errors: [conflict] })
   })
 
   it('without a summary is no outcome', () => {
-    expect(readOutcome(['Run finished, takes 2s'])).toBeUndefined()
+    expect(parseOutcome(['Run finished, takes 2s'])).toBeUndefined()
   })
 
   it('may hold conflicts of optimistic transactions, and no other failure', () => {

@@ -13,7 +13,7 @@ class AllocationError extends StrataError {
 }
 
 /** The allocation limit, in elements of any width: a base amount plus an amount per input byte. */
-const elementsFloor = 64 * 1024
+const baseElementLimit = 64 * 1024
 const elementsPerInputByte = 64
 
 /**
@@ -21,7 +21,7 @@ const elementsPerInputByte = 64
  */
 export interface AllocationGuard {
   /** Sets the limit for an input of this many bytes. */
-  expect(inputBytes: number): void
+  setInputSize(inputBytes: number): void
 }
 
 type Constructor = new (...args: never[]) => object
@@ -63,8 +63,8 @@ export function installAllocationGuard(): AllocationGuard {
     } as never
   }
   return {
-    expect(inputBytes) {
-      maxElementCount = elementsFloor + inputBytes * elementsPerInputByte
+    setInputSize(inputBytes) {
+      maxElementCount = baseElementLimit + inputBytes * elementsPerInputByte
     },
   }
 }

@@ -23,7 +23,7 @@ const maxInputBytes = 64 * 1024
  * Time without progress after which a decoder counts as hung. Inputs are a few kilobytes, so this is ample even on a
  * busy machine.
  */
-const hangMs = 20_000
+const hangTimeoutMs = 20_000
 /** Heap limit of a worker, about a hundred times what decoding small inputs needs. */
 const maxHeapMegabytes = 512
 
@@ -51,14 +51,14 @@ export function runTarget(
       const doneCount = Atomics.load(header, 0) >>> 0
       // Startup, which generates the seeds, does not count as a hang.
       if (doneCount !== 0 && doneCount === seen) {
-        settle({ kind: 'finding', input: current(), message: `timed out after ${hangMs} ms`, stack: '' })
+        settle({ kind: 'finding', input: current(), message: `timed out after ${hangTimeoutMs} ms`, stack: '' })
         return
       }
       seen = doneCount
       onProgress(doneCount)
-      timer = clock.after(hangMs, watch)
+      timer = clock.after(hangTimeoutMs, watch)
     }
-    let timer = clock.after(hangMs, watch)
+    let timer = clock.after(hangTimeoutMs, watch)
     worker.once('message', settle)
     worker.once('error', (error) =>
       settle({ kind: 'finding', input: current(), message: String(error), stack: String(error.stack) }),

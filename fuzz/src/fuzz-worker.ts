@@ -24,19 +24,19 @@ try {
       Atomics.add(header, 0, 1)
       header[1] = input.length
       current.set(input.length > current.length ? input.subarray(0, current.length) : input)
-      guard.expect(input.length)
+      guard.setInputSize(input.length)
     },
   })
   result = { kind: 'done', report }
 } catch (error) {
-  guard.expect(Number.POSITIVE_INFINITY)
+  guard.setInputSize(Number.POSITIVE_INFINITY)
   Error.stackTraceLimit = stackFrameCount
   const input = error instanceof FuzzFindingError ? error.input : current.slice(0, header[1])
-  result = { kind: 'finding', input, message: String(error), stack: stackOf(input) }
+  result = { kind: 'finding', input, message: String(error), stack: captureStack(input) }
 }
 parentPort!.postMessage(result)
 
-function stackOf(input: Uint8Array): string {
+function captureStack(input: Uint8Array): string {
   try {
     tryInput(target, input)
     return 'the input did not fail when rerun alone'

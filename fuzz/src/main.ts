@@ -36,16 +36,16 @@ async function main(): Promise<number> {
     process.stderr.write('--runs and --seed must be integers\n')
     return 2
   }
-  const chosen = targets.filter(
+  const selected = targets.filter(
     ({ name }) => positionals.length === 0 || positionals.some((each) => name.startsWith(each)),
   )
-  if (chosen.length === 0) {
+  if (selected.length === 0) {
     process.stderr.write('unknown target; --list shows all targets\n')
     return 2
   }
   print(`fuzz: seed ${seed}, ${runCount} inputs per target, Node ${process.versions.node}\n`)
   let findingCount = 0
-  for (const { name } of chosen) {
+  for (const { name } of selected) {
     const startedAt = clock.now()
     const result = await runTarget(clock, { targetName: name, seed, runCount }, (doneCount) => {
       if (process.stderr.isTTY) process.stderr.write(`  ${name}: ${doneCount} of ${runCount}\r`)
@@ -59,12 +59,12 @@ async function main(): Promise<number> {
       continue
     }
     findingCount++
-    const file = await keep(name, result.input)
+    const file = await saveToCorpus(name, result.input)
     print(`FINDING ${name}: ${result.message}\n${result.stack}\n`)
     print(`  the input is in ${file}; keep it in the corpus once it is rejected properly (see fuzz/README.md)\n`)
     print(`  replay: npm run fuzz -- ${name} --runs ${runCount} --seed ${seed}\n`)
   }
-  print(`fuzz: ${chosen.length - findingCount} passed, ${findingCount} failed\n`)
+  print(`fuzz: ${selected.length - findingCount} passed, ${findingCount} failed\n`)
   return findingCount === 0 ? 0 : 1
 }
 
@@ -73,7 +73,7 @@ function print(text: string): 0 {
   return 0
 }
 
-async function keep(target: string, input: Uint8Array): Promise<string> {
+async function saveToCorpus(target: string, input: Uint8Array): Promise<string> {
   const directory = join('fuzz', 'corpus', ...target.split('/'))
   await mkdir(directory, { recursive: true })
   let hash = 0x811c9dc5

@@ -4,7 +4,7 @@ import { chmod, mkdir, readdir, readFile, rename, stat, utimes, writeFile } from
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundlePages } from '../dashboard/bundle.mjs'
-import { lineTable } from './line-table.mjs'
+import { buildLineTable } from './line-table.mjs'
 
 const packageDirectory = import.meta.dirname
 const root = join(packageDirectory, '..', '..')
@@ -16,12 +16,12 @@ const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 const external = ['classic-level', '@datadog/pprof']
 
 /** Defines `require`, which ES modules lack. CommonJS dependencies use it to load Node's built-in modules. */
-const banner = `import { createRequire as createRequireOfBundle } from 'node:module'
-const require = createRequireOfBundle(import.meta.url)`
+const banner = `import { createRequire as bundleCreateRequire } from 'node:module'
+const require = bundleCreateRequire(import.meta.url)`
 
 /** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the bundle */
 export async function bundleCommand() {
-  if (await isCurrent()) return output
+  if (await isUpToDate()) return output
   const startedAt = new Date()
   const { build } = await import('esbuild')
   const { metafile, outputFiles } = await build({
@@ -45,7 +45,8 @@ export async function bundleCommand() {
   const inputs = [...Object.keys(metafile.inputs), ...site, relative(root, join(packageDirectory, 'line-table.mjs'))]
   for (const { path, contents, text } of outputFiles) {
     await replaceFile(path, contents)
-    if (path === `${output}.map`) await replaceFile(`${output}.lines`, lineTable(text, relative(root, dirname(path))))
+    if (path === `${output}.map`)
+      await replaceFile(`${output}.lines`, buildLineTable(text, relative(root, dirname(path))))
   }
   await chmod(output, 0o755)
   // Backdate the bundle to the start of the build, so that a source edited during the build triggers a rebuild.
@@ -57,19 +58,19 @@ export async function bundleCommand() {
 
 /** Replaces a file atomically, because another process may be running or building the bundle concurrently. */
 async function replaceFile(path, contents) {
-  const partial = `${path}.${process.pid}`
+  const temporaryPath = `${path}.${process.pid}`
   await mkdir(dirname(path), { recursive: true })
-  await writeFile(partial, contents)
-  await rename(partial, path)
+  await writeFile(temporaryPath, contents)
+  await rename(temporaryPath, path)
 }
 
 /** True when the bundle exists and is newer than this file and all its sources. */
-async function isCurrent() {
+async function isUpToDate() {
   try {
     const inputs = JSON.parse(await readFile(inputsFile, 'utf8')).map((path) => join(root, path))
     const { mtimeMs } = await stat(output)
-    const written = await Promise.all([...inputs, import.meta.filename].map(async (path) => (await stat(path)).mtimeMs))
-    return written.every((time) => time <= mtimeMs)
+    const mtimes = await Promise.all([...inputs, import.meta.filename].map(async (path) => (await stat(path)).mtimeMs))
+    return mtimes.every((time) => time <= mtimeMs)
   } catch (error) {
     if (error.code === 'ENOENT') return false
     throw error

@@ -13,20 +13,20 @@ const digits = new Map(
  * @param {string} mapText a version 3 source map
  * @param {string} directory the directory of the map, relative to the repository root
  */
-export function lineTable(mapText, directory) {
+export function buildLineTable(mapText, directory) {
   const { sources, mappings } = JSON.parse(mapText)
   const lines = mappings.split(';')
   const table = new Uint32Array(lines.length)
   // Every field except the column is a delta from the previous segment, even across lines.
   let [source, line] = [0, 0]
-  for (const [at, segments] of lines.entries()) {
-    for (const [order, segment] of segments.split(',').entries()) {
-      const [, sourceStep, lineStep] = decodeVlq(segment)
-      if (sourceStep === undefined) continue
-      source += sourceStep
-      line += lineStep
+  for (const [bundleLine, segments] of lines.entries()) {
+    for (const [segmentIndex, segment] of segments.split(',').entries()) {
+      const [, sourceDelta, lineDelta] = decodeVlq(segment)
+      if (sourceDelta === undefined) continue
+      source += sourceDelta
+      line += lineDelta
       // The first segment may be carried over from the previous line.
-      if (order <= 1 && line < 0xffff) table[at] = source * 0x10000 + line + 1
+      if (segmentIndex <= 1 && line < 0xffff) table[bundleLine] = source * 0x10000 + line + 1
     }
   }
   const names = sources.map((name) => relative('.', join(directory, name)))

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
-import { changesOf, withBug } from './bugs/plant.ts'
+import { applyPlantedBug, codeChangesOf } from './bugs/plant.ts'
 import type { PlantedBug } from './bugs/planted-bugs.ts'
 import { injectLimits, tinyLimits } from './limits.ts'
 
@@ -14,7 +14,7 @@ const root = join(import.meta.dirname, '..', '..')
  * @throws Error if a file or pattern to be changed is not in the bundle
  */
 export async function bundleWorker(outfile: string, bug: PlantedBug | undefined): Promise<void> {
-  const files = [...Object.keys(tinyLimits), ...(bug === undefined ? [] : changesOf(bug).map(({ file }) => file))]
+  const files = [...Object.keys(tinyLimits), ...(bug === undefined ? [] : codeChangesOf(bug).map(({ file }) => file))]
   const pending = new Map(files.map((file) => [join(root, 'packages', file), file]))
   const rewrite: Plugin = {
     name: 'rewrite',
@@ -24,7 +24,10 @@ export async function bundleWorker(outfile: string, bug: PlantedBug | undefined)
         if (file === undefined) return undefined
         pending.delete(path)
         const source = await readFile(path, 'utf8')
-        return { loader: 'ts', contents: injectLimits(file, bug === undefined ? source : withBug(file, source, bug)) }
+        return {
+          loader: 'ts',
+          contents: injectLimits(file, bug === undefined ? source : applyPlantedBug(file, source, bug)),
+        }
       })
     },
   }

@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
-import { huntBugs } from './bugs/hunt.ts'
+import { detectPlantedBugs } from './bugs/detect-bugs.ts'
 import { type PlantedBug, plantedBugs } from './bugs/planted-bugs.ts'
-import { keepSeed, keptSeeds, revision, type SeedRun } from './kept-seeds.ts'
+import { gitRevision, loadRegressionSeeds, type SeedRun, saveRegressionSeed } from './regression-seeds.ts'
 import type { SeedOptions, SeedReport } from './run-seed.ts'
 import { cpuSeconds, SeedRunner } from './seed-runner.ts'
 
@@ -22,24 +22,28 @@ const usage = `npm run sim -- [options]
   --log           print the seed's settings and the stores' logs on standard error`
 
 async function main(args: string[]): Promise<number> {
-  const [text, flag, list] = [{ type: 'string' }, { type: 'boolean' }, { type: 'string', multiple: true }] as const
+  const [stringOption, booleanOption, listOption] = [
+    { type: 'string' },
+    { type: 'boolean' },
+    { type: 'string', multiple: true },
+  ] as const
   const { values } = parseArgs({
     args,
     options: {
-      seed: text,
-      seeds: text,
-      seconds: text,
-      kept: flag,
-      'keep-going': flag,
-      feature: list,
-      without: list,
-      only: flag,
-      fault: text,
-      rounds: text,
-      bug: text,
-      bugs: flag,
-      log: flag,
-      help: flag,
+      seed: stringOption,
+      seeds: stringOption,
+      seconds: stringOption,
+      kept: booleanOption,
+      'keep-going': booleanOption,
+      feature: listOption,
+      without: listOption,
+      only: booleanOption,
+      fault: stringOption,
+      rounds: stringOption,
+      bug: stringOption,
+      bugs: booleanOption,
+      log: booleanOption,
+      help: booleanOption,
     },
   })
   if (values.help) {
@@ -50,13 +54,13 @@ async function main(args: string[]): Promise<number> {
     const other = Object.keys(values).find((name) => !names.includes(name))
     if (other !== undefined) throw new Error(`--${other} has no effect with --${names[0]}; remove it`)
   }
-  const first = positiveInteger('--seed', values.seed)
-  const count = positiveInteger('--seeds', values.seeds)
-  const seconds = positiveInteger('--seconds', values.seconds)
+  const first = parsePositiveInteger('--seed', values.seed)
+  const count = parsePositiveInteger('--seeds', values.seeds)
+  const seconds = parsePositiveInteger('--seconds', values.seconds)
   if (values.bugs) {
     allowOnly('bugs', 'bug', 'seed', 'seeds')
-    const bugs = values.bug?.split(',').map(bugNamed) ?? plantedBugs
-    const missed = await huntBugs(bugs, { firstSeed: first ?? 1, maxSeedCount: count ?? 500 }, console.log)
+    const bugs = values.bug?.split(',').map(getBug) ?? plantedBugs
+    const missed = await detectPlantedBugs(bugs, { firstSeed: first ?? 1, maxSeedCount: count ?? 500 }, console.log)
     console.log(missed.length === 0 ? `\nall ${bugs.length} bugs caught` : `\nnot caught: ${missed.join(', ')}`)
     return missed.length === 0 ? 0 : 1
   }
@@ -66,7 +70,7 @@ async function main(args: string[]): Promise<number> {
     without: values.without?.flatMap((names) => names.split(',')),
     only: values.only,
     fault: values.fault,
-    roundCount: positiveInteger('--rounds', values.rounds),
+    roundCount: parsePositiveInteger('--rounds', values.rounds),
   }
   function* newSeeds(): Iterable<SeedRun> {
     const start = first ?? randomInt(1, 2 ** 31)
@@ -74,40 +78,40 @@ async function main(args: string[]): Promise<number> {
     const deadline = performance.now() + (seconds ?? Infinity) * 1000
     for (let seed = start; seed < end && performance.now() < deadline; seed++) yield { seed, options }
   }
-  const bug = values.bug === undefined ? undefined : bugNamed(values.bug)
+  const bug = values.bug === undefined ? undefined : getBug(values.bug)
   const runner = new SeedRunner({ bug })
   const reports: SeedReport[] = []
   let failedCount = 0
   try {
-    for (const run of values.kept ? keptSeeds() : newSeeds()) {
+    for (const run of values.kept ? loadRegressionSeeds() : newSeeds()) {
       const result = await runner.run(run.seed, { ...run.options, log: values.log })
       if ('digest' in result && result.violations.length === 0) {
         reports.push(result)
-        console.log(`seed ${run.seed}: clean, ${summaryOf(result)}`)
+        console.log(`seed ${run.seed}: clean, ${formatSummary(result)}`)
         continue
       }
       failedCount++
-      console.log(`seed ${run.seed}: FAILED${'digest' in result ? `, ${summaryOf(result)}` : ''}`)
+      console.log(`seed ${run.seed}: FAILED${'digest' in result ? `, ${formatSummary(result)}` : ''}`)
       for (const violation of result.violations.slice(0, 5)) console.log(`  ${violation}`)
-      console.log(`  commit ${revision()}; replay: ${replayCommand(run, bug)}`)
-      if (bug === undefined && !values.kept) console.log(`  kept as ${keepSeed(run, result.violations[0]!)}`)
+      console.log(`  commit ${gitRevision()}; replay: ${formatReplayCommand(run, bug)}`)
+      if (bug === undefined && !values.kept) console.log(`  kept as ${saveRegressionSeed(run, result.violations[0]!)}`)
       if (!values['keep-going']) break
     }
   } finally {
     await runner.close()
   }
-  console.log(totalsOf(reports, failedCount))
+  console.log(formatTotals(reports, failedCount))
   return failedCount === 0 ? 0 : 1
 }
 
-function bugNamed(name: string): PlantedBug {
+function getBug(name: string): PlantedBug {
   const bug = plantedBugs.find((each) => each.name === name)
   if (bug === undefined)
     throw new Error(`unknown bug ${name}; use one of ${plantedBugs.map((each) => each.name).join(', ')}`)
   return bug
 }
 
-function positiveInteger(name: string, given: string | undefined): number | undefined {
+function parsePositiveInteger(name: string, given: string | undefined): number | undefined {
   if (given === undefined) return undefined
   const value = Number(given)
   if (!Number.isSafeInteger(value) || value < 1)
@@ -115,23 +119,23 @@ function positiveInteger(name: string, given: string | undefined): number | unde
   return value
 }
 
-function replayCommand({ seed, options }: SeedRun, bug: PlantedBug | undefined): string {
+function formatReplayCommand({ seed, options }: SeedRun, bug: PlantedBug | undefined): string {
   const { features, without, only, fault, roundCount } = options
   const flags = { seed, feature: features, without, fault: fault && `"${fault}"`, rounds: roundCount, bug: bug?.name }
   const given = Object.entries(flags).filter(([, value]) => value !== undefined)
   return `npm run sim -- ${given.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
 }
 
-function summaryOf({ features, simulatedMs, calls, messageCount, digest }: SeedReport): string {
+function formatSummary({ features, simulatedMs, calls, messageCount, digest }: SeedReport): string {
   return (
     `${Math.round(simulatedMs / 1000)} s, ${calls.done} operations (${calls.failed} failed, ${calls.unknown} unknown), ` +
     `${messageCount} messages, digest ${digest.toString(16)}; ${features.join(',')}`
   )
 }
 
-function totalsOf(reports: readonly SeedReport[], failedCount: number): string {
+function formatTotals(reports: readonly SeedReport[], failedCount: number): string {
   const sum = (of: (report: SeedReport) => number) => reports.reduce((all, report) => all + of(report), 0)
-  const tally = (kind: 'faults' | 'events') => {
+  const formatCounts = (kind: 'faults' | 'events') => {
     const names = new Set(reports.flatMap((report) => [...report[kind].keys()]))
     const counts = [...names].sort().map((name) => ({ name, count: sum((report) => report[kind].get(name) ?? 0) }))
     const total = counts.reduce((all, { count }) => all + count, 0)
@@ -142,8 +146,8 @@ function totalsOf(reports: readonly SeedReport[], failedCount: number): string {
     `${reports.length} seeds clean, ${failedCount} failed, ${rate.toFixed(1)} seeds per CPU-minute. In the clean seeds:`,
     `${(sum((each) => each.simulatedMs) / 3_600_000).toFixed(2)} simulated hours, ${sum((each) => each.snapshotCount)} Raft snapshots`,
     `${sum(({ calls }) => calls.done)} operations succeeded, ${sum(({ calls }) => calls.failed)} failed, ${sum(({ calls }) => calls.unknown)} with unknown outcome`,
-    tally('faults'),
-    tally('events'),
+    formatCounts('faults'),
+    formatCounts('events'),
   ].join('\n  ')
 }
 

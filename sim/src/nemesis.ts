@@ -1,5 +1,5 @@
 import { randomBelow, type SeededRandom } from '@stratakv/core'
-import type { FeatureContext, FeatureParts } from './features/feature.ts'
+import type { FeatureContext, FeatureInstance } from './features/feature.ts'
 import { pick } from './pick.ts'
 import { healthyDisk } from './world/machine-disk.ts'
 import { boundaryKey } from './world/region-keys.ts'
@@ -11,13 +11,18 @@ export class Nemesis {
   /** Number of injected faults, by name. */
   readonly faults = new Map<string, number>()
   readonly events = new Map<string, number>()
-  readonly #features: readonly FeatureParts[]
-  readonly #only: string | undefined
+  readonly #features: readonly FeatureInstance[]
+  readonly #onlyFault: string | undefined
 
   /** @param onlyFault if set, only the fault with this name is injected */
-  constructor(cluster: SimulatedCluster, random: SeededRandom, features: readonly FeatureParts[], only?: string) {
+  constructor(
+    cluster: SimulatedCluster,
+    random: SeededRandom,
+    features: readonly FeatureInstance[],
+    onlyFault?: string,
+  ) {
     this.#features = features
-    this.#only = only
+    this.#onlyFault = onlyFault
     const splitKeys = () => {
       const keys = (['raw', 'txn'] as const).flatMap((mode) =>
         features
@@ -36,10 +41,10 @@ export class Nemesis {
   }
 
   /** Injects a fault and advances time. With probability 1/3, the fault is not healed before the next round. */
-  async round(): Promise<void> {
+  async runRound(): Promise<void> {
     const { random } = this.context
     const families = this.#features
-      .map((each) => (each.faults?.(this.context) ?? []).filter(({ name }) => name === (this.#only ?? name)))
+      .map((each) => (each.faults?.(this.context) ?? []).filter(({ name }) => name === (this.#onlyFault ?? name)))
       .filter((faults) => faults.length > 0)
     if (families.length > 0) {
       const { name, run } = pick(random, pick(random, families))
@@ -47,10 +52,10 @@ export class Nemesis {
       this.context.cluster.logger.info(`fault: ${name}`)
       await run()
     }
-    await this.passTime(randomBelow(random, 4000))
+    await this.advanceTime(randomBelow(random, 4000))
     if (randomBelow(random, 3) > 0) {
       this.heal()
-      await this.passTime(randomBelow(random, 3000))
+      await this.advanceTime(randomBelow(random, 3000))
     }
   }
 
@@ -66,7 +71,7 @@ export class Nemesis {
     }
   }
 
-  async passTime(ms: number): Promise<void> {
+  async advanceTime(ms: number): Promise<void> {
     const { cluster, random } = this.context
     const untilMs = cluster.clock.now() + ms
     while (cluster.clock.now() < untilMs) {

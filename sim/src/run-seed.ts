@@ -14,14 +14,14 @@ import { findStuckCommands } from './check/commands.ts'
 import { findFlowControlProblem } from './check/flow-control.ts'
 import { findReplicaMismatch } from './check/replicas.ts'
 import { allFeatures } from './features/all.ts'
-import { drawFeatures, type FeatureChoice } from './features/draw.ts'
-import type { FeatureParts } from './features/feature.ts'
+import type { FeatureInstance } from './features/feature.ts'
+import { type FeatureSelection, selectFeatures } from './features/select-features.ts'
 import { Nemesis } from './nemesis.ts'
 import { runClient, type Workload } from './workload/workload.ts'
 import { simulatedKeyspace } from './world/region-keys.ts'
 import { SimulatedCluster, type SimulatedClusterOptions } from './world/simulated-cluster.ts'
 
-export interface SeedOptions extends FeatureChoice {
+export interface SeedOptions extends FeatureSelection {
   /** Number of rounds per seed; each round injects one fault. Default: 3. */
   readonly roundCount?: number | undefined
   /** The only fault to inject, by its name in the report. Default: any. */
@@ -65,11 +65,11 @@ const maxThrottledMs = 60_000
  */
 export async function runSeed(seed: number, options: SeedOptions, onProgress = () => {}): Promise<SeedReport> {
   const random = seededRandom(seed)
-  const drawn = drawFeatures(allFeatures, random.fork('features'), options)
-  const names = new Set(drawn.map(({ name }) => name))
-  const features = drawn.map((feature) => feature.create(random.fork(`feature ${feature.name}`), names))
+  const selected = selectFeatures(allFeatures, random.fork('features'), options)
+  const names = new Set(selected.map(({ name }) => name))
+  const features = selected.map((feature) => feature.create(random.fork(`feature ${feature.name}`), names))
   const logger = options.log === true ? stderrLogger(() => cluster.clock.now()) : silentLogger()
-  const settings = clusterOptions(features, logger)
+  const settings = mergeClusterOptions(features, logger)
   const cluster: SimulatedCluster = new SimulatedCluster(random.fork('cluster'), settings)
   logger.info('settings', { features: [...names].join(), settings: JSON.stringify(settings) })
   const reportProgress = () => {
@@ -82,7 +82,7 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
   try {
     await simulate(nemesis, features, random.fork('clients'), options, violations)
   } catch (error) {
-    violations.push(`the run did not finish: ${describe(error)}`)
+    violations.push(`the run did not finish: ${describeError(error)}`)
   }
   violations.unshift(...observedViolations(cluster))
   const report = {
@@ -91,13 +91,13 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
     simulatedMs: Math.round(cluster.clock.now()),
     faults: nemesis.faults,
     events: nemesis.events,
-    calls: sum(features.flatMap((feature) => feature.workloads ?? [])),
+    calls: sumCounts(features.flatMap((feature) => feature.workloads ?? [])),
     messageCount: cluster.network.sentCount,
     snapshotCount: cluster.links.snapshotCount,
-    digest: cluster.wire.digest,
+    digest: cluster.raftChecker.digest,
     violations,
   }
-  cluster.end()
+  cluster.shutdown()
   if (options.fault !== undefined && nemesis.faults.size === 0 && violations.length === 0) {
     throw new Error(
       `no feature of seed ${seed} has the fault "${options.fault}"; check the name, and force its feature`,
@@ -106,15 +106,15 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
   return report
 }
 
-function clusterOptions(features: readonly FeatureParts[], logger: Logger): SimulatedClusterOptions {
+function mergeClusterOptions(features: readonly FeatureInstance[], logger: Logger): SimulatedClusterOptions {
   let options: SimulatedClusterOptions = {
     storeCount: 3,
     pdCount: 1,
     maxDrift: 0,
     logger,
     limits: {},
-    config: fastStore,
-    placement: fastPlacement,
+    config: acceleratedStoreConfig,
+    placement: acceleratedPlacementConfig,
   }
   for (const { cluster } of features) {
     const config = { ...options.config, ...cluster?.config }
@@ -135,7 +135,7 @@ function stderrLogger(now: () => number): Logger {
 
 async function simulate(
   nemesis: Nemesis,
-  features: readonly FeatureParts[],
+  features: readonly FeatureInstance[],
   random: SeededRandom,
   { roundCount = 3 }: SeedOptions,
   violations: string[],
@@ -148,54 +148,60 @@ async function simulate(
   for (const machine of cluster.machines) {
     machine.start()
     // The first store bootstraps the cluster, and the others join it.
-    await until(cluster, maxStartMs, async () =>
+    await waitUntilNoProblem(cluster, maxStartMs, async () =>
       machine.running === undefined ? `${machine.host} is not up` : undefined,
     )
   }
   // Open the keyspace, as the first API V2 client would. PD then splits regions at the keyspace boundaries.
   if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), maxStartMs)
-  await until(cluster, maxStartMs, () => findReplicaMismatch(cluster))
+  await waitUntilNoProblem(cluster, maxStartMs, () => findReplicaMismatch(cluster))
   for (const feature of features) await feature.prepare?.(context)
   const first = cluster.addClient()
   for (const workload of workloads) await clock.settle(workload.prepare(first.client), maxStartMs)
-  let isOver = false
+  let shouldStop = false
   const running = workloads.flatMap((workload) =>
     Array.from({ length: workload.clientCount }, (_, at) => at + 1).flatMap((id) => {
-      const { client, clock: own } = cluster.addClient()
-      return Array.from({ length: workload.concurrency ?? 1 }, (_, lane) => {
-        const actor = { id, lane, client, clock: own, random: random.fork(`${workload.name} ${id} ${lane}`) }
-        return runClient(workload, actor, () => isOver).catch((error: unknown) => {
-          violations.push(`a client of ${workload.name} failed unexpectedly: ${describe(error)}`)
+      const { client, clock: clientClock } = cluster.addClient()
+      return Array.from({ length: workload.concurrency ?? 1 }, (_, loopIndex) => {
+        const actor = {
+          id,
+          loopIndex,
+          client,
+          clock: clientClock,
+          random: random.fork(`${workload.name} ${id} ${loopIndex}`),
+        }
+        return runClient(workload, actor, () => shouldStop).catch((error: unknown) => {
+          violations.push(`a client of ${workload.name} failed unexpectedly: ${describeError(error)}`)
         })
       })
     }),
   )
-  await nemesis.passTime(faultFreeMs)
+  await nemesis.advanceTime(faultFreeMs)
   for (let round = 0; round < roundCount && violations.length + observedViolations(cluster).length === 0; round++)
-    await nemesis.round()
+    await nemesis.runRound()
   nemesis.heal()
   for (const feature of features) await feature.finish?.(context)
-  await until(cluster, maxStartMs, async () => {
+  await waitUntilNoProblem(cluster, maxStartMs, async () => {
     const down = cluster.machines.find(({ running }) => running === undefined)
     return down && `${down.host} did not start`
   })
   await clock.advance(faultFreeMs)
-  isOver = true
+  shouldStop = true
   await clock.settle(Promise.all(running), maxCallMs)
-  await until(cluster, maxCommandMs, () => findStuckCommands(cluster))
+  await waitUntilNoProblem(cluster, maxCommandMs, () => findStuckCommands(cluster))
   for (const workload of workloads) {
     while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), maxCallMs)));
     violations.push(...(await clock.settle(workload.check(first.client), maxCallMs)))
   }
   // Skip the remaining checks after a violation: diverged replicas never converge, so waiting would only time out.
   if (violations.length > 0) return
-  await until(cluster, maxConvergeMs, () => findReplicaMismatch(cluster))
-  await until(cluster, maxThrottledMs, () => findFlowControlProblem(cluster))
+  await waitUntilNoProblem(cluster, maxConvergeMs, () => findReplicaMismatch(cluster))
+  await waitUntilNoProblem(cluster, maxThrottledMs, () => findFlowControlProblem(cluster))
   for (const feature of features) violations.push(...((await feature.check?.(context)) ?? []))
 }
 
 /** Advances time until `findProblem` returns `undefined`. @throws Error with the last problem, on timeout */
-async function until(
+async function waitUntilNoProblem(
   cluster: SimulatedCluster,
   maxMs: number,
   findProblem: () => Promise<string | undefined>,
@@ -218,7 +224,11 @@ async function until(
 /** Returns the violations that the continuous checks have found so far. */
 function observedViolations(cluster: SimulatedCluster): string[] {
   const timestamp = cluster.timestamps.violation()
-  return [...cluster.wire.violations, ...unexpectedFailures(cluster), ...(timestamp === undefined ? [] : [timestamp])]
+  return [
+    ...cluster.raftChecker.violations,
+    ...unexpectedFailures(cluster),
+    ...(timestamp === undefined ? [] : [timestamp]),
+  ]
 }
 
 /** Describes the process failures that no injected fault explains. */
@@ -226,7 +236,7 @@ function unexpectedFailures(cluster: SimulatedCluster): string[] {
   return [...cluster.machines, ...cluster.pdMachines].flatMap(({ host, failures }) =>
     failures
       .filter((error) => !isInjected(error))
-      .map((error) => `${host} failed without an injected fault: ${describe(error)}`),
+      .map((error) => `${host} failed without an injected fault: ${describeError(error)}`),
   )
 }
 
@@ -239,13 +249,13 @@ function isInjected(error: unknown): boolean {
   return isInjected(error.cause)
 }
 
-function describe(error: unknown): string {
+function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  const cause = error.cause === undefined ? '' : ` <- ${describe(error.cause)}`
+  const cause = error.cause === undefined ? '' : ` <- ${describeError(error.cause)}`
   return `${error.stack ?? error.message}${cause}`
 }
 
-function sum(workloads: readonly Workload[]): SeedReport['calls'] {
+function sumCounts(workloads: readonly Workload[]): SeedReport['calls'] {
   const all = { done: 0, failed: 0, unknown: 0 }
   for (const { counts } of workloads) {
     all.done += counts.done
@@ -255,7 +265,7 @@ function sum(workloads: readonly Workload[]): SeedReport['calls'] {
   return all
 }
 
-const fastPlacement = {
+const acceleratedPlacementConfig = {
   maxReplicas: 3,
   splitMergeIntervalMs: 8000,
   maxStoreDownTimeMs: 30_000,
@@ -267,7 +277,7 @@ const fastPlacement = {
  * Store settings with accelerated timers: elections in 1 to 2 s, region heartbeats every second, and log compaction
  * after few entries.
  */
-const fastStore = {
+const acceleratedStoreConfig = {
   'storage.engine': 'level',
   // Cache sizes are derived from this limit. Its default depends on the host, which would make seeds irreproducible.
   'memory-usage-limit': GiB(1),

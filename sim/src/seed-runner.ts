@@ -8,7 +8,7 @@ import { bundleWorker } from './bundle.ts'
 import type { SeedOptions, SeedReport } from './run-seed.ts'
 
 /** Directory for the bundle. It is inside the repository, so that the bundle can resolve its external packages. */
-const cache = join(import.meta.dirname, '..', '..', 'node_modules', '.cache')
+const cacheDirectory = join(import.meta.dirname, '..', '..', 'node_modules', '.cache')
 const pollIntervalMs = 200
 
 /** A seed that crashed or livelocked has no report, only a violation. */
@@ -50,7 +50,7 @@ export class SeedRunner {
   async run(seed: number, options: SeedOptions): Promise<SeedResult> {
     this.#worker ??= await this.#start()
     const livelock = new AbortController()
-    const watchdog = this.#watch(livelock)
+    const watchdog = this.#startWatchdog(livelock)
     let result: SeedResult | Error
     try {
       this.#worker.postMessage({ seed, options })
@@ -73,8 +73,8 @@ export class SeedRunner {
   }
 
   async #start(): Promise<Worker> {
-    await mkdir(cache, { recursive: true })
-    const directory = await mkdtemp(join(cache, 'sim-'))
+    await mkdir(cacheDirectory, { recursive: true })
+    const directory = await mkdtemp(join(cacheDirectory, 'sim-'))
     try {
       const path = join(directory, 'worker.mjs')
       await bundleWorker(path, this.#options.bug)
@@ -86,7 +86,7 @@ export class SeedRunner {
     }
   }
 
-  #watch(livelock: AbortController): NodeJS.Timeout {
+  #startWatchdog(livelock: AbortController): NodeJS.Timeout {
     const { livelockCpuSeconds = 10 } = this.#options
     let last = { progress: Number.NaN, at: 0 }
     return setInterval(() => {

@@ -28,7 +28,7 @@ describe('linearizability of a register', () => {
 
   it('finds a stale read after an acknowledged swap', () => {
     expect(findLinearizabilityViolation('a', [swap(0, 1, 'a', 'b'), read(2, 3, 'a')])).toMatch(
-      /1 of 2 operations fit, the value is then b/,
+      /1 of 2 operations can be linearized, leaving the value b/,
     )
   })
 

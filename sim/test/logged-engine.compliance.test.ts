@@ -34,7 +34,7 @@ describe.each([{ name: 'LoggedEngine' }, { name: 'LoggedEngine with slow reads',
 )
 
 describe('LoggedEngine', () => {
-  it('keeps synced writes across a power cut, and drops torn ones', async () => {
+  it('keeps synced writes across a power failure, and drops torn ones', async () => {
     const checksum = createReferenceChecksum()
     for (let seed = 1; seed <= 100; seed++) {
       // Odd seeds: records of a multiple of eight bytes, as long as a header of zeros.
@@ -49,7 +49,7 @@ describe('LoggedEngine', () => {
           },
         )
       for (let at = 1; at <= 5; at++) await put(at, at === 3)
-      const after = await openLoggedEngine({ fileSystem: disk.clonePowerCut(), checksum }, '/db')
+      const after = await openLoggedEngine({ fileSystem: disk.cloneAfterPowerFailure(), checksum }, '/db')
       const found = [1, 2, 3, 4, 5].map((at) => after.get('default', Uint8Array.of(at)))
       for (const at of [1, 2, 3]) expect(found[at - 1]).toEqual(new Uint8Array(valueBytes).fill(at))
       // Only a suffix may be missing.

@@ -5,9 +5,9 @@ import { MachineDisk } from '../src/world/machine-disk.ts'
 import { ProcessClock } from '../src/world/process-clock.ts'
 
 it('keeps the bytes of a sync that failed late', async () => {
-  const worldClock = simulatedClock()
-  const disk = new MachineDisk(worldClock, seededRandom(1))
-  const open = () => disk.openedBy(new ProcessClock(worldClock, { rate: 1, wallOffsetMs: 0 }))
+  const globalClock = simulatedClock()
+  const disk = new MachineDisk(globalClock, seededRandom(1))
+  const open = () => disk.createFileSystem(new ProcessClock(globalClock, { rate: 1, wallOffsetMs: 0 }))
   const write = async () => {
     const fileSystem = open()
     const file = await fileSystem.open('/log', 'create-new')
@@ -16,8 +16,8 @@ it('keeps the bytes of a sync that failed late', async () => {
     disk.behavior.lateSyncErrorRate = 1
     await file.sync('data')
   }
-  await expect(worldClock.settle(write(), 1000)).rejects.toThrow(FileIoError)
+  await expect(globalClock.settle(write(), 1000)).rejects.toThrow(FileIoError)
   disk.behavior.lateSyncErrorRate = 0
-  disk.cutPower()
-  expect((await worldClock.settle(open().stat('/log'), 1000))?.sizeBytes).toBe(3)
+  disk.simulatePowerFailure()
+  expect((await globalClock.settle(open().stat('/log'), 1000))?.sizeBytes).toBe(3)
 })

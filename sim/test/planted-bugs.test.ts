@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { transform } from 'esbuild'
 import { describe, expect, it } from 'vitest'
-import { changesOf, withBug } from '../src/bugs/plant.ts'
+import { applyPlantedBug, codeChangesOf } from '../src/bugs/plant.ts'
 import { plantedBugs } from '../src/bugs/planted-bugs.ts'
 import { injectLimits, setLimits, tinyLimits } from '../src/limits.ts'
 
@@ -10,8 +10,8 @@ const sourceOf = (file: string) => readFileSync(join(import.meta.dirname, '..', 
 
 describe('planted bugs', () => {
   it.each(plantedBugs)('$name applies to the sources', async (bug) => {
-    for (const { file } of changesOf(bug)) {
-      const changed = withBug(file, sourceOf(file), bug)
+    for (const { file } of codeChangesOf(bug)) {
+      const changed = applyPlantedBug(file, sourceOf(file), bug)
       expect(changed).not.toBe(sourceOf(file))
       await transform(changed, { loader: 'ts' })
     }
@@ -19,7 +19,7 @@ describe('planted bugs', () => {
 
   it('cannot be planted when the pattern has moved', () => {
     const bug = plantedBugs[0]!
-    expect(() => withBug(bug.file, 'something else', bug)).toThrow(/0 times/)
+    expect(() => applyPlantedBug(bug.file, 'something else', bug)).toThrow(/0 times/)
   })
 })
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { huntBugs } from '../src/bugs/hunt.ts'
+import { detectPlantedBugs } from '../src/bugs/detect-bugs.ts'
 import type { PlantedBug } from '../src/bugs/planted-bugs.ts'
 import { SeedRunner, type SeedRunnerOptions } from '../src/seed-runner.ts'
 
@@ -12,8 +12,15 @@ function openRunner(options?: SeedRunnerOptions): SeedRunner {
 /** Runs `code` when a store starts. */
 function atStartup(code: string): PlantedBug {
   const find = 'gcWorker.start()'
-  const hunt = { only: true, roundCount: 1 }
-  return { name: 'test', summary: '', file: 'server/src/compose-node.ts', find, replacement: `${code}; ${find}`, hunt }
+  const seedOptions = { only: true, roundCount: 1 }
+  return {
+    name: 'test',
+    summary: '',
+    file: 'server/src/compose-node.ts',
+    find,
+    replacement: `${code}; ${find}`,
+    seedOptions,
+  }
 }
 
 describe('a seed', { tags: 'long' }, () => {
@@ -36,13 +43,13 @@ describe('a seed', { tags: 'long' }, () => {
   })
 })
 
-describe('the hunt for planted bugs', { tags: 'long' }, () => {
+describe('detection of planted bugs', { tags: 'long' }, () => {
   it('reports bugs that survive or whose file has moved', async () => {
     const bugs = [
       { ...atStartup('throw new Error("planted")'), name: 'caught' },
       { ...atStartup(''), name: 'harmless' },
       { ...atStartup(''), name: 'moved', file: 'server/src/moved.ts' },
     ]
-    expect(await huntBugs(bugs, { firstSeed: 1, maxSeedCount: 1 }, () => {})).toEqual(['harmless', 'moved'])
+    expect(await detectPlantedBugs(bugs, { firstSeed: 1, maxSeedCount: 1 }, () => {})).toEqual(['harmless', 'moved'])
   })
 })

@@ -79,7 +79,7 @@ describe('memory disk', () => {
       await fs.createDirectory('/data')
       return { fs, root: '/data', dispose: async () => {} }
     },
-    ownDisk: true,
+    exclusiveDisk: true,
   })
 })
 

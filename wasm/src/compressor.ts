@@ -42,7 +42,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
   const lz4 = instantiateLz4(new api.Module(lz4Bytes()), memory)
   const source = lz4.arenaStart.value
   const reference = createReferenceCompressor()
-  const resultOf = createResultSlab()
+  const copyResult = createResultSlab()
   let view = new Uint8Array(memory.buffer)
 
   /** Reserves memory for an input and its output. Returns false if that would take more memory than the limit. */
@@ -66,7 +66,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       if (!reserve(data.length, lz4CompressBound(data.length))) return reference.compress(data, acceleration)
       view.set(data, source)
       const target = source + data.length
-      return resultOf(view, target, target + lz4.lz4Compress(source, data.length, target, acceleration))
+      return copyResult(view, target, target + lz4.lz4Compress(source, data.length, target, acceleration))
     },
     compressInto(data, target, offset, acceleration = 1) {
       checkBytes('data', data)
@@ -98,7 +98,7 @@ export function createCompressor(options: CompressorOptions = {}): Compressor {
       view.set(block, source)
       const target = source + block.length
       decompressOrThrow(lz4, source, block.length, target, rawLength)
-      return resultOf(view, target, target + rawLength)
+      return copyResult(view, target, target + rawLength)
     },
   }
 }

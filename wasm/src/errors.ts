@@ -1,16 +1,16 @@
 import { StrataError } from '@stratakv/core'
 
 /** `truncated`: the input ends before the last group. `marker`: a marker byte is below F7. `padding`: a padding byte is not zero. */
-export type MemcomparableFault = 'truncated' | 'marker' | 'padding'
+export type MemcomparableErrorKind = 'truncated' | 'marker' | 'padding'
 
 /** The bytes are not a memcomparable encoding. */
 export class MemcomparableError extends StrataError {
   readonly code = 'WASM_MEMCOMPARABLE_MALFORMED'
   /** Offset of the invalid byte, or the input's length if it is truncated. */
   readonly offset: number
-  readonly reason: MemcomparableFault
+  readonly reason: MemcomparableErrorKind
 
-  constructor(offset: number, reason: MemcomparableFault) {
+  constructor(offset: number, reason: MemcomparableErrorKind) {
     super(`malformed memcomparable bytes at offset ${offset}: ${reason}`)
     this.offset = offset
     this.reason = reason

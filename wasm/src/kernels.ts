@@ -1,5 +1,5 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
-import { KernelMemoryError, MemcomparableError, type MemcomparableFault } from './errors.ts'
+import { KernelMemoryError, MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
 import { kernelBytes } from './gen/kernels.ts'
 import { lz4Bytes } from './gen/lz4.ts'
 import { assertAcceleration, checkPlausibleLength, lz4CompressBound } from './lz4-block.ts'
@@ -20,7 +20,7 @@ const minMemoryBytes = 2 * pageBytes
 const memoryBytesLimit = 2 ** 32 - pageBytes
 
 /** The error kinds that assembly/memcomparable.ts reports, indexed by error code. */
-const faults: readonly MemcomparableFault[] = ['truncated', 'marker', 'padding']
+const errorKinds: readonly MemcomparableErrorKind[] = ['truncated', 'marker', 'padding']
 
 /** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
 interface KernelExports {
@@ -143,7 +143,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     if (current.length === 0) current = new Uint8Array(memory.buffer)
     return current
   }
-  const assertInside = (pointer: number, length: number): void => {
+  const assertInBounds = (pointer: number, length: number): void => {
     assert(pointer >= 0 && length >= 0 && pointer + length <= view().length, 'range must be in linear memory')
   }
   const assertDisjoint = (left: number, leftLength: number, right: number, rightLength: number): void => {
@@ -155,7 +155,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     lz4Kernels ??= instantiateLz4(lz4Module(), memory)
     return lz4Kernels
   }
-  const inChunks = (kernel: KernelExports['crc32'], data: Uint8Array, seed: number): number => {
+  const checksumInChunks = (kernel: KernelExports['crc32'], data: Uint8Array, seed: number): number => {
     let result = seed
     for (let at = 0; at < data.length; at += scratchBytes) {
       const chunk = data.subarray(at, at + scratchBytes)
@@ -181,14 +181,14 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     crc32(data, seed = 0) {
       checkBytes('data', data)
       checkArgument('seed', seed, is.anyNumber)
-      if (data.length > scratchBytes) return inChunks(crc32, data, seed)
+      if (data.length > scratchBytes) return checksumInChunks(crc32, data, seed)
       view().set(data, scratchStart)
       return crc32(scratchStart, data.length, seed) >>> 0
     },
     crc32c(data, seed = 0) {
       checkBytes('data', data)
       checkArgument('seed', seed, is.anyNumber)
-      if (data.length > scratchBytes) return inChunks(crc32c, data, seed)
+      if (data.length > scratchBytes) return checksumInChunks(crc32c, data, seed)
       view().set(data, scratchStart)
       return crc32c(scratchStart, data.length, seed) >>> 0
     },
@@ -204,48 +204,48 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       return BigInt.asUintN(64, result)
     },
     crc32At(pointer, length, seed = 0) {
-      assertInside(pointer, length)
+      assertInBounds(pointer, length)
       return crc32(pointer, length, seed) >>> 0
     },
     crc32cAt(pointer, length, seed = 0) {
-      assertInside(pointer, length)
+      assertInBounds(pointer, length)
       return crc32c(pointer, length, seed) >>> 0
     },
     crc64At(pointer, length, seed = 0n) {
-      assertInside(pointer, length)
+      assertInBounds(pointer, length)
       return BigInt.asUintN(64, crc64(pointer, length, seed))
     },
     encodeBytesAt(source, length, target) {
-      assertInside(source, length)
-      assertInside(target, encodedLength(length))
+      assertInBounds(source, length)
+      assertInBounds(target, encodedLength(length))
       return encodeBytes(source, length, target)
     },
     decodeBytesAt(source, available, target) {
-      assertInside(source, available)
+      assertInBounds(source, available)
       // Length of the longest key that this many bytes can encode.
-      assertInside(target, Math.floor(available / 9) * 8)
+      assertInBounds(target, Math.floor(available / 9) * 8)
       assert(available < 2 ** 29, 'an encoding must be shorter than 2^29 bytes')
       const length = decodeBytes(source, available, target)
-      if (length < 0) throw new MemcomparableError(~length >>> 2, faults[~length & 3]!)
+      if (length < 0) throw new MemcomparableError(~length >>> 2, errorKinds[~length & 3]!)
       return length
     },
     compareAt(left, leftLength, right, rightLength) {
-      assertInside(left, leftLength)
-      assertInside(right, rightLength)
+      assertInBounds(left, leftLength)
+      assertInBounds(right, rightLength)
       return compare(left, leftLength, right, rightLength)
     },
     lz4CompressAt(source, length, target, acceleration = 1) {
       const bound = lz4CompressBound(length)
-      assertInside(source, length)
-      assertInside(target, bound)
+      assertInBounds(source, length)
+      assertInBounds(target, bound)
       assertDisjoint(source, length, target, bound)
       assertAcceleration(acceleration)
       return lz4().lz4Compress(source, length, target, acceleration) >>> 0
     },
     lz4DecompressAt(source, length, target, rawLength) {
-      assertInside(source, length)
+      assertInBounds(source, length)
       checkPlausibleLength(length, rawLength)
-      assertInside(target, rawLength)
+      assertInBounds(target, rawLength)
       assertDisjoint(source, length, target, rawLength)
       decompressOrThrow(lz4(), source, length, target, rawLength)
     },

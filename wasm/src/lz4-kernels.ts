@@ -1,9 +1,9 @@
-import { CompressedBlockError, type CompressedBlockFault } from '@stratakv/core'
+import { CompressedBlockError, type CompressedBlockErrorReason } from '@stratakv/core'
 import type { WasmGlobal, WasmMemory, WasmModule } from './web-assembly.ts'
 import { webAssembly } from './web-assembly.ts'
 
 /** The error kinds that assembly/lz4.ts reports, indexed by error code minus 1. */
-const faults: readonly CompressedBlockFault[] = ['truncated', 'distance', 'overlong', 'short']
+const errorKinds: readonly CompressedBlockErrorReason[] = ['truncated', 'distance', 'overlong', 'short']
 
 /** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
 export interface Lz4Kernels {
@@ -32,7 +32,7 @@ export function decompressOrThrow(
   target: number,
   rawLength: number,
 ): void {
-  const fault = lz4.lz4Decompress(source, length, target, rawLength)
-  if (fault === 0) return
-  throw new CompressedBlockError(faults[fault - 1]!, lz4.lz4FaultOffset.value >>> 0, length, rawLength)
+  const errorCode = lz4.lz4Decompress(source, length, target, rawLength)
+  if (errorCode === 0) return
+  throw new CompressedBlockError(errorKinds[errorCode - 1]!, lz4.lz4FaultOffset.value >>> 0, length, rawLength)
 }

@@ -1,5 +1,5 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
-import { MemcomparableError, type MemcomparableFault } from './errors.ts'
+import { MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
 
 /** Key bytes in a group. */
 const groupBytes = 8
@@ -95,14 +95,14 @@ export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
   let group = offset
   let marker = 0
   for (; ; group += encodedGroupBytes) {
-    if (group + encodedGroupBytes > encoded.length) throw malformed(encoded.length, 'truncated')
+    if (group + encodedGroupBytes > encoded.length) throw malformedError(encoded.length, 'truncated')
     marker = encoded[group + groupBytes]!
     if (marker !== fullMarker) break
   }
-  if (marker < fullMarker - groupBytes) throw malformed(group + groupBytes, 'marker')
+  if (marker < fullMarker - groupBytes) throw malformedError(group + groupBytes, 'marker')
   const padding = fullMarker - marker
   for (let at = group + groupBytes - padding; at < group + groupBytes; at++) {
-    if (encoded[at] !== 0) throw malformed(at, 'padding')
+    if (encoded[at] !== 0) throw malformedError(at, 'padding')
   }
 
   const length = ((group - offset) / encodedGroupBytes) * groupBytes + groupBytes - padding
@@ -117,6 +117,6 @@ export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
   return { key, next: group + encodedGroupBytes }
 }
 
-function malformed(offset: number, reason: MemcomparableFault): MemcomparableError {
+function malformedError(offset: number, reason: MemcomparableErrorKind): MemcomparableError {
   return new MemcomparableError(offset, reason)
 }

@@ -10,18 +10,18 @@ const maxSharedBytes = 1024
  */
 export function createResultSlab(): (memory: Uint8Array, start: number, end: number) => Uint8Array {
   let slab = new Uint8Array(0)
-  let taken = 0
+  let usedBytes = 0
   return (memory, start, end) => {
     const length = end - start
     if (length > maxSharedBytes) return memory.slice(start, end)
-    if (taken + length > slab.length) {
+    if (usedBytes + length > slab.length) {
       slab = new Uint8Array(slabBytes)
-      taken = 0
+      usedBytes = 0
     }
-    const result = slab.subarray(taken, taken + length)
+    const result = slab.subarray(usedBytes, usedBytes + length)
     result.set(memory.subarray(start, end))
     // The next result begins at a multiple of eight, so that it can be viewed as words.
-    taken += (length + 7) & ~7
+    usedBytes += (length + 7) & ~7
     return result
   }
 }

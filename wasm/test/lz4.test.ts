@@ -108,7 +108,7 @@ describe('LZ4 kernels', () => {
     )
   })
 
-  it('report the same fault as the reference implementation for corrupt blocks', () => {
+  it('report the same error as the reference implementation for corrupt blocks', () => {
     const kernel = createCompressor()
     const reference = createReferenceCompressor()
     const change = fc.tuple(fc.nat(4_000), fc.oneof(fc.nat(255), fc.constantFrom(0, 1, 15, 0xf0, 0xff)))

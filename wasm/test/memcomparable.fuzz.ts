@@ -8,7 +8,7 @@ const kernels = createKernels()
 const maxInputBytes = 2048
 kernels.reserveArena(2 * maxInputBytes)
 
-/** Decodes with the kernel: returns the key, or the fault. */
+/** Decodes with the kernel: returns the key, or the error. */
 function byKernel(input: Uint8Array): Uint8Array | { readonly offset: number; readonly reason: string } {
   const source = kernels.arenaStart
   const target = source + maxInputBytes

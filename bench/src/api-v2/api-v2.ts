@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
-import { topOfProfile } from '../kv/cpu-profile.ts'
+import { topFunctionsBySelfTime } from '../kv/cpu-profile.ts'
 import { buildDriver, type DriveResult } from '../kv/driver.ts'
 import { hasCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startStrata } from '../kv/servers.ts'
@@ -21,13 +21,13 @@ const operations = [
 ] as const
 
 /** The two configurations to compare. Both use the same build. */
-const sides = [
+const variants = [
   { impl: 'v2', config: '[storage]\napi-version = 2\nenable-ttl = true\n' },
   { impl: 'v1', config: '' },
 ] as const
 
-type SideName = (typeof sides)[number]['impl']
-type Side = ServerUnderTest & { readonly impl: SideName }
+type VariantName = (typeof variants)[number]['impl']
+type Variant = ServerUnderTest & { readonly impl: VariantName }
 
 export const apiV2Bench: Bench = {
   name: 'api-v2',
@@ -52,17 +52,17 @@ async function run(context: BenchContext): Promise<void> {
   }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-api-v2-'))
   const profileDirectory = process.env.STRATA_BENCH_PROFILE === undefined ? undefined : join(directory, 'profile')
-  const started: Side[] = []
+  const started: Variant[] = []
   try {
-    for (const side of sides) started.push(await start(directory, side, profileDirectory))
+    for (const variant of variants) started.push(await start(directory, variant, profileDirectory))
     await compare(context, setting, directory, started)
     report.note('Driver and server share the cores of this machine in both configurations. A scan reads 100 keys.')
   } finally {
-    for (const side of started) await side.stop()
+    for (const variant of started) await variant.stop()
     if (profileDirectory !== undefined) {
       for (const { impl } of started) {
         report.note(`CPU profile of the node with ${impl}, self time, excluding idle:`)
-        for (const line of topOfProfile(join(profileDirectory, impl), 25)) report.note(line)
+        for (const line of topFunctionsBySelfTime(join(profileDirectory, impl), 25)) report.note(line)
       }
     }
     rmSync(directory, { recursive: true, force: true })
@@ -71,9 +71,9 @@ async function run(context: BenchContext): Promise<void> {
 
 async function start(
   directory: string,
-  { impl, config }: (typeof sides)[number],
+  { impl, config }: (typeof variants)[number],
   profileDirectory: string | undefined,
-): Promise<Side> {
+): Promise<Variant> {
   const serverDirectory = join(directory, impl)
   mkdirSync(serverDirectory)
   const configPath = join(serverDirectory, 'node.toml')
@@ -83,7 +83,7 @@ async function start(
   return { ...server, impl, ...(impl === 'v2' && { apiVersion: 2 }) }
 }
 
-interface Setting {
+interface Settings {
   readonly recordCount: number
   readonly roundCount: number
   readonly durationMs: number
@@ -91,40 +91,40 @@ interface Setting {
 
 async function compare(
   { report, seed }: BenchContext,
-  { recordCount, roundCount, durationMs }: Setting,
+  { recordCount, roundCount, durationMs }: Settings,
   directory: string,
-  started: readonly Side[],
+  started: readonly Variant[],
 ): Promise<void> {
   const driver = await buildDriver(directory)
   const common = { recordCount, valueBytes, durationMs }
-  for (const side of started) {
-    await driver.drive(side, { ...common, operation: 'load', callerCount: loadCallerCount, seed })
+  for (const variant of started) {
+    await driver.drive(variant, { ...common, operation: 'load', callerCount: loadCallerCount, seed })
   }
   // Run gets and scans after the puts, so that most keys have several versions, as in a production store.
   for (const { name, goal } of operations) {
     const results = new Map<string, DriveResult[]>()
     for (let round = 0; round < roundCount; round++) {
       for (const callerCount of callerCounts) {
-        for (const side of rotateForRound(started, round)) {
-          const result = await driver.drive(side, { ...common, operation: name, callerCount, seed: seed + round })
-          const key = `${callerCount}/${side.impl}`
+        for (const variant of rotateForRound(started, round)) {
+          const result = await driver.drive(variant, { ...common, operation: name, callerCount, seed: seed + round })
+          const key = `${callerCount}/${variant.impl}`
           results.set(key, [...(results.get(key) ?? []), result])
         }
       }
     }
     for (const callerCount of callerCounts) {
-      const speedOf = (impl: SideName): number => {
+      const reportThroughput = (impl: VariantName): number => {
         const all = results.get(`${callerCount}/${impl}`)!
         const value = median(all.map(({ opsPerSecond }) => opsPerSecond))
-        const shown = {
+        const extraColumns = {
           'p50 ms': median(all.map(({ p50Ms }) => p50Ms)).toFixed(2),
           'p99 ms': median(all.map(({ p99Ms }) => p99Ms)).toFixed(2),
           goal: impl === 'v2' ? `${goal}x` : '',
         }
-        report.measure({ case: `${name}/${callerCount}`, impl, value, unit: 'ops/s', better: 'higher', shown })
+        report.measure({ case: `${name}/${callerCount}`, impl, value, unit: 'ops/s', better: 'higher', extraColumns })
         return value
       }
-      const ratio = speedOf('v2') / speedOf('v1')
+      const ratio = reportThroughput('v2') / reportThroughput('v1')
       report.ratio({ case: `${name}/${callerCount}`, ratio, against: 'v1', better: 'higher' })
     }
   }

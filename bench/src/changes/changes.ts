@@ -7,8 +7,8 @@ import { type ServerUnderTest, startEtcd, startStrata } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
 import { measureIdle } from './idle-stream.ts'
+import { measureSubscriberOverhead } from './subscriber-overhead.ts'
 import { callerCount, lagsAtHalfLoad, quantile, rowsPerSecond, rowsPerWrite, type Trial, valueBytes } from './trials.ts'
-import { measureWriters } from './writers-cost.ts'
 
 /** CDC throughput and lag, compared with etcd's watch on the same writes, and the overhead of a subscriber. */
 export const changesBench: Bench = {
@@ -19,7 +19,7 @@ export const changesBench: Bench = {
   run,
 }
 
-async function run({ report, quick, seed, wants }: BenchContext): Promise<void> {
+async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
   const roundCount = quick ? 1 : 5
   const durationMs = quick ? 600 : 5000
   report.begin({
@@ -44,14 +44,14 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
       { length: roundCount },
       (_, round): Trial => ({ seed: seed + round, durationMs, directory }),
     )
-    if (wants('changes-throughput') || wants('changes-lag')) {
+    if (isSelected('changes-throughput') || isSelected('changes-lag')) {
       if (await hasCommand('etcd', '--version')) servers.push(await startEtcd(join(directory, 'data')))
       else report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
     }
-    if (wants('changes-throughput')) await measureThroughput(servers, trials, report)
-    if (wants('changes-lag')) await measureLag(servers, trials, report)
-    if (wants('changes-writers')) await measureWriters(store, trials, report)
-    if (wants('changes-idle')) {
+    if (isSelected('changes-throughput')) await measureThroughput(servers, trials, report)
+    if (isSelected('changes-lag')) await measureLag(servers, trials, report)
+    if (isSelected('changes-writers')) await measureSubscriberOverhead(store, trials, report)
+    if (isSelected('changes-idle')) {
       await measureIdle(trials[0]!, { configPath, regionCount: quick ? 100 : 3000, seconds: quick ? 1 : 20 }, report)
     }
     report.note(

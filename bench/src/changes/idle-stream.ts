@@ -26,23 +26,23 @@ export async function measureIdle(
       server.address,
       splitKeys.map((key) => regionKey({ version: 'v2' }, 'raw', 0, key)),
     )
-    const percent = async (pid: number) => {
+    const measureCpuPercent = async (pid: number) => {
       // Let the background work of the splits, or of the incremental scans, finish.
       await pause(seconds * 250)
       const beforeMs = cpuMs(pid)
       await pause(seconds * 1000)
       return (cpuMs(pid) - beforeMs) / seconds / 10
     }
-    const alone = await percent(server.pid)
+    const alone = await measureCpuPercent(server.pid)
     const store = await openWatchedStore(server.target, server.address)
     const consumer = countRows(store, await store.position())
     await consumer.live
-    const subscribed = await percent(server.pid)
+    const subscribed = await measureCpuPercent(server.pid)
     await consumer.stop()
     await store.close()
-    const which = { case: 'changes-idle', unit: '% of a core', better: 'lower' } as const
-    report.measure({ ...which, impl: 'subscribed', value: subscribed })
-    report.measure({ ...which, impl: 'alone', value: alone })
+    const labels = { case: 'changes-idle', unit: '% of a core', better: 'lower' } as const
+    report.measure({ ...labels, impl: 'subscribed', value: subscribed })
+    report.measure({ ...labels, impl: 'alone', value: alone })
     report.note(`changes-idle: CPU time of a store with ${regionCount} idle regions.`)
   } finally {
     await server.stop()

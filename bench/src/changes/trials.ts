@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { runCommand } from '../kv/process.ts'
 import type { ServerUnderTest } from '../kv/servers.ts'
 import { openWatchedStore, type Position, type WatchedStore, type WriteKind } from './watched-store.ts'
-import type { Written } from './writer.ts'
+import type { WriterResult } from './writer.ts'
 
 export const valueBytes = 256
 /** Rows per write in the throughput cases. */
@@ -28,12 +28,13 @@ export async function rowsPerSecond(server: ServerUnderTest, trial: Trial): Prom
     await consumer.live
     const { acknowledgedAtMs } = await write(server, trial, { rowsPerWrite, rate: 0 })
     const rowCount = acknowledgedAtMs.length * rowsPerWrite
-    const live = rowCount / (((await consumer.reached(rowCount)) - firstWriteAt(acknowledgedAtMs, startedAt)) / 1000)
+    const live =
+      rowCount / (((await consumer.waitForRows(rowCount)) - firstWriteAt(acknowledgedAtMs, startedAt)) / 1000)
     await consumer.stop()
-    const againAt = nowMs()
-    const again = countRows(store, from)
-    const catchUp = rowCount / (((await again.reached(rowCount)) - againAt) / 1000)
-    await again.stop()
+    const catchUpStartedAt = nowMs()
+    const catchUpConsumer = countRows(store, from)
+    const catchUp = rowCount / (((await catchUpConsumer.waitForRows(rowCount)) - catchUpStartedAt) / 1000)
+    await catchUpConsumer.stop()
     return { live, catchUp }
   } finally {
     await store.close()
@@ -55,11 +56,11 @@ export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Pro
   try {
     const seenAt: number[] = []
     const consumer = countRows(store, await store.position(), (key) => {
-      seenAt[Number(text.decode(key).split('/')[0])] = nowMs()
+      seenAt[Number(decoder.decode(key).split('/')[0])] = nowMs()
     })
     await consumer.live
     const { acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: full.writesPerSecond / 2 })
-    await consumer.reached(acknowledgedAtMs.length)
+    await consumer.waitForRows(acknowledgedAtMs.length)
     await consumer.stop()
     return acknowledgedAtMs.map((at, index) => Math.max(0, seenAt[index]! - at))
   } finally {
@@ -67,12 +68,12 @@ export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Pro
   }
 }
 
-const text = new TextDecoder()
+const decoder = new TextDecoder()
 
 /** Subscribes at `from` and counts the rows received. */
 export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint8Array) => void = () => {}) {
   let seenCount = 0
-  let wantedCount = Number.POSITIVE_INFINITY
+  let expectedCount = Number.POSITIVE_INFINITY
   let lastAt = 0
   let finish = () => {}
   const subscription = store.subscribe(from, (keys) => {
@@ -80,12 +81,12 @@ export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint
     for (const key of keys) onKey(key)
     seenCount += keys.length
     lastAt = nowMs()
-    if (seenCount >= wantedCount) finish()
+    if (seenCount >= expectedCount) finish()
   })
   return {
     /** Resolves to the time at which `rowCount` rows had arrived. */
-    async reached(rowCount: number): Promise<number> {
-      wantedCount = rowCount
+    async waitForRows(rowCount: number): Promise<number> {
+      expectedCount = rowCount
       if (seenCount < rowCount) {
         await new Promise<void>((resolve) => {
           finish = resolve
@@ -103,7 +104,7 @@ export async function write(
   { target, address }: ServerUnderTest,
   { seed, durationMs, directory }: Trial,
   load: { readonly rowsPerWrite: number; readonly rate: number; readonly kind?: WriteKind },
-): Promise<Written> {
+): Promise<WriterResult> {
   const output = await runCommand(
     process.execPath,
     [
@@ -114,7 +115,7 @@ export async function write(
     ],
     directory,
   )
-  return JSON.parse(output) as Written
+  return JSON.parse(output) as WriterResult
 }
 
 export function quantile(values: readonly number[], fraction: number): number {

@@ -4,7 +4,7 @@ import { seededRandom, sleep, systemClock } from '@stratakv/core'
 import { openWatchedStore, type Pair, type Target, type WriteKind } from './watched-store.ts'
 
 /** The JSON output of the writer process. */
-export interface Written {
+export interface WriterResult {
   readonly writesPerSecond: number
   /**
    * When each write was acknowledged, in milliseconds on the machine's monotonic clock, which all processes share. The keys of write `n` begin
@@ -56,5 +56,5 @@ const caller = async () => {
 await Promise.all(Array.from({ length: Number(values.callers) }, caller))
 const elapsedMs = clock.now() - startedAt
 await store.close()
-const written: Written = { writesPerSecond: (acknowledgedAtMs.length / elapsedMs) * 1000, acknowledgedAtMs }
+const written: WriterResult = { writesPerSecond: (acknowledgedAtMs.length / elapsedMs) * 1000, acknowledgedAtMs }
 console.log(JSON.stringify(written))

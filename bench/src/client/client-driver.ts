@@ -55,7 +55,7 @@ async function open(): Promise<Client> {
 }
 
 /** Returns one caller's operation. It throws on a miss, or on a value of the wrong length. */
-function operationOf(client: Client): (index: number, value: Uint8Array) => Promise<void> {
+function createOperation(client: Client): (index: number, value: Uint8Array) => Promise<void> {
   const { raw } = client
   const checkSize = (found: Uint8Array | undefined) => {
     if (found?.length !== valueBytes) throw new Error(`read a value of ${found?.length} bytes, expected ${valueBytes}`)
@@ -116,7 +116,7 @@ async function drive(run: (index: number, value: Uint8Array) => Promise<void>, d
 
 const client = await open()
 try {
-  const run = operationOf(client)
+  const run = createOperation(client)
   if (Number(values.warmup) > 0) await drive(run, Number(values.warmup))
   const result = await drive(run, Number(values.duration))
   console.log(JSON.stringify({ ...result, meanBatchSize: batches.count === 0 ? 0 : batches.sum / batches.count }))

@@ -28,7 +28,7 @@ const cases: readonly Case[] = [
 ]
 
 /** The three ways to access the same node. */
-type Side = 'in-process' | 'grpc' | 'client-go'
+type Variant = 'in-process' | 'grpc' | 'client-go'
 
 /**
  * Compares three clients: the TypeScript client in the node's process, the TypeScript client over gRPC, and client-go.
@@ -39,7 +39,7 @@ export const clientBench: Bench = {
   run,
 }
 
-interface Setting {
+interface Settings {
   readonly report: Report
   readonly directory: string
   readonly goDriver: Driver | undefined
@@ -85,22 +85,23 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
 /**
  * Uses fresh data for each case. The clients alternate within each round, so that machine drift affects all of them.
  */
-async function compare(each: Case, setting: Setting): Promise<void> {
+async function compare(each: Case, setting: Settings): Promise<void> {
   const { report, goDriver, seed, roundCount } = setting
   const directory = join(setting.directory, each.name)
   mkdirSync(directory)
   const server = await startStrata(directory)
-  const sides: readonly Side[] = goDriver === undefined ? ['in-process', 'grpc'] : ['in-process', 'grpc', 'client-go']
-  const results = callerCounts.map(() => new Map<Side, DriveResult[]>(sides.map((side) => [side, []])))
+  const variants: readonly Variant[] =
+    goDriver === undefined ? ['in-process', 'grpc'] : ['in-process', 'grpc', 'client-go']
+  const results = callerCounts.map(() => new Map<Variant, DriveResult[]>(variants.map((variant) => [variant, []])))
   try {
-    const drive = (side: Side, operation: Operation, callerCount: number, driveSeed: number) =>
-      driveOnce(side, { operation, callerCount, seed: driveSeed }, { ...setting, directory, server })
+    const drive = (variant: Variant, operation: Operation, callerCount: number, driveSeed: number) =>
+      driveOnce(variant, { operation, callerCount, seed: driveSeed }, { ...setting, directory, server })
     await drive('in-process', each.load, loadCallerCount, seed)
     await drive('grpc', each.load, loadCallerCount, seed)
     for (let round = 0; round < roundCount; round++) {
       for (const [index, callerCount] of callerCounts.entries()) {
-        for (const side of sides) {
-          results[index]!.get(side)!.push(await drive(side, each.operation, callerCount, seed + round))
+        for (const variant of variants) {
+          results[index]!.get(variant)!.push(await drive(variant, each.operation, callerCount, seed + round))
         }
       }
     }
@@ -118,15 +119,15 @@ interface Trial {
 }
 
 async function driveOnce(
-  side: Side,
+  variant: Variant,
   { operation, callerCount, seed }: Trial,
-  setting: Setting & { readonly server: ServerUnderTest },
+  setting: Settings & { readonly server: ServerUnderTest },
 ): Promise<DriveResult> {
   const { durationMs, warmupMs, recordCount, server, directory } = setting
   const isLoad = operation === 'load' || operation === 'txn-load'
   const common = { callerCount, durationMs, warmupMs: isLoad ? 0 : warmupMs, recordCount, valueBytes, seed }
-  if (side === 'client-go') return setting.goDriver!.drive(server, { ...common, operation })
-  const target = side === 'grpc' ? ['--address', server.address] : ['--data-dir', join(directory, 'in-process')]
+  if (variant === 'client-go') return setting.goDriver!.drive(server, { ...common, operation })
+  const target = variant === 'grpc' ? ['--address', server.address] : ['--data-dir', join(directory, 'in-process')]
   const output = await runCommand(
     process.execPath,
     [
@@ -141,28 +142,35 @@ async function driveOnce(
   return JSON.parse(output) as DriveResult
 }
 
-function reportResults(report: Report, name: string, results: ReadonlyMap<Side, readonly DriveResult[]>): void {
-  const medianOf = (side: Side, metric: (result: DriveResult) => number): number => {
+function reportResults(report: Report, name: string, results: ReadonlyMap<Variant, readonly DriveResult[]>): void {
+  const medianOf = (variant: Variant, metric: (result: DriveResult) => number): number => {
     const values = results
-      .get(side)!
+      .get(variant)!
       .map(metric)
       .sort((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }
-  const throughput = (side: Side) => medianOf(side, (result) => result.opsPerSecond)
-  const perCore = (side: Side) => medianOf(side, (result) => result.operations / result.cpuSeconds)
-  for (const side of results.keys()) {
-    const shown = {
-      'p50 ms': medianOf(side, (result) => result.p50Ms).toFixed(3),
-      'p99 ms': medianOf(side, (result) => result.p99Ms).toFixed(2),
-      'mean batch': side === 'in-process' ? '-' : medianOf(side, (result) => result.meanBatchSize).toFixed(1),
+  const throughput = (variant: Variant) => medianOf(variant, (result) => result.opsPerSecond)
+  const perCore = (variant: Variant) => medianOf(variant, (result) => result.operations / result.cpuSeconds)
+  for (const variant of results.keys()) {
+    const extraColumns = {
+      'p50 ms': medianOf(variant, (result) => result.p50Ms).toFixed(3),
+      'p99 ms': medianOf(variant, (result) => result.p99Ms).toFixed(2),
+      'mean batch': variant === 'in-process' ? '-' : medianOf(variant, (result) => result.meanBatchSize).toFixed(1),
     }
-    report.measure({ case: name, impl: side, value: throughput(side), unit: 'ops/s', better: 'higher', shown })
+    report.measure({
+      case: name,
+      impl: variant,
+      value: throughput(variant),
+      unit: 'ops/s',
+      better: 'higher',
+      extraColumns,
+    })
   }
   report.ratio({ case: name, ratio: throughput('in-process') / throughput('grpc'), against: 'grpc', better: 'higher' })
-  for (const side of results.keys()) {
-    const value = perCore(side)
-    report.measure({ case: `${name}/core`, impl: side, value, unit: 'ops/cpu-s', better: 'higher' })
+  for (const variant of results.keys()) {
+    const value = perCore(variant)
+    report.measure({ case: `${name}/core`, impl: variant, value, unit: 'ops/cpu-s', better: 'higher' })
   }
   if (results.has('client-go')) {
     // The relevant comparison is between the TypeScript client over gRPC and client-go, on the same server.

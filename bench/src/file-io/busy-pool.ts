@@ -4,7 +4,7 @@ import { deflate } from 'node:zlib'
 /** Background work that keeps the libuv thread pool busy until it is stopped. */
 export interface BusyPool {
   /** Resolves when the last job has finished. */
-  end(): Promise<void>
+  stop(): Promise<void>
 }
 
 /** Moderately compressible input, like real keys and values. Deflating it takes tens of milliseconds. */
@@ -16,14 +16,14 @@ const text = new TextEncoder()
 
 /** Keeps `count` deflate jobs running back to back, to simulate block and stream compression. */
 export function keepPoolBusy(count: number): BusyPool {
-  let ending = false
+  let isStopping = false
   const work = async () => {
-    while (!ending) await promisify(deflate)(text)
+    while (!isStopping) await promisify(deflate)(text)
   }
   const running = Array.from({ length: count }, work)
   return {
-    async end() {
-      ending = true
+    async stop() {
+      isStopping = true
       await Promise.all(running)
     },
   }

@@ -22,7 +22,7 @@ const scenarios = ['alone', 'beside-zlib'] as const
 const deflateCount = 4
 
 /** One backend with its open file. */
-interface Side {
+interface Variant {
   readonly impl: string
   readonly fs: FileSystem
   readonly file: File
@@ -49,7 +49,7 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
     fileBytes,
     writeBytes: sizes.map(([, sizeBytes]) => sizeBytes),
     roundCount,
-    turnMs: trialMs,
+    trialMs,
     writers: 1,
     file: 'fully written and synced first, then overwritten sequentially',
     durability: 'writeAt(..., "data") on every side: the write, then fdatasync',
@@ -57,25 +57,25 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
   })
   const random = seededRandom(seed)
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-file-io-'))
-  const sides: Side[] = []
+  const variants: Variant[] = []
   try {
     for (const backend of ['native', 'native-direct', 'native-uring'] as const) {
       try {
-        sides.push(await openNative(backend, directory))
+        variants.push(await openNative(backend, directory))
       } catch (error) {
         if (!(error instanceof NativeUnavailableError)) throw error
         report.note(`Skipped: ${error.message}`)
       }
     }
     const fs = createNodeFileSystem()
-    sides.push({ impl: 'node', fs, file: await filledFile(fs, join(directory, 'node')), end: async () => {} })
+    variants.push({ impl: 'node', fs, file: await createFilledFile(fs, join(directory, 'node')), end: async () => {} })
     for (const scenario of scenarios) {
       for (const [label, sizeBytes] of sizes) {
-        const samples = await measure(sides, { scenario, sizeBytes, roundCount, trialMs, random })
-        reportCase({ report, name: `${label}/${scenario}`, sides, samples })
+        const samples = await measure(variants, { scenario, sizeBytes, roundCount, trialMs, random })
+        reportCase({ report, name: `${label}/${scenario}`, variants, samples })
       }
     }
-    for (const { impl, fs: used } of sides) {
+    for (const { impl, fs: used } of variants) {
       const fallback = 'fallback' in used ? used.fallback : undefined
       if (typeof fallback === 'string') report.note(`${impl} used a fallback: ${fallback}`)
     }
@@ -84,23 +84,23 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
     )
     report.note('p50 and p99 are over the writes of all trials; MiB/s is the median of the trials.')
   } finally {
-    for (const side of sides) {
-      await side.file.close()
-      await side.end()
+    for (const variant of variants) {
+      await variant.file.close()
+      await variant.end()
     }
     await rm(directory, { recursive: true, force: true })
   }
 }
 
-async function openNative(backend: NativeBackend, directory: string): Promise<Side> {
+async function openNative(backend: NativeBackend, directory: string): Promise<Variant> {
   const fs = openNativeFileSystem({ backend })
-  return { impl: backend, fs, file: await filledFile(fs, join(directory, backend)), end: () => fs.close() }
+  return { impl: backend, fs, file: await createFilledFile(fs, join(directory, backend)), end: () => fs.close() }
 }
 
-async function filledFile(fs: FileSystem, path: string): Promise<File> {
+async function createFilledFile(fs: FileSystem, path: string): Promise<File> {
   const file = await fs.open(path, 'create-new')
-  const piece = new Uint8Array(1024 * 1024).fill(1)
-  for (let at = 0; at < fileBytes; at += piece.length) await file.writeAt([piece], at)
+  const chunk = new Uint8Array(1024 * 1024).fill(1)
+  for (let at = 0; at < fileBytes; at += chunk.length) await file.writeAt([chunk], at)
   await file.sync('all')
   return file
 }
@@ -114,31 +114,31 @@ interface MeasureOptions {
 }
 
 /** Runs one trial per backend and round, in random order, so that machine or disk drift affects all of them. */
-async function measure(sides: readonly Side[], options: MeasureOptions): Promise<Map<string, Samples>> {
+async function measure(variants: readonly Variant[], options: MeasureOptions): Promise<Map<string, Samples>> {
   const { scenario, sizeBytes, roundCount, trialMs, random } = options
-  const samples = new Map(sides.map(({ impl }) => [impl, { latenciesMs: [], mibPerSecond: [] } as Samples]))
+  const samples = new Map(variants.map(({ impl }) => [impl, { latenciesMs: [], mibPerSecond: [] } as Samples]))
   const data = Uint8Array.from({ length: sizeBytes }, () => randomBelow(random, 256))
   const busy: BusyPool | undefined = scenario === 'beside-zlib' ? keepPoolBusy(deflateCount) : undefined
   try {
     // Warm up the JIT and the threads with an unmeasured trial.
-    for (const side of sides) await trial(side, data, trialMs / 4)
+    for (const variant of variants) await runTrial(variant, data, trialMs / 4)
     for (let round = 0; round < roundCount; round++) {
-      for (const side of shuffled(sides, random)) {
-        const latenciesMs = await trial(side, data, trialMs)
-        const { latenciesMs: all, mibPerSecond } = samples.get(side.impl)!
+      for (const variant of shuffled(variants, random)) {
+        const latenciesMs = await runTrial(variant, data, trialMs)
+        const { latenciesMs: all, mibPerSecond } = samples.get(variant.impl)!
         const spentMs = latenciesMs.reduce((sum, each) => sum + each, 0)
         mibPerSecond.push((latenciesMs.length * sizeBytes * 1000) / spentMs / 2 ** 20)
         for (const each of latenciesMs) all.push(each)
       }
     }
   } finally {
-    await busy?.end()
+    await busy?.stop()
   }
   return samples
 }
 
 /** Writes sequentially for the given time. @returns the latency of each write */
-async function trial({ file }: Side, data: Uint8Array, trialMs: number): Promise<number[]> {
+async function runTrial({ file }: Variant, data: Uint8Array, trialMs: number): Promise<number[]> {
   const latenciesMs: number[] = []
   const end = process.hrtime.bigint() + BigInt(Math.round(trialMs * 1e6))
   let at = 0
@@ -152,25 +152,25 @@ async function trial({ file }: Side, data: Uint8Array, trialMs: number): Promise
   return latenciesMs
 }
 
-interface Reported {
+interface CaseResults {
   readonly report: BenchContext['report']
   readonly name: string
-  readonly sides: readonly Side[]
+  readonly variants: readonly Variant[]
   readonly samples: ReadonlyMap<string, Samples>
 }
 
 /** Reports ratios relative to `native`. Without it, only the results of `node` are reported. */
-function reportCase({ report, name, sides, samples }: Reported): void {
+function reportCase({ report, name, variants, samples }: CaseResults): void {
   const metrics = [
     { metric: 'p50', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.5) },
     { metric: 'p99', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.99) },
     { metric: 'throughput', unit: 'MiB/s', better: 'higher', of: (each: Samples) => quantile(each.mibPerSecond, 0.5) },
   ] as const
   for (const { metric, unit, better, of } of metrics) {
-    const values = new Map(sides.map(({ impl }) => [impl, of(samples.get(impl)!)]))
+    const values = new Map(variants.map(({ impl }) => [impl, of(samples.get(impl)!)]))
     for (const [impl, value] of values) {
-      const shown = { writes: String(samples.get(impl)!.latenciesMs.length) }
-      report.measure({ case: `${metric}/${name}`, impl, value, unit, better, shown })
+      const extraColumns = { writes: String(samples.get(impl)!.latenciesMs.length) }
+      report.measure({ case: `${metric}/${name}`, impl, value, unit, better, extraColumns })
     }
     const ours = values.get('native')
     if (ours === undefined) continue

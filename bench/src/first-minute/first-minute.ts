@@ -2,7 +2,7 @@ import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
-import { Clone, withoutNpm } from '../clone.ts'
+import { Clone, unsetNpmEnvArgs } from '../clone.ts'
 import { startServer } from '../kv/process.ts'
 import { putAndGetTikv } from '../start/first-request.ts'
 
@@ -49,7 +49,7 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
     // Alternate the order, so that a noisy neighbor affects all commits.
     for (const commit of round % 2 === 0 ? commits : commits.toReversed()) {
       await measure(
-        await Clone.of(commit),
+        await Clone.create(commit),
         seconds.get(commit)!,
         clock,
         quick ? 'start' : round > 0 ? 'build' : commit === against ? 'test' : 'all',
@@ -75,7 +75,7 @@ async function measure(
   clone: Clone,
   seconds: Record<Case, number[]>,
   clock: Clock,
-  extent: 'start' | 'build' | 'test' | 'all',
+  lastStep: 'start' | 'build' | 'test' | 'all',
 ): Promise<void> {
   using _removed = clone
   const time = async (name: Case, body: () => Promise<unknown>): Promise<void> => {
@@ -91,9 +91,9 @@ async function measure(
     })
     await stop()
   }
-  if (extent === 'start') return
-  if (extent !== 'build') await time('test', () => clone.npm('test'))
-  if (extent === 'all') {
+  if (lastStep === 'start') return
+  if (lastStep !== 'build') await time('test', () => clone.npm('test'))
+  if (lastStep === 'all') {
     appendFileSync(join(clone.directory, changedFile), '\n/** Nothing. */\nexport type Nothing = undefined\n')
     await time('test-again', () => clone.npm('test'))
   }
@@ -115,11 +115,11 @@ async function startAndQuery(clone: Clone): Promise<() => Promise<void>> {
   ]
   const server = await startServer({
     command: 'env',
-    args: [...withoutNpm(), 'npm', 'start', '--', ...flags],
+    args: [...unsetNpmEnvArgs(), 'npm', 'start', '--', ...flags],
     cwd: clone.directory,
     readyText: 'Ctrl-C',
-    maxReadyMs: maxStartMs,
-    isGroup: true,
+    readyTimeoutMs: maxStartMs,
+    useProcessGroup: true,
   })
   await putAndGetTikv(/placement driver\s+(\S+)/.exec(server.output)![1]!)
   return () => server.stop()

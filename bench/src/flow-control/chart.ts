@@ -2,19 +2,19 @@ import { scaleLinear, scaleLog } from 'd3-scale'
 import { area, line } from 'd3-shape'
 
 /** The time series of one variant. Each array has one value per second. */
-export interface ChartedSide {
+export interface ChartedVariant {
   readonly name: string
   readonly written: readonly number[]
   readonly p99Ms: readonly number[]
   readonly level0Files: readonly number[]
-  readonly refused: readonly number[]
+  readonly rejected: readonly number[]
 }
 
 const panel = { width: 196, height: 84 }
 const gap = { x: 28, y: 46 }
 const margin = { left: 52, top: 62, right: 12, bottom: 40 }
 
-type Series = Exclude<keyof ChartedSide, 'name'>
+type Series = Exclude<keyof ChartedVariant, 'name'>
 
 interface Row {
   readonly title: string
@@ -52,14 +52,14 @@ const style = `
  * Draws per-second charts as an SVG image, with one column per variant and one row per metric. All panels of a row have
  * the same scale.
  */
-export function drawChart(title: string, sides: readonly ChartedSide[]): string {
-  const width = margin.left + sides.length * (panel.width + gap.x) - gap.x + margin.right
+export function drawChart(title: string, variants: readonly ChartedVariant[]): string {
+  const width = margin.left + variants.length * (panel.width + gap.x) - gap.x + margin.right
   const height = margin.top + rows.length * (panel.height + gap.y) - gap.y + margin.bottom
-  const columns = sides.map(({ name }, at) => {
+  const columns = variants.map(({ name }, at) => {
     const x = margin.left + at * (panel.width + gap.x)
     return `<text class="side" x="${x}" y="22">${name}</text>`
   })
-  const panels = rows.map((row, at) => drawRow(row, sides, margin.top + at * (panel.height + gap.y)))
+  const panels = rows.map((row, at) => drawRow(row, variants, margin.top + at * (panel.height + gap.y)))
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="title">
   <title id="title">${title}</title>
   <style>${style}</style>
@@ -70,14 +70,14 @@ export function drawChart(title: string, sides: readonly ChartedSide[]): string 
 `
 }
 
-function drawRow({ title, series, isLogarithmic }: Row, sides: readonly ChartedSide[], top: number): string {
-  const largest = Math.max(4, ...sides.flatMap((side) => side[series]))
+function drawRow({ title, series, isLogarithmic }: Row, variants: readonly ChartedVariant[], top: number): string {
+  const largest = Math.max(4, ...variants.flatMap((variant) => variant[series]))
   const y = isLogarithmic
     ? scaleLog([1, Math.max(10, largest)], [panel.height, 0]).nice()
     : scaleLinear([0, largest], [panel.height, 0]).nice(4)
   const ticks = isLogarithmic ? y.ticks().filter((tick) => Number.isInteger(Math.log10(tick))) : y.ticks(4)
-  const panels = sides.map((side, at) => {
-    const values = side[series]
+  const panels = variants.map((variant, at) => {
+    const values = variant[series]
     const x = scaleLinear([0, values.length], [0, panel.width])
     // A second in which all writes were rejected has no p99.
     const isDrawn = (value: number) => !isLogarithmic || value > 0

@@ -8,19 +8,19 @@ import { hasCommand } from '../kv/process.ts'
 import { type StrataCluster, startStrataCluster } from '../raft/clusters.ts'
 import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
-import { type ChartedSide, drawChart } from './chart.ts'
+import { type ChartedVariant, drawChart } from './chart.ts'
 import { countLeaderChanges } from './leader-changes.ts'
 import { level0BySecond, level0Counts } from './level0-files.ts'
 import { buildTimelineDriver, type DriveTimeline, type Timeline, type TimelineLoad } from './timeline.ts'
 
 /** The configurations to compare, all with the same build. The first is the default configuration. */
-const sides = [
+const variants = [
   { impl: 'adaptive', config: 'enable = true\npolicy = "adaptive"' },
   { impl: 'tikv-6.1', config: 'enable = true\npolicy = "tikv-6.1"' },
   { impl: 'off', config: 'enable = false' },
 ] as const
 
-type SideName = (typeof sides)[number]['impl']
+type VariantName = (typeof variants)[number]['impl']
 
 /** Offered load, as a multiple of what compaction sustains. */
 const loads = [
@@ -51,14 +51,14 @@ const maxIdleWaitMs = 600_000
 
 const chartFile = fileURLToPath(new URL('../../../docs/flow-control.svg', import.meta.url))
 
-interface Side {
-  readonly impl: SideName
+interface Variant {
+  readonly impl: VariantName
   readonly cluster: StrataCluster
 }
 
 /** The result of one variant under one load. */
-interface SideResult extends Timeline {
-  readonly impl: SideName
+interface VariantResult extends Timeline {
+  readonly impl: VariantName
   readonly elections: number
   readonly level0Files: readonly number[]
 }
@@ -67,7 +67,7 @@ interface Metric {
   readonly name: string
   readonly unit: string
   readonly better: Better
-  readonly of: (result: SideResult) => number
+  readonly of: (result: VariantResult) => number
 }
 
 const metrics: readonly Metric[] = [
@@ -77,9 +77,9 @@ const metrics: readonly Metric[] = [
   { name: 'throughput', unit: 'ops/s', better: 'higher', of: writesPerSecond },
   { name: 'elections', unit: 'elections', better: 'lower', of: ({ elections }) => elections },
   { name: 'read-p99', unit: 'ms', better: 'lower', of: ({ readP99Ms }) => readP99Ms },
-  { name: 'qps-swing', unit: 'of the mean', better: 'lower', of: qpsSwing },
+  { name: 'qps-swing', unit: 'of the mean', better: 'lower', of: qpsCoefficientOfVariation },
   { name: 'debt-max', unit: 'files', better: 'lower', of: ({ level0Files }) => Math.max(...level0Files) },
-  { name: 'refused', unit: 'writes', better: 'lower', of: ({ refused }) => refused },
+  { name: 'refused', unit: 'writes', better: 'lower', of: ({ rejected }) => rejected },
   { name: 'failed', unit: 'writes', better: 'lower', of: ({ failed }) => failed },
 ]
 
@@ -93,10 +93,10 @@ export const flowControlBench: Bench = {
 }
 
 async function run(context: BenchContext): Promise<void> {
-  const { report, quick, seed, wants } = context
-  const chosenSides = sides.filter(({ impl }) => loads.some(({ name }) => wants(`${name}/${impl}`)))
-  const chosenLoads = loads
-    .filter(({ name }) => sides.some(({ impl }) => wants(`${name}/${impl}`)))
+  const { report, quick, seed, isSelected } = context
+  const selectedVariants = variants.filter(({ impl }) => loads.some(({ name }) => isSelected(`${name}/${impl}`)))
+  const selectedLoads = loads
+    .filter(({ name }) => variants.some(({ impl }) => isSelected(`${name}/${impl}`)))
     .slice(0, quick ? 1 : undefined)
   const times = quick
     ? { fill: 1, sustained: 1, warmup: 1, load: 2 }
@@ -111,7 +111,7 @@ async function run(context: BenchContext): Promise<void> {
     recordCount,
     warmupSeconds: times.warmup,
     seconds: times.load,
-    sides: chosenSides.map(({ impl }) => impl),
+    variants: selectedVariants.map(({ impl }) => impl),
     durability: 'a write is synced by a majority before it is acknowledged',
   })
   if (!(await hasCommand('go', 'version'))) {
@@ -119,7 +119,7 @@ async function run(context: BenchContext): Promise<void> {
     return
   }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-flow-'))
-  const running: Side[] = []
+  const running: Variant[] = []
   try {
     const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) {
@@ -127,11 +127,11 @@ async function run(context: BenchContext): Promise<void> {
       return
     }
     const drive = await buildTimelineDriver(directory)
-    for (const { impl, config } of chosenSides) {
+    for (const { impl, config } of selectedVariants) {
       const serverDirectory = join(directory, impl)
       mkdirSync(serverDirectory)
       const cluster = await startStrataCluster(serverDirectory, storeCount, {
-        storeEnv: slowDisk.limitTables(tableBytesPerSecond, diskBytes),
+        storeEnv: slowDisk.throttleSstWrites(tableBytesPerSecond, diskBytes),
         // With leader balancing off, every leader change is an election.
         config: `[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
       })
@@ -145,16 +145,18 @@ async function run(context: BenchContext): Promise<void> {
       seconds: times.sustained,
     })
     report.note(`Compaction sustains ${sustained.toFixed(0)} writes per second.`)
-    for (const { name, factor } of chosenLoads) {
+    for (const { name, factor } of selectedLoads) {
       if (!quick) await Promise.all(running.map(({ cluster }) => waitForIdle(cluster)))
       const load = { ...common, warmupSeconds: times.warmup, seconds: times.load }
-      const busyShare = busyShareOfCores()
+      const cpuUtilization = startCpuUtilizationMeter()
       const results = await Promise.all(
-        running.map((side) => measure(side, drive, { ...load, writesPerSecond: sustained * factor })),
+        running.map((variant) => measure(variant, drive, { ...load, writesPerSecond: sustained * factor })),
       )
       reportResults(context, name, results)
-      report.note(`${name}: the cores of this machine were busy for ${(busyShare() * 100).toFixed(0)} % of the time.`)
-      if (!quick && running.length === sides.length) writeFileSync(chartFile, chartOf(name, results))
+      report.note(
+        `${name}: the cores of this machine were busy for ${(cpuUtilization() * 100).toFixed(0)} % of the time.`,
+      )
+      if (!quick && running.length === variants.length) writeFileSync(chartFile, chartOf(name, results))
     }
     report.note(
       'All variants run concurrently, each on its own cluster. Latencies are measured from the scheduled start of a write.',
@@ -171,20 +173,24 @@ async function run(context: BenchContext): Promise<void> {
  * Fills the LSM trees of all variants, and returns the write rate that the engine sustains with only its own write
  * stalls.
  */
-async function measureSustained(running: readonly Side[], drive: DriveTimeline, load: TimelineLoad): Promise<number> {
+async function measureSustained(
+  running: readonly Variant[],
+  drive: DriveTimeline,
+  load: TimelineLoad,
+): Promise<number> {
   const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
   const baseline = running.findIndex(({ impl }) => impl === 'off')
   // A short run may complete no writes, and a rate of 0 would mean unthrottled.
   return Math.max(1, writesPerSecond(timelines[Math.max(0, baseline)]!))
 }
 
-async function measure({ impl, cluster }: Side, drive: DriveTimeline, load: TimelineLoad): Promise<SideResult> {
+async function measure({ impl, cluster }: Variant, drive: DriveTimeline, load: TimelineLoad): Promise<VariantResult> {
   const driving = drive(cluster.address, load)
   const elections = await countLeaderChanges(cluster.address, driving)
   const timeline = await driving
-  const { beganAt, seconds } = timeline
-  const ofStores = cluster.stores.map((store) => level0BySecond(level0CountsOf(store), beganAt, seconds.length))
-  const level0Files = seconds.map((_, second) => Math.max(...ofStores.map((counts) => counts[second]!)))
+  const { startedAt, seconds } = timeline
+  const countsByStore = cluster.stores.map((store) => level0BySecond(level0CountsOf(store), startedAt, seconds.length))
+  const level0Files = seconds.map((_, second) => Math.max(...countsByStore.map((counts) => counts[second]!)))
   return { ...timeline, impl, elections, level0Files }
 }
 
@@ -207,8 +213,8 @@ async function waitForIdle({ stores }: StrataCluster): Promise<void> {
   }
 }
 
-function reportResults({ report, quick }: BenchContext, load: string, results: readonly SideResult[]): void {
-  const ours = results.find(({ impl }) => impl === sides[0].impl)
+function reportResults({ report, quick }: BenchContext, load: string, results: readonly VariantResult[]): void {
+  const ours = results.find(({ impl }) => impl === variants[0].impl)
   for (const { name, unit, better, of } of metrics) {
     const label = `${name}/${load}`
     for (const result of results) report.measure({ case: label, impl: result.impl, value: of(result), unit, better })
@@ -228,13 +234,13 @@ function reportResults({ report, quick }: BenchContext, load: string, results: r
   }
 }
 
-function chartOf(load: string, results: readonly SideResult[]): string {
+function chartOf(load: string, results: readonly VariantResult[]): string {
   const charted = results.map(
-    ({ impl, seconds, level0Files }): ChartedSide => ({
+    ({ impl, seconds, level0Files }): ChartedVariant => ({
       name: impl,
       written: seconds.map(({ written }) => written),
       p99Ms: seconds.map(({ p99Ms }) => p99Ms),
-      refused: seconds.map(({ refused }) => refused),
+      rejected: seconds.map(({ rejected }) => rejected),
       level0Files,
     }),
   )
@@ -245,14 +251,14 @@ function writesPerSecond({ written, seconds }: Timeline): number {
   return written / seconds.length
 }
 
-function qpsSwing({ seconds, written }: Timeline): number {
+function qpsCoefficientOfVariation({ seconds, written }: Timeline): number {
   const mean = written / seconds.length
   const variance = seconds.reduce((sum, second) => sum + (second.written - mean) ** 2, 0) / seconds.length
   return mean === 0 ? 0 : Math.sqrt(variance) / mean
 }
 
 /** Starts measuring CPU utilization. The returned function reports the utilization since this call, from 0 to 1. */
-function busyShareOfCores(): () => number {
+function startCpuUtilizationMeter(): () => number {
   const read = () => {
     const times = cpus().map((core) => core.times)
     const idle = times.reduce((sum, time) => sum + time.idle, 0)

@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '@stratakv/core'
 
-const pollMs = 500
+const pollIntervalMs = 500
 
 interface RegionsJson {
   readonly regions: readonly { readonly id: number; readonly leader: { readonly store_id?: number } }[]
@@ -12,14 +12,14 @@ interface RegionsJson {
  */
 export async function countLeaderChanges(pdAddress: string, until: Promise<unknown>): Promise<number> {
   const clock = systemClock()
-  let isOver = false
+  let isDone = false
   const end = () => {
-    isOver = true
+    isDone = true
   }
   until.then(end, end)
   const leaders = new Map<number, number>()
   let changeCount = 0
-  while (!isOver) {
+  while (!isDone) {
     const response = await fetch(`http://${pdAddress}/pd/api/v1/regions`)
     const { regions } = (await response.json()) as RegionsJson
     for (const { id, leader } of regions) {
@@ -27,7 +27,7 @@ export async function countLeaderChanges(pdAddress: string, until: Promise<unkno
       if ((leaders.get(id) ?? leader.store_id) !== leader.store_id) changeCount++
       leaders.set(id, leader.store_id)
     }
-    await sleep(clock, pollMs)
+    await sleep(clock, pollIntervalMs)
   }
   return changeCount
 }

@@ -32,9 +32,9 @@ export function level0Counts(log: string): Level0Count[] {
 }
 
 /** Returns the maximum number of level-0 files in each second, starting at `startedAt`. */
-export function level0BySecond(counts: readonly Level0Count[], beganAt: number, seconds: number): number[] {
+export function level0BySecond(counts: readonly Level0Count[], startedAt: number, seconds: number): number[] {
   return Array.from({ length: seconds }, (_, second) => {
-    const [from, to] = [beganAt + second * 1000, beganAt + (second + 1) * 1000]
+    const [from, to] = [startedAt + second * 1000, startedAt + (second + 1) * 1000]
     const before = counts.findLast(({ at }) => at < from)?.count ?? 0
     const within = counts.filter(({ at }) => at >= from && at < to)
     return Math.max(before, ...within.map(({ count }) => count))

@@ -17,7 +17,7 @@ export interface TimelineSecond {
   /** Writes that succeeded in this second. */
   readonly written: number
   /** Writes that were rejected with ServerIsBusy in this second. */
-  readonly refused: number
+  readonly rejected: number
   /** P99 latency of the writes that were scheduled in this second, or 0 if all of them were rejected. */
   readonly p99Ms: number
 }
@@ -25,10 +25,10 @@ export interface TimelineSecond {
 /** The driver's results. Latencies count from a write's scheduled start; rejected writes have none. */
 export interface Timeline {
   /** Start of the first second, as Unix time in milliseconds. */
-  readonly beganAt: number
+  readonly startedAt: number
   readonly seconds: readonly TimelineSecond[]
   readonly written: number
-  readonly refused: number
+  readonly rejected: number
   /** Writes that timed out after a minute. */
   readonly failed: number
   readonly p99Ms: number

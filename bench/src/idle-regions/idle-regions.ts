@@ -8,7 +8,7 @@ import type { Peer } from '@stratakv/core'
 import { seededRandom } from '@stratakv/core'
 import type { RaftStore } from '@stratakv/raftstore'
 import type { Bench, BenchContext } from '../bench.ts'
-import { newPlacementDriver } from '../placement-driver.ts'
+import { openMemoryPlacementDriver } from '../placement-driver.ts'
 import { type IdleStore, newNetwork, openIdleStore } from './idle-store.ts'
 
 /** The CPU and memory cost of idle regions. */
@@ -21,21 +21,21 @@ export const idleRegionsBench: Bench = {
 
 const cases = { 'one-replica': 1, 'three-replicas': 3 } as const
 
-async function run({ report, quick, seed, wants }: BenchContext): Promise<void> {
+async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
   const regionCount = quick ? 300 : 10_000
   const idleSeconds = quick ? 2 : 60
   // An election among three replicas takes at least ten ticks.
   const tickMs = quick ? 100 : 1000
   report.begin({ regions: regionCount, idleSeconds, engine: 'leveldb', log: 'raft-engine', tickMs })
   for (const [name, replicaCount] of Object.entries(cases)) {
-    if (!wants(name)) continue
+    if (!isSelected(name)) continue
     const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-idle-'))
     try {
       const metrics = await measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed })
       const measured = [
         ['cpu', metrics.cpuPercent, '% of a core'],
         ['memory', metrics.bytesPerReplica / 1024, 'KiB/replica'],
-        ['open', metrics.openedMs, 'ms'],
+        ['open', metrics.openDurationMs, 'ms'],
       ] as const
       for (const [what, value, unit] of measured) {
         report.measure({ case: `${name}/${what}`, impl: 'stratakv', value, unit, better: 'lower' })
@@ -59,7 +59,7 @@ interface IdleCase {
 
 async function measure({ directory, replicaCount, regionCount, idleSeconds, tickMs, seed }: IdleCase) {
   const random = seededRandom(seed)
-  const placementDriver = await newPlacementDriver(random)
+  const placementDriver = await openMemoryPlacementDriver(random)
   const openAll = async (): Promise<IdleStore[]> => {
     const network = newNetwork()
     const stores: IdleStore[] = []
@@ -70,35 +70,35 @@ async function measure({ directory, replicaCount, regionCount, idleSeconds, tick
     return stores
   }
   const prepared = await openAll()
-  await makeRegions(prepared, regionCount)
-  await settle(prepared, regionCount)
+  await createRegions(prepared, regionCount)
+  await waitForIdle(prepared, regionCount)
   for (const store of prepared.splice(0)) await store.close()
   const bytesBefore = memoryBytes()
   const stores = await openAll()
-  await settle(stores, regionCount)
+  await waitForIdle(stores, regionCount)
   await pause(idleSeconds * 250)
   const bytes = memoryBytes() - bytesBefore
   const cpuBefore = process.cpuUsage()
-  const begunAt = performance.now()
+  const startedAt = performance.now()
   await pause(idleSeconds * 1000)
   const { user, system } = process.cpuUsage(cpuBefore)
-  const cpuPercent = (user + system) / 10 / (performance.now() - begunAt) / replicaCount
-  const openedMs = stores.reduce((sum, store) => sum + store.openedMs, 0) / replicaCount
+  const cpuPercent = (user + system) / 10 / (performance.now() - startedAt) / replicaCount
+  const openDurationMs = stores.reduce((sum, store) => sum + store.openDurationMs, 0) / replicaCount
   for (const store of stores) await store.close()
-  return { cpuPercent, bytesPerReplica: bytes / replicaCount / regionCount, openedMs }
+  return { cpuPercent, bytesPerReplica: bytes / replicaCount / regionCount, openDurationMs }
 }
 
 /** Adds replicas to the first region, then splits it. */
-async function makeRegions([first, ...others]: readonly IdleStore[], regionCount: number): Promise<void> {
+async function createRegions([first, ...others]: readonly IdleStore[], regionCount: number): Promise<void> {
   const store = first!.store
   const peer = [...store.replicas.values()][0]!
-  await peer.awaitLeading()
+  await peer.waitForLeadership()
   let nextId = 1_000_000
   for (const { store: other } of others) {
     const member: Peer = { id: nextId++, storeId: other.storeId, role: 'voter' }
     const body = { type: 'change-peers', changes: [{ type: 'add-node', peer: member }] } as const
     await peer.propose({ epoch: peer.region.epoch, body })
-    await until(() => other.replicas.get(peer.regionId)?.isInitialized === true)
+    await waitUntil(() => other.replicas.get(peer.regionId)?.isInitialized === true)
   }
   const parts = Array.from({ length: regionCount - 1 }, (_, at) => ({
     splitKey: new TextEncoder().encode(`key-${String(at).padStart(8, '0')}`),
@@ -109,10 +109,10 @@ async function makeRegions([first, ...others]: readonly IdleStore[], regionCount
 }
 
 /** Waits until all regions have a leader and all replicas are idle. */
-async function settle(stores: readonly IdleStore[], regionCount: number): Promise<void> {
+async function waitForIdle(stores: readonly IdleStore[], regionCount: number): Promise<void> {
   const leaders = () => stores.reduce((sum, { store }) => sum + leaderCount(store), 0)
-  await until(() => leaders() === regionCount)
-  await until(() => stores.every(({ store }) => [...store.replicas.values()].every(({ isIdle }) => isIdle)))
+  await waitUntil(() => leaders() === regionCount)
+  await waitUntil(() => stores.every(({ store }) => [...store.replicas.values()].every(({ isIdle }) => isIdle)))
 }
 
 function leaderCount({ replicas }: RaftStore): number {
@@ -121,16 +121,16 @@ function leaderCount({ replicas }: RaftStore): number {
   return count
 }
 
-async function until(isTrue: () => boolean): Promise<void> {
-  while (!isTrue()) await pause(100)
+async function waitUntil(condition: () => boolean): Promise<void> {
+  while (!condition()) await pause(100)
 }
 
 setFlagsFromString('--expose-gc')
-const collect = runInNewContext('gc') as () => void
+const collectGarbage = runInNewContext('gc') as () => void
 
 function memoryBytes(): number {
-  collect()
-  collect()
+  collectGarbage()
+  collectGarbage()
   const { heapUsed, external } = process.memoryUsage()
   return heapUsed + external
 }

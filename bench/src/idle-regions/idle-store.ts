@@ -11,15 +11,15 @@ import {
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
-import { joinCluster, RaftStore, StoreMessages } from '@stratakv/raftstore'
+import { joinCluster, RaftStore, StoreTransport } from '@stratakv/raftstore'
 import { completeConfig, raftStoreOptions } from '@stratakv/server'
 import { createReferenceChecksum } from '@stratakv/wasm'
-import { storeAt } from '../placement-driver.ts'
+import { describeStore } from '../placement-driver.ts'
 
 /** An on-disk store, set up as in a node, that receives no requests. */
 export interface IdleStore {
   readonly store: RaftStore
-  readonly openedMs: number
+  readonly openDurationMs: number
   close(): Promise<void>
 }
 
@@ -42,12 +42,12 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
   const { directory, network, placementDriver, random, tickMs } = deps
   mkdirSync(directory, { recursive: true })
   const fileSystem = createNodeFileSystem()
-  const begunAt = performance.now()
+  const startedAt = performance.now()
   const engine: KvEngine = await openLevelEngine({ path: `${directory}/kv` })
   const logEngine: RaftLogEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}/log` })
-  const { storeId } = await joinCluster(engine, placementDriver, storeAt(address))
+  const { storeId } = await joinCluster(engine, placementDriver, describeStore(address))
   const transport: Transport = network.connect(storeId)
-  const messages = new StoreMessages(transport)
+  const messages = new StoreTransport(transport)
   const store = await RaftStore.open(
     { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport: messages, clock, random },
     raftStoreOptions(completeConfig({ 'raftstore.raft-base-tick-interval': tickMs }), {
@@ -56,10 +56,10 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
     }),
   )
   messages.deliverTo(store)
-  const openedMs = performance.now() - begunAt
+  const openDurationMs = performance.now() - startedAt
   return {
     store,
-    openedMs,
+    openDurationMs,
     async close() {
       await store.close()
       await transport.close()

@@ -12,7 +12,7 @@ interface CpuProfile {
 }
 
 /** The `count` functions with the highest self time, excluding idle time. */
-export function topOfProfile(directory: string, count: number): readonly string[] {
+export function topFunctionsBySelfTime(directory: string, count: number): readonly string[] {
   const files = readdirSync(directory)
     .filter((name) => name.endsWith('.cpuprofile'))
     .map((name) => join(directory, name))

@@ -14,7 +14,7 @@ export type Operation =
   | 'txn-lock'
 
 /** The parameters of one run of the Go driver. */
-export interface Drive {
+export interface DriveOptions {
   readonly operation: Operation
   /** Number of concurrent callers. Each keeps one operation in flight. */
   readonly callerCount: number
@@ -45,7 +45,7 @@ export interface DriveResult {
 }
 
 export interface Driver {
-  drive(server: ServerUnderTest, drive: Drive): Promise<DriveResult>
+  drive(server: ServerUnderTest, drive: DriveOptions): Promise<DriveResult>
 }
 
 /** @param directory the driver's working directory */

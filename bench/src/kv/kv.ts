@@ -5,7 +5,7 @@ import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
 import type { Report } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
-import { topOfProfile } from './cpu-profile.ts'
+import { topFunctionsBySelfTime } from './cpu-profile.ts'
 import { buildDriver, type DriveResult, type Driver, type Operation } from './driver.ts'
 import { hasCommand } from './process.ts'
 import { type OtherBuild, type ServerUnderTest, startEtcd, startStrata } from './servers.ts'
@@ -55,7 +55,7 @@ async function run(context: BenchContext): Promise<void> {
   }
   const hasEtcd = await hasCommand('etcd', '--version')
   if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
-  using clone = against === undefined ? undefined : await Clone.built(against)
+  using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-kv-'))
   try {
@@ -118,7 +118,7 @@ async function compare(comparison: Comparison): Promise<void> {
   }
   if (profileDirectory !== undefined) {
     report.note(`CPU profile of the node under ${workload.name}, self time, excluding idle:`)
-    for (const line of topOfProfile(profileDirectory, 10)) report.note(line)
+    for (const line of topFunctionsBySelfTime(profileDirectory, 10)) report.note(line)
   }
 }
 
@@ -141,18 +141,18 @@ function reportResults({ report, workload, callerCount, results, impls }: Result
       .sort((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }
-  const speeds = impls.map((impl) => {
+  const throughputs = impls.map((impl) => {
     const value = medianOf(impl, (result) => result.opsPerSecond)
-    const shown = {
+    const extraColumns = {
       'p50 ms': medianOf(impl, (result) => result.p50Ms).toFixed(2),
       'p99 ms': medianOf(impl, (result) => result.p99Ms).toFixed(2),
       'mean batch': medianOf(impl, (result) => result.meanBatchSize).toFixed(1),
       retries: `${medianOf(impl, (result) => result.retries)}`,
     }
-    report.measure({ case: name, impl, value, unit: 'ops/s', better: 'higher', shown })
+    report.measure({ case: name, impl, value, unit: 'ops/s', better: 'higher', extraColumns })
     return value
   })
   for (const [at, against] of impls.entries()) {
-    if (at > 0) report.ratio({ case: name, ratio: speeds[0]! / speeds[at]!, against, better: 'higher' })
+    if (at > 0) report.ratio({ case: name, ratio: throughputs[0]! / throughputs[at]!, against, better: 'higher' })
   }
 }

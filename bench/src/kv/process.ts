@@ -9,52 +9,52 @@ export interface ServerProcess {
   stop(signal?: 'SIGTERM' | 'SIGKILL'): Promise<void>
 }
 
-export interface ServerStart {
+export interface ServerOptions {
   readonly command: string
   readonly args: readonly string[]
   readonly cwd: string
   /** The readiness marker to wait for in stdout and stderr. */
   readonly readyText: string
   /** Start-up timeout. Default: 30 seconds. */
-  readonly maxReadyMs?: number
+  readonly readyTimeoutMs?: number
   /**
    * Runs the command in its own process group, and signals the whole group. Needed for npm, which runs the server as a
    * child process.
    */
-  readonly isGroup?: boolean
+  readonly useProcessGroup?: boolean
   /** Added to this process's environment. */
   readonly env?: Readonly<Record<string, string>>
 }
 
 /** Starts a server and resolves when it reports that it is ready. It is stopped by its process id, never by name. */
-export async function startServer(start: ServerStart): Promise<ServerProcess> {
-  const { command, args, cwd, isGroup = false, env = {} } = start
+export async function startServer(start: ServerOptions): Promise<ServerProcess> {
+  const { command, args, cwd, useProcessGroup = false, env = {} } = start
   const child = spawn(command, args, {
     cwd,
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
-    detached: isGroup,
+    detached: useProcessGroup,
   })
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()))
-  const output = await readyOutput(child, start)
+  const output = await waitForReady(child, start)
   return {
     output,
     pid: child.pid!,
     async stop(signal = 'SIGTERM') {
-      process.kill(isGroup ? -child.pid! : child.pid!, signal)
+      process.kill(useProcessGroup ? -child.pid! : child.pid!, signal)
       await ended
     },
   }
 }
 
-function readyOutput(child: ChildProcess, start: ServerStart): Promise<string> {
-  const { maxReadyMs = 30_000 } = start
+function waitForReady(child: ChildProcess, start: ServerOptions): Promise<string> {
+  const { readyTimeoutMs = 30_000 } = start
   return new Promise((resolve, reject) => {
     let output = ''
     const timer = setTimeout(() => {
       child.kill('SIGKILL')
-      reject(new Error(`${start.command} was not ready within ${maxReadyMs} ms:\n${output}`))
-    }, maxReadyMs)
+      reject(new Error(`${start.command} was not ready within ${readyTimeoutMs} ms:\n${output}`))
+    }, readyTimeoutMs)
     const onData = (chunk: Buffer) => {
       output += chunk.toString()
       if (output.includes(start.readyText)) settle(() => resolve(output))

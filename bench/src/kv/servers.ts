@@ -67,7 +67,7 @@ export async function startStrata(
  * ports are found first.
  */
 export async function startEtcd(directory: string): Promise<SingleServer> {
-  const [client, peer] = [await freeAddress(), await freeAddress()]
+  const [client, peer] = [await findFreeAddress(), await findFreeAddress()]
   const server = await startServer({
     command: 'etcd',
     args: [
@@ -82,7 +82,7 @@ export async function startEtcd(directory: string): Promise<SingleServer> {
   return { target: 'etcd', impl: 'etcd', address: client, pid: server.pid, stop: server.stop }
 }
 
-export function freeAddress(): Promise<string> {
+export function findFreeAddress(): Promise<string> {
   return new Promise((resolve, reject) => {
     const probe = createServer()
     probe.once('error', reject)

@@ -1,6 +1,6 @@
 import type { PlacementConfig } from '@stratakv/pd-scheduler'
 import type { Bench, BenchContext } from '../bench.ts'
-import { evenRegions, rebalanceLeaders } from './restarted-store.ts'
+import { createEvenRegions, rebalanceLeaders } from './restarted-store.ts'
 
 /** Measures how fast PD transfers leaders back to a restarted store, which initially has none. */
 export const leaderBalanceBench: Bench = {
@@ -10,7 +10,7 @@ export const leaderBalanceBench: Bench = {
   run,
 }
 
-interface Side {
+interface Variant {
   readonly impl: string
   readonly placement: Partial<PlacementConfig>
   readonly settings: { readonly batch?: number }
@@ -18,20 +18,24 @@ interface Side {
 
 const defaultLimit = 4
 
-const sides: readonly Side[] = [{ impl: 'adaptive', placement: {}, settings: {} }, batched(4), batched(1)]
+const variants: readonly Variant[] = [
+  { impl: 'adaptive', placement: {}, settings: {} },
+  createBatchVariant(4),
+  createBatchVariant(1),
+]
 
 /**
  * PD 6.1 checks the limit once per batch, so up to `limit - 1 + batch` transfers run at a time. StrataKV's PD enforces
  * the limit strictly, so the limit is raised to match.
  */
-function batched(batch: number): Side {
+function createBatchVariant(batch: number): Variant {
   const leaderScheduleLimit = defaultLimit - 1 + batch
   return { impl: `batch-${batch}`, placement: { leaderBalance: 'tikv-6.1', leaderScheduleLimit }, settings: { batch } }
 }
 
 const passMs = 15
 
-async function run({ report, quick, seed, wants }: BenchContext): Promise<void> {
+async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
   // With fewer regions, 5% of a store's leaders in the 30-store case would be below PD's balance tolerance.
   const regionCounts = quick ? [3000] : [300_000, 300_000, 300_000]
   report.begin({ regions: regionCounts, replicas: 3, passMs, balancedWithin: 0.05 })
@@ -41,23 +45,24 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     { name: '30-stores/20ms', storeCount: 30, transferMs: 20 },
   ]
   for (const [index, { name, storeCount, transferMs }] of clusters.slice(0, quick ? 1 : undefined).entries()) {
-    if (!wants(name)) continue
-    const regions = evenRegions(regionCounts[index]!, storeCount)
+    if (!isSelected(name)) continue
+    const regions = createEvenRegions(regionCounts[index]!, storeCount)
     let ours: number | undefined
-    for (const { impl, placement, settings } of sides) {
+    for (const { impl, placement, settings } of variants) {
       const result = await rebalanceLeaders({
         ...{ storeCount, regions, transferMs, passMs, placement, settings, seed },
       })
-      const { balancedSeconds, moveCount, minMoveCount, repeatedCount, maxInFlight, usPerMove } = result
+      const { balancedSeconds, transferCount, minTransferCount, repeatedCount, maxInFlight, cpuMicrosPerTransfer } =
+        result
       report.measure({
         ...{ case: `time-to-balance/${name}`, impl, value: balancedSeconds, unit: 's', better: 'lower' },
-        shown: { 'transfers at a time': maxInFlight.toString() },
+        extraColumns: { 'transfers at a time': maxInFlight.toString() },
       })
       report.measure({
-        ...{ case: `moves/${name}`, impl, value: moveCount / minMoveCount, unit: 'x least', better: 'lower' },
-        shown: { moves: moveCount.toString(), 'moved twice': repeatedCount.toString() },
+        ...{ case: `moves/${name}`, impl, value: transferCount / minTransferCount, unit: 'x least', better: 'lower' },
+        extraColumns: { moves: transferCount.toString(), 'moved twice': repeatedCount.toString() },
       })
-      report.measure({ case: `cpu/${name}`, impl, value: usPerMove, unit: 'us/move', better: 'lower' })
+      report.measure({ case: `cpu/${name}`, impl, value: cpuMicrosPerTransfer, unit: 'us/move', better: 'lower' })
       if (ours === undefined) ours = balancedSeconds
       else {
         const ratio = ours / balancedSeconds

@@ -2,7 +2,7 @@ import type { Peer, Region, RegionId, RegionOperator, StoreId, StoreStats } from
 import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver, type PlacementConfig } from '@stratakv/pd-scheduler'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
-import { storeAt } from '../placement-driver.ts'
+import { describeStore } from '../placement-driver.ts'
 import { busyLoop } from './busy-loop.ts'
 
 /** A cluster in which a store has just restarted: it has replicas, but no leaders. */
@@ -21,27 +21,27 @@ export interface RestartedStoreCase {
 export interface RestartedStoreResult {
   /** Simulated seconds until every store's leader count is within 5% of the mean. */
   readonly balancedSeconds: number
-  readonly moveCount: number
+  readonly transferCount: number
   /** Minimum number of transfers that balances all stores. */
-  readonly minMoveCount: number
+  readonly minTransferCount: number
   /** Number of regions whose leader was transferred more than once. */
   readonly repeatedCount: number
   /** Maximum number of concurrent transfers. */
   readonly maxInFlight: number
   /** CPU time per transfer in microseconds, including region heartbeats, schedulers, and the simulated stores. */
-  readonly usPerMove: number
+  readonly cpuMicrosPerTransfer: number
 }
 
-const balancedShare = 0.05
+const balanceTolerance = 0.05
 const storeHeartbeatMs = 10_000
 /** The run ends when no leader has been transferred for this long. It exceeds the maximum interval of any scheduler. */
 const idleMs = 12_000
 const stepMs = 1000
-const savedMs = 10_000
+const persistWaitMs = 10_000
 const scheduler = 'balance-leader-scheduler'
 
 /** Regions that cover all keys, with three replicas each, evenly spread. */
-export function evenRegions(regionCount: number, storeCount: number): Region[] {
+export function createEvenRegions(regionCount: number, storeCount: number): Region[] {
   const boundary = (index: number) =>
     new TextEncoder().encode(index === 0 || index === regionCount ? '' : `k${index.toString().padStart(7, '0')}`)
   return Array.from({ length: regionCount }, (_, index) => {
@@ -77,8 +77,8 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   )
   const stores = Array.from({ length: storeCount }, (_, index) => index + 1)
   const first = { id: 1, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch: { version: 1, confVer: 1 } }
-  await pd.bootstrap({ ...storeAt('store1'), id: 1 }, { ...first, peers: [{ id: 2, storeId: 1, role: 'voter' }] })
-  for (const id of stores.slice(1)) await pd.putStore({ ...storeAt(`store${id}`), id })
+  await pd.bootstrap({ ...describeStore('store1'), id: 1 }, { ...first, peers: [{ id: 2, storeId: 1, role: 'voter' }] })
+  for (const id of stores.slice(1)) await pd.putStore({ ...describeStore(`store${id}`), id })
   // Remove the other schedulers, whose cost is not measured here.
   for (const { name } of pd.coordinator.schedulers.list()) {
     if (name !== scheduler) await pd.coordinator.schedulers.remove(name)
@@ -107,25 +107,25 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
     setLeader(region, fewest)
   }
   const mean = regions.length / storeCount
-  const minMoveCount = Math.floor([...counts.values()].reduce((sum, count) => sum + Math.max(0, count - mean), 0))
+  const minTransferCount = Math.floor([...counts.values()].reduce((sum, count) => sum + Math.max(0, count - mean), 0))
 
   let inFlightCount = 0
   let maxInFlight = 0
   let balancedAt: number | undefined
-  let movedAt = 0
-  let moveCount = 0
-  const moved = new Set<RegionId>()
+  let lastTransferAt = 0
+  let transferCount = 0
+  const transferred = new Set<RegionId>()
   const due: { readonly at: number; readonly operators: RegionOperator[] }[] = []
   const execute = ({ regionId, step: dispatch }: RegionOperator) => {
     inFlightCount--
     if (dispatch.type !== 'transfer-leader')
       throw new Error(`expected a transfer-leader step for region ${regionId}, got ${dispatch.type}`)
-    moveCount++
-    moved.add(regionId)
-    movedAt = loop.clock.now()
+    transferCount++
+    transferred.add(regionId)
+    lastTransferAt = loop.clock.now()
     setLeader(byId.get(regionId)!, dispatch.peer)
-    const isBalanced = [...counts.values()].every((count) => Math.abs(count - mean) <= mean * balancedShare)
-    if (isBalanced) balancedAt ??= movedAt
+    const isBalanced = [...counts.values()].every((count) => Math.abs(count - mean) <= mean * balanceTolerance)
+    if (isBalanced) balancedAt ??= lastTransferAt
   }
   const dispatch = (operator: RegionOperator) => {
     maxInFlight = Math.max(maxInFlight, ++inFlightCount)
@@ -142,11 +142,11 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   }
 
   // Let PD persist all regions first, because a long-running PD has nothing to persist during leader transfers.
-  await time.advance(savedMs)
+  await time.advance(persistWaitMs)
   const startedAt = time.now()
   const cpuBefore = process.cpuUsage()
   const heartbeats = stores.map((id) => pd.openRegionHeartbeats(id, dispatch))
-  for (let at = startedAt; at - Math.max(startedAt, movedAt) < idleMs; at += stepMs) {
+  for (let at = startedAt; at - Math.max(startedAt, lastTransferAt) < idleMs; at += stepMs) {
     if ((at - startedAt) % storeHeartbeatMs === 0) for (const id of stores) await pd.storeHeartbeat(statsOf(id))
     await time.advance(stepMs)
   }
@@ -155,11 +155,11 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   await pd.close()
   return {
     balancedSeconds: balancedAt === undefined ? Number.POSITIVE_INFINITY : (balancedAt - startedAt) / 1000,
-    moveCount,
-    minMoveCount,
-    repeatedCount: moveCount - moved.size,
+    transferCount,
+    minTransferCount,
+    repeatedCount: transferCount - transferred.size,
     maxInFlight,
-    usPerMove: (user + system) / Math.max(1, moveCount),
+    cpuMicrosPerTransfer: (user + system) / Math.max(1, transferCount),
   }
 }
 

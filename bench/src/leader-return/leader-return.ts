@@ -18,8 +18,8 @@ export const leaderReturnBench: Bench = {
 const storeCount = 3
 const valueBytes = 1024
 const recordCount = 30_000
-const balancedShare = 0.05
-const pollMs = 100
+const balanceTolerance = 0.05
+const pollIntervalMs = 100
 const maxBalanceMs = 300_000
 
 async function run({ report, quick, seed }: BenchContext): Promise<void> {
@@ -58,7 +58,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       await sleep(clock, steadySeconds * 1000)
       writing.nextPhase()
       const store = cluster.stores.at(-1)!
-      await store.end('SIGTERM')
+      await store.stop('SIGTERM')
       await cluster.restart(store)
       writing.nextPhase()
       const returnedAt = clock.now()
@@ -87,7 +87,7 @@ function reportResults(report: BenchContext['report'], phases: readonly Phase[],
     const { p50Ms, p99Ms, maxMs, written, failed, seconds } = phase
     report.measure({
       ...{ case: `p99/${name}`, impl, value: p99Ms, unit: 'ms', better: 'lower' },
-      shown: {
+      extraColumns: {
         'p50, ms': p50Ms.toFixed(2),
         'max, ms': maxMs.toFixed(0),
         'writes/s': (written / seconds).toFixed(0),
@@ -109,12 +109,12 @@ async function waitForLeaderBalance(pdAddress: string, regionCount: number, cloc
     const { stores } = (await response.json()) as { stores: readonly { status: { leader_count?: number } }[] }
     const counts = stores.map(({ status }) => status.leader_count ?? 0)
     const mean = counts.reduce((sum, count) => sum + count, 0) / storeCount
-    const isEven = counts.every((count) => Math.abs(count - mean) <= Math.max(1, mean * balancedShare))
+    const isEven = counts.every((count) => Math.abs(count - mean) <= Math.max(1, mean * balanceTolerance))
     if (mean * storeCount >= regionCount && isEven) return
     if (clock.now() > deadline)
       throw new Error(
         `leaders are not balanced after ${maxBalanceMs / 1000} s: the leader counts are ${counts.join(', ')}`,
       )
-    await sleep(clock, pollMs)
+    await sleep(clock, pollIntervalMs)
   }
 }

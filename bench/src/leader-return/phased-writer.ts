@@ -2,7 +2,7 @@ import { ChildProgram, ProgramFailedError } from '@stratakv/conformance'
 import { buildGoProgram } from '../kv/go-program.ts'
 import { runCommand } from '../kv/process.ts'
 
-const maxEndMs = 60_000
+const exitTimeoutMs = 60_000
 
 /** The writes scheduled in one phase of a run. Latencies count from a write's scheduled start. */
 export interface Phase {
@@ -30,7 +30,7 @@ export interface PhasedWrites {
 
 export interface PhasedWriter {
   /** Splits the key space into regions with equal numbers of records. */
-  split(pdAddress: string, of: { readonly regionCount: number; readonly recordCount: number }): Promise<void>
+  split(pdAddress: string, layout: { readonly regionCount: number; readonly recordCount: number }): Promise<void>
   write(pdAddress: string, load: SteadyLoad): PhasedWrites
 }
 
@@ -53,7 +53,7 @@ export async function buildPhasedWriter(directory: string): Promise<PhasedWriter
       return {
         nextPhase: () => writer.signal('SIGUSR1'),
         async end() {
-          const { code, signal } = await writer.stop('SIGTERM', maxEndMs)
+          const { code, signal } = await writer.stop('SIGTERM', exitTimeoutMs)
           if (code !== 0) throw new ProgramFailedError(binary, `exited with ${signal ?? code}: ${lines.join('\n')}`)
           return JSON.parse(lines.join('\n')) as Phase[]
         },

@@ -14,13 +14,13 @@ const callerCount = 16
 const valueBytes = 100
 
 /** The lock modes to compare. They can be switched online, so all of them run on the same cluster. */
-const sides = [
+const variants = [
   { impl: 'in-memory', pipelined: true, inMemory: true },
   { impl: 'pipelined', pipelined: true, inMemory: false },
   { impl: 'persisted', pipelined: false, inMemory: false },
 ] as const
 
-type Side = (typeof sides)[number]
+type Variant = (typeof variants)[number]
 
 /** `hot`: transactions usually wait for each other's locks. `spread`: lock conflicts are rare. */
 const tables = [
@@ -62,15 +62,15 @@ export const pessimisticLockBench: Bench = {
 }
 
 async function run(context: BenchContext): Promise<void> {
-  const { report, quick, wants } = context
-  const chosen = disks.filter(({ name }) => wants(name)).slice(0, quick ? 1 : undefined)
+  const { report, quick, isSelected } = context
+  const selected = disks.filter(({ name }) => isSelected(name)).slice(0, quick ? 1 : undefined)
   report.begin({
     replicaCount,
     callerCount,
     valueBytes,
     locksPerTxn: 4,
     tables: tables.map(({ name, recordCount }) => `${name}: ${recordCount} rows`),
-    disks: chosen.map(({ name }) => name),
+    disks: selected.map(({ name }) => name),
     durability: 'a transaction is synced by a majority before it is acknowledged',
   })
   if (!(await hasCommand('go', 'version'))) {
@@ -81,14 +81,14 @@ async function run(context: BenchContext): Promise<void> {
   try {
     const driver = await buildDriver(directory)
     const slowDisk = await buildSlowDisk(directory)
-    for (const { name, delayUs } of chosen) {
+    for (const { name, delayUs } of selected) {
       if (delayUs > 0 && slowDisk === undefined) {
         report.note(`Skipped ${name}: throttling the disk needs Linux and a C compiler.`)
         continue
       }
       const serverDirectory = join(directory, name)
       mkdirSync(serverDirectory)
-      const storeEnv = delayUs > 0 ? slowDisk!.watch(delayUs).env : {}
+      const storeEnv = delayUs > 0 ? slowDisk!.delaySyncs(delayUs).env : {}
       const cluster = await startStrataCluster(serverDirectory, replicaCount, { storeEnv })
       try {
         await compare(context, driver, cluster, name)
@@ -124,15 +124,15 @@ async function compare(
   const written = () => cluster.stores.reduce((sum, { pid }) => sum + writtenBytesOf(pid), 0)
   for (const { name, recordCount: fullCount } of tables) {
     const recordCount = quick ? Math.min(fullCount, quickRecordCount) : fullCount
-    const trials = new Map<Side, Trial[]>(sides.map((side) => [side, []]))
+    const trials = new Map<Variant, Trial[]>(variants.map((variant) => [variant, []]))
     for (let round = 0; round < roundCount; round++) {
-      for (const side of rotateForRound(sides, round)) {
-        await configure(cluster, side)
+      for (const variant of rotateForRound(variants, round)) {
+        await configure(cluster, variant)
         const drive = { ...common, operation: 'txn-lock', recordCount, seed: seed + round } as const
         await driver.drive(cluster, { ...drive, durationMs: durationMs / 4 })
         const writtenBefore = written()
         const result = await driver.drive(cluster, drive)
-        trials.get(side)!.push({ ...result, writtenBytes: written() - writtenBefore })
+        trials.get(variant)!.push({ ...result, writtenBytes: written() - writtenBefore })
       }
     }
     for (const { name: metric, unit, better, of } of metrics) {
@@ -147,7 +147,7 @@ async function compare(
   }
 }
 
-async function configure({ stores }: StrataCluster, { pipelined, inMemory }: Side): Promise<void> {
+async function configure({ stores }: StrataCluster, { pipelined, inMemory }: Variant): Promise<void> {
   for (const { statusAddress } of stores) {
     const body = JSON.stringify({ 'pessimistic-txn.pipelined': pipelined, 'pessimistic-txn.in-memory': inMemory })
     const response = await fetch(`http://${statusAddress}/config`, { method: 'POST', body })

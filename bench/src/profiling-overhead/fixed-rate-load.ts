@@ -28,8 +28,8 @@ export async function driveAtFixedRate(
   const value = new Uint8Array(valueBytes).fill(7)
   const latencies: number[] = []
   const running = new Set<Promise<void>>()
-  const begunAt = clock.now()
-  const operate = (index: number): Promise<unknown> => {
+  const startedAt = clock.now()
+  const runOperation = (index: number): Promise<unknown> => {
     const key = `${(index * 7919) % keyCount}`
     if (index % 10 === 0) {
       return txn(async (writes) => {
@@ -40,10 +40,10 @@ export async function driveAtFixedRate(
     return index % 2 === 0 ? raw.get(`r${key}`) : raw.put(`r${key}`, value)
   }
   for (let next = 0; next < operationCount; ) {
-    const dueCount = Math.min(operationCount, Math.ceil(((clock.now() - begunAt) / 1000) * perSecond))
+    const dueCount = Math.min(operationCount, Math.ceil(((clock.now() - startedAt) / 1000) * perSecond))
     for (; next < dueCount; next++) {
-      const dueAt = begunAt + (next / perSecond) * 1000
-      const done = operate(next).then(() => void latencies.push(clock.now() - dueAt))
+      const dueAt = startedAt + (next / perSecond) * 1000
+      const done = runOperation(next).then(() => void latencies.push(clock.now() - dueAt))
       running.add(done)
       void done.finally(() => running.delete(done)).catch(() => {})
     }

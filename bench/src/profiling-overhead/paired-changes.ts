@@ -1,7 +1,7 @@
 import { type Random, randomBelow } from '@stratakv/core'
 
 /** The relative change of a metric across many paired measurements; 0.01 means an increase of 1%. */
-export interface Change {
+export interface RelativeChange {
   readonly median: number
   /** The 95 % confidence interval of the median. */
   readonly low: number
@@ -18,7 +18,7 @@ export interface Pair {
  * first node in trial `one`, and to the second node in trial `other`. Geometric means cancel out the differences
  * between the nodes and between the trials.
  */
-export function crossed(one: readonly [number, number], other: readonly [number, number]): Pair {
+export function combineCrossover(one: readonly [number, number], other: readonly [number, number]): Pair {
   return { before: Math.sqrt(one[1] * other[0]), after: Math.sqrt(one[0] * other[1]) }
 }
 
@@ -28,7 +28,7 @@ const resampleCount = 4000
  * The median change with its bootstrap confidence interval: the pairs are resampled with replacement, and the interval
  * is the middle 95 % of the resulting medians.
  */
-export function changeOf(pairs: readonly Pair[], random: Random): Change {
+export function medianChange(pairs: readonly Pair[], random: Random): RelativeChange {
   const changes = pairs.map(({ before, after }) => after / before - 1)
   const medians = Array.from({ length: resampleCount }, () =>
     quantile(

@@ -20,7 +20,7 @@ export interface Usage {
 /** The response to `stop`. */
 export interface StopResult {
   /** Fraction of the node's CPU time that the recorded profiles attribute to the profiler itself. */
-  readonly ownShare: number
+  readonly profilerCpuFraction: number
 }
 
 const [directory, intervalMs] = process.argv.slice(2) as [string, string]
@@ -42,9 +42,9 @@ let cpu = process.cpuUsage()
 
 async function handleCommand(command: Command): Promise<unknown> {
   if (command === 'on' || command === 'off') {
-    const begunAt = clock.now()
+    const startedAt = clock.now()
     await profiler.adjust({ isEnabled: command === 'on' })
-    return { switchedMs: clock.now() - begunAt }
+    return { switchDurationMs: clock.now() - startedAt }
   }
   if (command === 'begin') {
     cpu = process.cpuUsage()
@@ -57,23 +57,25 @@ async function handleCommand(command: Command): Promise<unknown> {
     return usage
   }
   await profiler.adjust({ isEnabled: false })
-  const result: StopResult = { ownShare: await ownShareOf(profiler.profiles) }
+  const result: StopResult = { profilerCpuFraction: await computeProfilerCpuFraction(profiler.profiles) }
   await profiler.close()
   await node.close()
   return result
 }
 
-async function ownShareOf(profiles: Profiles): Promise<number> {
+async function computeProfilerCpuFraction(profiles: Profiles): Promise<number> {
   const stored = await Promise.all(profiles.list({ kind: 'cpu', thread: 'main' }).map((entry) => profiles.read(entry)))
   const decoded = await Promise.all(stored.filter((data) => data !== undefined).map(decodeProfile))
   const { root } = stackTree(mergeProfiles(decoded), 'cpu')
-  return ownValue(root) / sumOf(root.callees.values(), ({ total }) => total)
+  return profilerCpuTime(root) / sumOf(root.callees.values(), ({ total }) => total)
 }
 
 /** Sums the samples whose stack contains a function of the profiler or of its dependencies. */
-function ownValue({ callees }: StackNode): number {
-  const isOwn = /\/profiler\/|pprof|^node:inspector/
-  return sumOf(callees.values(), (callee) => (isOwn.test(callee.file) ? callee.total : ownValue(callee)))
+function profilerCpuTime({ callees }: StackNode): number {
+  const profilerFilePattern = /\/profiler\/|pprof|^node:inspector/
+  return sumOf(callees.values(), (callee) =>
+    profilerFilePattern.test(callee.file) ? callee.total : profilerCpuTime(callee),
+  )
 }
 
 function sumOf<T>(values: Iterable<T>, toNumber: (value: T) => number): number {

@@ -33,7 +33,7 @@ export class ProfiledProcess {
 
   /** @returns how long the switch blocked the node, ms */
   async switchProfiler(to: 'on' | 'off'): Promise<number> {
-    return (await this.#send<{ switchedMs: number }>(to)).switchedMs
+    return (await this.#send<{ switchDurationMs: number }>(to)).switchDurationMs
   }
 
   async beginUsage(): Promise<void> {

@@ -5,7 +5,7 @@ import { type Clock, randomBelow, systemClock } from '@stratakv/core'
 import { seededRandom } from '@stratakv/testkit'
 import type { Bench, BenchContext } from '../bench.ts'
 import { driveAtFixedRate } from './fixed-rate-load.ts'
-import { changeOf, crossed, quantile } from './paired-changes.ts'
+import { combineCrossover, medianChange, quantile } from './paired-changes.ts'
 import { ProfiledProcess } from './profiled-process.ts'
 
 /** Measures the overhead of continuous profiling on a node under load. */
@@ -34,7 +34,7 @@ const perSecond = 1000
 const settleMs = 2000
 
 /** Which node has its profiler on. */
-type Side = 'neither' | 'neither again' | 'first' | 'second'
+type Variant = 'neither' | 'neither again' | 'first' | 'second'
 
 /** The results of both nodes in one trial. */
 interface Trial {
@@ -60,17 +60,17 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-profiling-'))
   const pausesMs: number[] = []
   const startsMs: number[] = []
-  const rounds: Record<Side, Trial>[] = []
-  let ownShares: number[]
+  const rounds: Record<Variant, Trial>[] = []
+  let profilerCpuFractions: number[]
   try {
     await using first = await ProfiledProcess.start(directory, 'first', trialMs)
     await using second = await ProfiledProcess.start(directory, 'second', trialMs)
     const nodes = [first, second] as const
-    const trial = async (side: Side): Promise<Trial> => {
+    const trial = async (variant: Variant): Promise<Trial> => {
       for (const node of nodes) {
-        const isOn = side === (node === first ? 'first' : 'second')
-        const switchedMs = await node.switchProfiler(isOn ? 'on' : 'off')
-        if (isOn) startsMs.push(switchedMs)
+        const isOn = variant === (node === first ? 'first' : 'second')
+        const switchDurationMs = await node.switchProfiler(isOn ? 'on' : 'off')
+        if (isOn) startsMs.push(switchDurationMs)
       }
       await driveAll(nodes, clock, (perSecond * (quick ? settleMs / 10 : settleMs)) / 1000)
       await Promise.all(nodes.map((node) => node.beginUsage()))
@@ -80,18 +80,18 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       return { cpuMs: [usages[0].cpuMs, usages[1].cpuMs], p99Ms }
     }
     // Warm up the JIT on both nodes.
-    for (const side of ['first', 'second'] as const) await trial(side)
+    for (const variant of ['first', 'second'] as const) await trial(variant)
     pausesMs.length = 0
     for (let round = 0; round < roundCount; round++) {
-      const order: Side[] = ['neither', 'neither again', 'first', 'second']
-      const trials: Partial<Record<Side, Trial>> = {}
+      const order: Variant[] = ['neither', 'neither again', 'first', 'second']
+      const trials: Partial<Record<Variant, Trial>> = {}
       while (order.length > 0) {
-        const [side] = order.splice(randomBelow(random, order.length), 1)
-        trials[side!] = await trial(side!)
+        const [variant] = order.splice(randomBelow(random, order.length), 1)
+        trials[variant!] = await trial(variant!)
       }
-      rounds.push(trials as Record<Side, Trial>)
+      rounds.push(trials as Record<Variant, Trial>)
     }
-    ownShares = [(await first.stop()).ownShare, (await second.stop()).ownShare]
+    profilerCpuFractions = [(await first.stop()).profilerCpuFraction, (await second.stop()).profilerCpuFraction]
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
@@ -103,8 +103,8 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       ['profiler on', 'first', 'second'],
       ['null pair', 'neither', 'neither again'],
     ] as const) {
-      const pairs = rounds.map((trials) => crossed(trials[one][metric], trials[other][metric]))
-      const { median, low, high } = changeOf(pairs, random)
+      const pairs = rounds.map((trials) => combineCrossover(trials[one][metric], trials[other][metric]))
+      const { median, low, high } = medianChange(pairs, random)
       for (const [part, value] of [
         ['', median],
         ['/low', low],
@@ -117,9 +117,9 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   }
   const cpuUs = rounds.flatMap(({ neither }) => neither.cpuMs.map((ms) => (ms * 1000) / operationCount))
   const impl = 'profiler on'
-  const ownShare = quantile(ownShares, 0.5)
+  const profilerCpuFraction = quantile(profilerCpuFractions, 0.5)
   report.measure({ case: 'cpu/operation', impl: 'off', value: quantile(cpuUs, 0.5), unit: 'us', better: 'lower' })
-  report.measure({ case: 'cpu/own', impl, value: toPercent(ownShare), unit: '% of all', better: 'lower' })
+  report.measure({ case: 'cpu/own', impl, value: toPercent(profilerCpuFraction), unit: '% of all', better: 'lower' })
   report.measure({ case: 'pause/longest', impl, value: Math.max(...pausesMs), unit: 'ms', better: 'lower' })
   report.measure({ case: 'pause/median', impl, value: quantile(pausesMs, 0.5), unit: 'ms', better: 'lower' })
   report.measure({ case: 'start', impl, value: quantile(startsMs, 0.5), unit: 'ms', better: 'lower' })

@@ -3,7 +3,7 @@ import type { Better, Report } from '../report.ts'
 /** Target ratios (ours / theirs) of the measured value. */
 export interface Goals {
   /** Target ratio against the better of LevelDB and RocksDB. */
-  readonly replaced?: number
+  readonly kvEngine?: number
   /** Target ratio against the Rust raft-engine crate. */
   readonly crate?: number
 }
@@ -15,7 +15,7 @@ export interface CaseResult {
   readonly goals: Goals
   /** The median over all rounds, by engine. */
   readonly values: ReadonlyMap<string, number>
-  readonly shown?: ReadonlyMap<string, Readonly<Record<string, string>>>
+  readonly extraColumns?: ReadonlyMap<string, Readonly<Record<string, string>>>
 }
 
 const ours = 'raft-engine'
@@ -28,15 +28,22 @@ const crate = 'raft-engine-rs'
 export function reportComparison(report: Report, result: CaseResult): readonly string[] {
   const { unit, better, values } = result
   for (const [impl, value] of values) {
-    const shown = result.shown?.get(impl)
-    report.measure({ case: result.case, impl, value, unit, better, ...(shown === undefined ? {} : { shown }) })
+    const extraColumns = result.extraColumns?.get(impl)
+    report.measure({
+      case: result.case,
+      impl,
+      value,
+      unit,
+      better,
+      ...(extraColumns === undefined ? {} : { extraColumns }),
+    })
   }
   const own = values.get(ours)
   if (own === undefined) return []
-  const replaced = [...values].filter(([impl]) => impl !== ours && impl !== crate)
-  const best = replaced.sort(([, left], [, right]) => (better === 'higher' ? right - left : left - right))[0]
+  const kvResults = [...values].filter(([impl]) => impl !== ours && impl !== crate)
+  const best = kvResults.sort(([, left], [, right]) => (better === 'higher' ? right - left : left - right))[0]
   const missed: string[] = []
-  const against = (impl: string, value: number, goal: number | undefined): void => {
+  const reportRatio = (impl: string, value: number, goal: number | undefined): void => {
     // A value of 0 means that nothing was measured, for example because no write overlapped a purge.
     if (value === 0) return
     const ratio = own / value
@@ -45,9 +52,9 @@ export function reportComparison(report: Report, result: CaseResult): readonly s
     const bound = better === 'higher' ? 'at least' : 'at most'
     missed.push(`${result.case}: ${ratio.toFixed(2)} against ${impl}, ${bound} ${goal} is the goal`)
   }
-  if (best !== undefined) against(best[0], best[1], result.goals.replaced)
+  if (best !== undefined) reportRatio(best[0], best[1], result.goals.kvEngine)
   const theirs = values.get(crate)
-  if (theirs !== undefined) against(crate, theirs, result.goals.crate)
+  if (theirs !== undefined) reportRatio(crate, theirs, result.goals.crate)
   return missed
 }
 

@@ -11,7 +11,7 @@ const stateBytes = 20
  * Number of distinct payloads. It exceeds what one batch or block of any compared engine holds, so that repetition does
  * not help compression.
  */
-const poolCount = 4096
+const payloadPoolSize = 4096
 
 /** Runs the load on a fresh engine, then closes it. */
 export async function runLoad(engine: RaftLogEngine, load: Load, clock: Clock): Promise<LoadResult> {
@@ -25,10 +25,10 @@ class LoadRun {
   private readonly pool: readonly Uint8Array[]
   /** Last index of each region. */
   private readonly lastIndexes: Float64Array
-  private readonly samples: { readonly intended: number; readonly elapsed: number }[] = []
+  private readonly samples: { readonly scheduledStart: number; readonly elapsed: number }[] = []
   private readonly purges: { readonly from: number; readonly done: number; readonly loopDelayMs: number }[] = []
   private readonly beginsAt: number
-  private readonly countsFrom: number
+  private readonly measuresFrom: number
   private readonly endsAt: number
   private userBytes = 0
 
@@ -36,13 +36,13 @@ class LoadRun {
     this.engine = engine
     this.load = load
     this.clock = clock
-    this.pool = Array.from({ length: poolCount }, (_, at) => {
+    this.pool = Array.from({ length: payloadPoolSize }, (_, at) => {
       return dataBytes({ kind: load.kind, seed: (load.seed + at) >>> 0, length: load.entryBytes })
     })
     this.lastIndexes = new Float64Array(load.regions)
     this.beginsAt = clock.now()
-    this.countsFrom = this.beginsAt + load.warmupMs
-    this.endsAt = this.countsFrom + load.durationMs
+    this.measuresFrom = this.beginsAt + load.warmupMs
+    this.endsAt = this.measuresFrom + load.durationMs
   }
 
   async run(): Promise<LoadResult> {
@@ -65,9 +65,11 @@ class LoadRun {
 
     const elapsed = this.samples.map((sample) => sample.elapsed).sort((left, right) => left - right)
     const at = (fraction: number): number => elapsed[Math.max(0, Math.ceil(elapsed.length * fraction) - 1)] ?? 0
-    const purges = this.purges.filter(({ done }) => done > this.countsFrom)
+    const purges = this.purges.filter(({ done }) => done > this.measuresFrom)
     const overlapping = this.samples.filter((sample) => {
-      return purges.some(({ from, done }) => sample.intended < done && sample.intended + sample.elapsed > from)
+      return purges.some(
+        ({ from, done }) => sample.scheduledStart < done && sample.scheduledStart + sample.elapsed > from,
+      )
     })
     return {
       operations: elapsed.length,
@@ -79,8 +81,8 @@ class LoadRun {
       p99Ms: at(0.99),
       maxMs: at(1),
       purges: purges.length,
-      purgePauseMs: largest(overlapping.map((sample) => sample.elapsed)),
-      purgeLoopDelayMs: largest(purges.map(({ loopDelayMs }) => loopDelayMs)),
+      purgePauseMs: maxOrZero(overlapping.map((sample) => sample.elapsed)),
+      purgeLoopDelayMs: maxOrZero(purges.map(({ loopDelayMs }) => loopDelayMs)),
     }
   }
 
@@ -99,7 +101,7 @@ class LoadRun {
       // A timer may fire a millisecond late, equally for all Node engines, and that counts as latency. Busy-polling
       // the clock instead would take a core from the writing threads.
       if (scheduledAt !== undefined && scheduledAt > clock.now()) await sleep(clock, scheduledAt - clock.now())
-      const intended = scheduledAt ?? clock.now()
+      const scheduledStart = scheduledAt ?? clock.now()
       if (clock.now() >= this.endsAt) return
       const region = writer + load.writers * (next() % ownCount)
       const count = 1 + (next() % load.maxEntries)
@@ -108,7 +110,7 @@ class LoadRun {
       let end = 0
       for (let index = firstIndex; index < firstIndex + count; index++) {
         const start = end
-        end = writeEntry(arena, start, 6, index, pool[next() % poolCount]!)
+        end = writeEntry(arena, start, 6, index, pool[next() % payloadPoolSize]!)
         entries.push(arena.subarray(start, end))
       }
       const userBytes = end + stateKey.length + stateBytes
@@ -120,8 +122,8 @@ class LoadRun {
       await this.engine.write(changes, { sync: true })
       lastIndexes[region] = firstIndex + count - 1
       const finished = clock.now()
-      if (finished < this.countsFrom || finished >= this.endsAt) continue
-      this.samples.push({ intended, elapsed: finished - intended })
+      if (finished < this.measuresFrom || finished >= this.endsAt) continue
+      this.samples.push({ scheduledStart, elapsed: finished - scheduledStart })
       this.userBytes += userBytes
     }
   }
@@ -158,6 +160,6 @@ class LoadRun {
   }
 }
 
-function largest(values: readonly number[]): number {
+function maxOrZero(values: readonly number[]): number {
   return values.reduce((most, value) => Math.max(most, value), 0)
 }

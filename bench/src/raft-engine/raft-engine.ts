@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MiB, seededRandom } from '@stratakv/core'
 import type { Bench, BenchContext } from '../bench.ts'
-import { topOfProfile } from '../kv/cpu-profile.ts'
+import { topFunctionsBySelfTime } from '../kv/cpu-profile.ts'
 import type { Load } from './load.ts'
+import { openFileSystem } from './open-engine.ts'
 import { canDropPageCache, compareRecovery } from './recovery-case.ts'
-import { openFiles } from './side.ts'
-import { crateSide, nodeSide, runTrial, type Side } from './sides.ts'
 import { buildSlowDisk } from './slow-disk.ts'
 import type { MemoryResult } from './trial.ts'
+import { createCrateVariant, createNodeVariant, runTrial, type Variant } from './variants.ts'
 import { compareWrites, type Disk, shapeName } from './write-cases.ts'
 
 /**
@@ -35,7 +35,7 @@ const delayedDisk: Disk = { suffix: '/1ms-sync', syncDelayUs: 1000 }
 const liveEntries = 10_000_000
 const maxIndexBytes = 2 ** 30
 
-async function run({ report, quick, seed, wants }: BenchContext): Promise<void> {
+async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-engine-'))
   const random = seededRandom(seed)
   const roundCount = quick ? 1 : 3
@@ -55,15 +55,15 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     ...common,
     roundCount,
     pageCache,
-    ioBackend: await usedBackend(),
+    ioBackend: await detectIoBackend(),
     durability: 'every write synced before it is acknowledged; compactions are not',
   })
   try {
-    const crate = await crateSide()
+    const crate = await createCrateVariant()
     if ('missing' in crate) report.note(`Skipped raft-engine-rs: ${crate.missing}.`)
-    const own = nodeSide('raft-engine')
+    const own = createNodeVariant('raft-engine')
     const crates = 'missing' in crate ? [] : [crate]
-    const sides: readonly Side[] = [own, nodeSide('leveldb'), nodeSide('rocksdb'), ...crates]
+    const variants: readonly Variant[] = [own, createNodeVariant('leveldb'), createNodeVariant('rocksdb'), ...crates]
     const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) report.note('Skipped the slow disk: it needs Linux and a C compiler (`cc`).')
 
@@ -71,12 +71,12 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
     for (const disk of slowDisk === undefined ? [realDisk] : [realDisk, delayedDisk]) {
       // A quick run uses one compressible workload on the real disk, and one workload on the slow disk.
       for (const shape of !quick ? shapes : disk === delayedDisk ? shapes.slice(0, 1) : shapes.slice(-1)) {
-        if (!wants(shapeName(shape, disk))) continue
+        if (!isSelected(shapeName(shape, disk))) continue
         const load: Load = { ...common, ...shape, ...purgeSizes(shape.entryBytes, quick) }
-        missed.push(...(await compareWrites({ load, disk, sides, slowDisk, directory, roundCount, random, report })))
+        missed.push(...(await compareWrites({ load, disk, variants, slowDisk, directory, roundCount, random, report })))
       }
     }
-    if (wants('recovery')) {
+    if (isSelected('recovery')) {
       missed.push(
         ...(await compareRecovery({
           name: quick ? 'recovery/4MiB' : 'recovery/1GiB',
@@ -87,7 +87,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
             purgeThreshold: MiB(10 * 1024),
             compressionThreshold: 0,
           },
-          sides: [own, ...crates],
+          variants: [own, ...crates],
           roundCount,
           random,
           report,
@@ -95,7 +95,7 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
       )
       rmSync(join(directory, 'recovery'), { recursive: true, force: true })
     }
-    if (wants('memory')) missed.push(...(await measureMemory(directory, quick, seed, report)))
+    if (isSelected('memory')) missed.push(...(await measureMemory(directory, quick, seed, report)))
     if (process.env.STRATA_BENCH_PROFILE !== undefined) {
       await profile(directory, { ...common, ...shapes[0]!, ...purgeSizes(shapes[0]!.entryBytes, quick) }, report)
     }
@@ -106,8 +106,8 @@ async function run({ report, quick, seed, wants }: BenchContext): Promise<void> 
 }
 
 /** The I/O backend that our engine uses. */
-async function usedBackend(): Promise<string> {
-  const { backend, close } = openFiles()
+async function detectIoBackend(): Promise<string> {
+  const { backend, close } = openFileSystem()
   await close()
   return backend
 }
@@ -135,7 +135,7 @@ async function measureMemory(
   } = await runTrial<MemoryResult>(
     {
       type: 'memory',
-      side: 'raft-engine',
+      variant: 'raft-engine',
       options: { directory: join(directory, 'memory'), targetFileSize: MiB(128), purgeThreshold: MiB(10 * 1024) },
       fill: { regions: 1000, entryBytes: 16, entries, seed },
     },
@@ -148,7 +148,10 @@ async function measureMemory(
     value: bytes / live,
     unit: 'B/entry',
     better: 'lower',
-    shown: { 'total MiB': `${Math.round(bytes / 2 ** 20)}`, 'resident MiB': `${Math.round(residentBytes / 2 ** 20)}` },
+    extraColumns: {
+      'total MiB': `${Math.round(bytes / 2 ** 20)}`,
+      'resident MiB': `${Math.round(residentBytes / 2 ** 20)}`,
+    },
   })
   if (bytes * (liveEntries / live) <= maxIndexBytes) return []
   return [`${liveEntries} live entries take more than ${maxIndexBytes / 2 ** 20} MiB`]
@@ -157,7 +160,10 @@ async function measureMemory(
 /** Takes a CPU profile in a separate run, because the profiler costs a few percent. */
 async function profile(directory: string, load: Load, report: BenchContext['report']): Promise<void> {
   const profiles = join(directory, 'profile')
-  await nodeSide('raft-engine', ['--cpu-prof', `--cpu-prof-dir=${profiles}`]).load(join(directory, 'profiled'), load)
+  await createNodeVariant('raft-engine', ['--cpu-prof', `--cpu-prof-dir=${profiles}`]).load(
+    join(directory, 'profiled'),
+    load,
+  )
   report.note(`CPU profile of raft-engine under ${load.entryBytes} B, ${load.kind}; self time, excluding idle:`)
-  for (const line of topOfProfile(profiles, 12)) report.note(line)
+  for (const line of topFunctionsBySelfTime(profiles, 12)) report.note(line)
 }

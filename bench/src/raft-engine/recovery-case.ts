@@ -2,17 +2,17 @@ import { writeFileSync } from 'node:fs'
 import type { SeededRandom } from '@stratakv/core'
 import type { Report } from '../report.ts'
 import { median, reportComparison } from './comparison.ts'
-import type { SideOptions } from './side.ts'
-import { runTrial, type Side } from './sides.ts'
+import type { EngineOptions } from './open-engine.ts'
 import type { Fill, RecoverResult } from './trial.ts'
+import { runTrial, type Variant } from './variants.ts'
 import { shuffled } from './write-cases.ts'
 
 export interface RecoveryCase {
   readonly name: string
   readonly fill: Fill
-  readonly options: SideOptions
+  readonly options: EngineOptions
   /** The engines that share the file format. They open the same files. */
-  readonly sides: readonly Side[]
+  readonly variants: readonly Variant[]
   readonly roundCount: number
   readonly random: SeededRandom
   readonly report: Report
@@ -22,26 +22,26 @@ export interface RecoveryCase {
 const crateGoal = 2
 
 /** Measures the time to open a cleanly closed log. Returns the goals that were missed. */
-export async function compareRecovery(test: RecoveryCase): Promise<readonly string[]> {
-  const { fill, options, sides, report } = test
-  await runTrial({ type: 'fill', side: 'raft-engine', options, fill })
-  const results = new Map<string, RecoverResult[]>(sides.map(({ name }) => [name, []]))
-  for (let round = 0; round < test.roundCount; round++) {
-    for (const side of shuffled(sides, test.random)) {
+export async function compareRecovery(benchCase: RecoveryCase): Promise<readonly string[]> {
+  const { fill, options, variants, report } = benchCase
+  await runTrial({ type: 'fill', variant: 'raft-engine', options, fill })
+  const results = new Map<string, RecoverResult[]>(variants.map(({ name }) => [name, []]))
+  for (let round = 0; round < benchCase.roundCount; round++) {
+    for (const variant of shuffled(variants, benchCase.random)) {
       dropPageCache()
-      const result = await side.recover(options)
+      const result = await variant.recover(options)
       if (result.regions !== fill.regions || result.entries !== Math.ceil(fill.entries / fill.regions) * fill.regions) {
-        throw new Error(`${side.name} found ${result.entries} entries of ${result.regions} regions`)
+        throw new Error(`${variant.name} found ${result.entries} entries of ${result.regions} regions`)
       }
-      results.get(side.name)!.push(result)
+      results.get(variant.name)!.push(result)
     }
   }
   return reportComparison(report, {
-    case: test.name,
+    case: benchCase.name,
     unit: 'ms',
     better: 'lower',
     goals: { crate: crateGoal },
-    values: new Map([...results].map(([side, opened]) => [side, median(opened.map(({ openMs }) => openMs))])),
+    values: new Map([...results].map(([variant, opened]) => [variant, median(opened.map(({ openMs }) => openMs))])),
   })
 }
 
@@ -50,7 +50,7 @@ const dropCachesPath = '/proc/sys/vm/drop_caches'
 /** Whether this process may drop the page cache. */
 export function canDropPageCache(): boolean {
   try {
-    dropPageCacheNow()
+    dropPageCacheOrThrow()
     return true
   } catch {
     return false
@@ -59,12 +59,12 @@ export function canDropPageCache(): boolean {
 
 function dropPageCache(): void {
   try {
-    dropPageCacheNow()
+    dropPageCacheOrThrow()
   } catch {
     // The cache then stays warm for all engines, as the report header states.
   }
 }
 
-function dropPageCacheNow(): void {
+function dropPageCacheOrThrow(): void {
   writeFileSync(dropCachesPath, '1')
 }

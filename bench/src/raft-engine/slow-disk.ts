@@ -6,7 +6,7 @@ import { hasCommand, runCommand } from '../kv/process.ts'
 const sourcePath = fileURLToPath(new URL('../../slow-disk/slow-disk.c', import.meta.url))
 
 /** The environment variables that delay a process's syncs, and a counter of those syncs. */
-export interface SyncWatch {
+export interface SyncMonitor {
   readonly env: Readonly<Record<string, string>>
   /** Returns the number of syncs that the process has made so far. */
   count(): number
@@ -15,13 +15,13 @@ export interface SyncWatch {
 /** Simulates a slow disk through `LD_PRELOAD`, so that it applies equally to LevelDB, RocksDB, Rust and Node. */
 export interface SlowDisk {
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
-  watch(delayUs: number): SyncWatch
+  delaySyncs(delayUs: number): SyncMonitor
   /**
    * Returns an environment that limits a process's write rate to LevelDB's SST files. Flushes and compactions become
    * slow, as on a cloud disk; WAL writes do not. `diskBytes` is the reported disk size: a store on a small disk uses
    * small memtables.
    */
-  limitTables(bytesPerSecond: number, diskBytes: number): Readonly<Record<string, string>>
+  throttleSstWrites(bytesPerSecond: number, diskBytes: number): Readonly<Record<string, string>>
 }
 
 /** Builds the LD_PRELOAD library. Returns undefined without a C compiler, or on systems other than Linux. */
@@ -30,14 +30,14 @@ export async function buildSlowDisk(directory: string): Promise<SlowDisk | undef
   const library = join(directory, 'slow-disk.so')
   await runCommand('cc', ['-O2', '-shared', '-fPIC', '-o', library, sourcePath], directory)
   return {
-    watch(delayUs) {
+    delaySyncs(delayUs) {
       const countFile = join(mkdtempSync(join(directory, 'syncs-')), 'count')
       return {
         env: { LD_PRELOAD: library, STRATA_SYNC_DELAY_US: `${delayUs}`, STRATA_SYNC_COUNT_FILE: countFile },
         count: () => Number(readFileSync(countFile).readBigUInt64LE()),
       }
     },
-    limitTables: (bytesPerSecond, diskBytes) => ({
+    throttleSstWrites: (bytesPerSecond, diskBytes) => ({
       LD_PRELOAD: library,
       STRATA_TABLE_BYTES_PER_SECOND: `${bytesPerSecond}`,
       STRATA_DISK_BYTES: `${diskBytes}`,

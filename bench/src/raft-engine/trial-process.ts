@@ -1,18 +1,18 @@
 import { dataBytes, encodeEntry } from '@stratakv/conformance'
 import { type RaftLogChange, type RaftLogEngine, systemClock } from '@stratakv/core'
 import { runLoad } from './load-run.ts'
-import { openSide } from './side.ts'
+import { openEngine } from './open-engine.ts'
 import type { Fill, MemoryResult, RecoverResult, Trial } from './trial.ts'
 
 /** Size of each write batch when filling a log, as in the Rust crate's recovery benchmark. */
 const fillBatchBytes = 2 ** 20
-const poolCount = 4096
+const payloadPoolSize = 4096
 const clock = systemClock()
 
 async function main(trial: Trial): Promise<unknown> {
   const openedFrom = clock.now()
-  const { side, options } = trial
-  const engine = await openSide(side, clock, options)
+  const { variant, options } = trial
+  const engine = await openEngine(variant, clock, options)
   const openMs = clock.now() - openedFrom
   switch (trial.type) {
     case 'load':
@@ -43,7 +43,7 @@ async function main(trial: Trial): Promise<unknown> {
 
 /** Interleaves the regions, so that each has entries throughout the log. */
 async function fill(engine: RaftLogEngine, { regions, entryBytes, entries, seed }: Fill): Promise<void> {
-  const pool = Array.from({ length: poolCount }, (_, at) => {
+  const pool = Array.from({ length: payloadPoolSize }, (_, at) => {
     return dataBytes({ kind: 'incompressible', seed: (seed + at) >>> 0, length: entryBytes })
   })
   const perWrite = Math.ceil(fillBatchBytes / entryBytes)
@@ -53,7 +53,7 @@ async function fill(engine: RaftLogEngine, { regions, entryBytes, entries, seed 
     const count = Math.min(perChange, perRegion - firstIndex + 1)
     const changes = Array.from({ length: regions }, (_, region): RaftLogChange => {
       const payloads = Array.from({ length: count }, (_, at) => {
-        return encodeEntry(6, firstIndex + at, pool[(region + firstIndex + at) % poolCount]!)
+        return encodeEntry(6, firstIndex + at, pool[(region + firstIndex + at) % payloadPoolSize]!)
       })
       return { type: 'append', regionId: region + 1, firstIndex, entries: payloads }
     })

@@ -1,14 +1,14 @@
 import type { Load } from './load.ts'
-import type { SideName, SideOptions } from './side.ts'
+import type { EngineOptions, VariantName } from './open-engine.ts'
 
 /** The task of one benchmark child process. */
 export type Trial =
-  | { readonly type: 'load'; readonly side: SideName; readonly options: SideOptions; readonly load: Load }
+  | { readonly type: 'load'; readonly variant: VariantName; readonly options: EngineOptions; readonly load: Load }
   /** Writes a log of the given size. */
-  | { readonly type: 'fill'; readonly side: SideName; readonly options: SideOptions; readonly fill: Fill }
-  | { readonly type: 'recover'; readonly side: SideName; readonly options: SideOptions }
+  | { readonly type: 'fill'; readonly variant: VariantName; readonly options: EngineOptions; readonly fill: Fill }
+  | { readonly type: 'recover'; readonly variant: VariantName; readonly options: EngineOptions }
   /** Fills a log and reports the memory that it uses. */
-  | { readonly type: 'memory'; readonly side: SideName; readonly options: SideOptions; readonly fill: Fill }
+  | { readonly type: 'memory'; readonly variant: VariantName; readonly options: EngineOptions; readonly fill: Fill }
 
 export interface Fill {
   readonly regions: number

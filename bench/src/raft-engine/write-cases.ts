@@ -4,8 +4,8 @@ import { randomBelow, type SeededRandom } from '@stratakv/core'
 import type { Report } from '../report.ts'
 import { type CaseResult, type Goals, median, reportComparison } from './comparison.ts'
 import type { Load, LoadResult } from './load.ts'
-import type { Side } from './sides.ts'
 import type { SlowDisk } from './slow-disk.ts'
+import type { Variant } from './variants.ts'
 
 /** A disk configuration. */
 export interface Disk {
@@ -17,7 +17,7 @@ export interface Disk {
 export interface WriteCase {
   readonly load: Load
   readonly disk: Disk
-  readonly sides: readonly Side[]
+  readonly variants: readonly Variant[]
   readonly slowDisk: SlowDisk | undefined
   readonly directory: string
   readonly roundCount: number
@@ -28,9 +28,9 @@ export interface WriteCase {
 /**
  * The offered load in the latency runs, as a fraction of the slowest engine's throughput, so that none is saturated.
  */
-const rateShare = 0.5
+const offeredLoadFraction = 0.5
 
-interface Measured extends LoadResult {
+interface TrialResult extends LoadResult {
   /** Syncs of the whole process per operation. Absent if syncs are not counted. */
   readonly syncsPerOperation?: number
 }
@@ -44,8 +44,8 @@ interface Metric {
   readonly unit: string
   readonly better: 'higher' | 'lower'
   readonly goals: Goals
-  of(result: Measured): number
-  shown?(result: Measured): Readonly<Record<string, number | undefined>>
+  of(result: TrialResult): number
+  extraColumns?(result: TrialResult): Readonly<Record<string, number | undefined>>
 }
 
 const metrics: readonly Metric[] = [
@@ -54,25 +54,25 @@ const metrics: readonly Metric[] = [
     runs: 'closed-loop',
     unit: 'ops/s',
     better: 'higher',
-    goals: { replaced: 2, crate: 0.7 },
+    goals: { kvEngine: 2, crate: 0.7 },
     of: ({ operations, seconds }) => operations / seconds,
-    shown: ({ purges, syncsPerOperation }) => ({ purges, 'syncs/op': syncsPerOperation }),
+    extraColumns: ({ purges, syncsPerOperation }) => ({ purges, 'syncs/op': syncsPerOperation }),
   },
   {
     name: 'write-p99',
     runs: 'fixed-rate',
     unit: 'ms',
     better: 'lower',
-    goals: { replaced: 0.5 },
+    goals: { kvEngine: 0.5 },
     of: ({ p99Ms }) => p99Ms,
-    shown: ({ p50Ms, operations, seconds }) => ({ 'p50 ms': p50Ms, 'achieved ops/s': operations / seconds }),
+    extraColumns: ({ p50Ms, operations, seconds }) => ({ 'p50 ms': p50Ms, 'achieved ops/s': operations / seconds }),
   },
   {
     name: 'bytes-written',
     runs: 'closed-loop',
     unit: 'B/B',
     better: 'lower',
-    goals: { replaced: 0.6 },
+    goals: { kvEngine: 0.6 },
     of: ({ writtenBytes, userBytes }) => writtenBytes / userBytes,
   },
   {
@@ -80,7 +80,7 @@ const metrics: readonly Metric[] = [
     runs: 'closed-loop',
     unit: 'us/op',
     better: 'lower',
-    goals: { replaced: 0.5 },
+    goals: { kvEngine: 0.5 },
     of: ({ cpuSeconds, operations }) => (cpuSeconds / operations) * 1e6,
   },
   {
@@ -90,7 +90,7 @@ const metrics: readonly Metric[] = [
     better: 'lower',
     goals: {},
     of: ({ purgePauseMs }) => purgePauseMs,
-    shown: ({ purges, purgeLoopDelayMs }) => ({ purges, 'loop delay ms': purgeLoopDelayMs }),
+    extraColumns: ({ purges, purgeLoopDelayMs }) => ({ purges, 'loop delay ms': purgeLoopDelayMs }),
   },
 ]
 
@@ -101,14 +101,17 @@ export function shapeName({ entryBytes, kind }: Pick<Load, 'entryBytes' | 'kind'
 }
 
 /** Reports all metrics of one load on one disk. Returns the goals that were missed. */
-export async function compareWrites(test: WriteCase): Promise<readonly string[]> {
-  const closedLoop = await measureRounds(test, test.load)
+export async function compareWrites(benchCase: WriteCase): Promise<readonly string[]> {
+  const closedLoop = await measureRounds(benchCase, benchCase.load)
   const slowest = Math.min(...[...closedLoop.values()].map((results) => median(results.map(opsPerSecond))))
-  const fixedRate = await measureRounds(test, { ...test.load, rate: Math.max(1, Math.floor(slowest * rateShare)) })
-  const shape = shapeName(test.load, test.disk)
+  const fixedRate = await measureRounds(benchCase, {
+    ...benchCase.load,
+    rate: Math.max(1, Math.floor(slowest * offeredLoadFraction)),
+  })
+  const shape = shapeName(benchCase.load, benchCase.disk)
   return metrics.flatMap((metric) => {
     const results = metric.runs === 'fixed-rate' ? fixedRate : closedLoop
-    return reportComparison(test.report, toCaseResult(metric, shape, results))
+    return reportComparison(benchCase.report, toCaseResult(metric, shape, results))
   })
 }
 
@@ -116,43 +119,43 @@ function opsPerSecond({ operations, seconds }: LoadResult): number {
   return operations / seconds
 }
 
-function toCaseResult(metric: Metric, shape: string, results: ReadonlyMap<string, readonly Measured[]>): CaseResult {
-  const shown = [...results].map(([side, measured]) => {
+function toCaseResult(metric: Metric, shape: string, results: ReadonlyMap<string, readonly TrialResult[]>): CaseResult {
+  const extraColumns = [...results].map(([variant, measured]) => {
     const columns = new Map<string, number[]>()
     for (const result of measured) {
-      for (const [title, value] of Object.entries(metric.shown?.(result) ?? {})) {
+      for (const [title, value] of Object.entries(metric.extraColumns?.(result) ?? {})) {
         if (value !== undefined) columns.set(title, [...(columns.get(title) ?? []), value])
       }
     }
     const cells = [...columns].map(([title, values]) => [title, `${Number(median(values).toPrecision(3))}`])
-    return [side, Object.fromEntries(cells) as Record<string, string>] as const
+    return [variant, Object.fromEntries(cells) as Record<string, string>] as const
   })
   return {
     case: `${metric.name}/${shape}`,
     unit: metric.unit,
     better: metric.better,
     goals: metric.goals,
-    values: new Map([...results].map(([side, measured]) => [side, median(measured.map(metric.of))])),
-    shown: new Map(shown),
+    values: new Map([...results].map(([variant, measured]) => [variant, median(measured.map(metric.of))])),
+    extraColumns: new Map(extraColumns),
   }
 }
 
 /** Runs each engine in its own directory, in random order each round. */
-async function measureRounds(test: WriteCase, load: Load): Promise<ReadonlyMap<string, readonly Measured[]>> {
-  const results = new Map<string, Measured[]>(test.sides.map(({ name }) => [name, []]))
-  for (let round = 0; round < test.roundCount; round++) {
-    for (const side of shuffled(test.sides, test.random)) {
-      const directory = mkdtempSync(join(test.directory, 'log-'))
-      const watch = test.slowDisk?.watch(test.disk.syncDelayUs)
-      const result = await side.load(directory, { ...load, seed: load.seed + round }, watch)
+async function measureRounds(benchCase: WriteCase, load: Load): Promise<ReadonlyMap<string, readonly TrialResult[]>> {
+  const results = new Map<string, TrialResult[]>(benchCase.variants.map(({ name }) => [name, []]))
+  for (let round = 0; round < benchCase.roundCount; round++) {
+    for (const variant of shuffled(benchCase.variants, benchCase.random)) {
+      const directory = mkdtempSync(join(benchCase.directory, 'log-'))
+      const syncMonitor = benchCase.slowDisk?.delaySyncs(benchCase.disk.syncDelayUs)
+      const result = await variant.load(directory, { ...load, seed: load.seed + round }, syncMonitor)
       rmSync(directory, { recursive: true })
-      const syncs = watch?.count()
-      if (result.operations === 0) throw new Error(`${side.name} completed no operations`)
+      const syncs = syncMonitor?.count()
+      if (result.operations === 0) throw new Error(`${variant.name} completed no operations`)
       // One sync can cover at most one write of each writer.
       if (syncs !== undefined && syncs < result.operations / load.writers) {
-        throw new Error(`${side.name}: only ${syncs} syncs were observed for ${result.operations} synced writes`)
+        throw new Error(`${variant.name}: only ${syncs} syncs were observed for ${result.operations} synced writes`)
       }
-      results.get(side.name)!.push({
+      results.get(variant.name)!.push({
         ...result,
         // The sync count includes the warm-up, so scale it to the measured time.
         ...(syncs === undefined

@@ -47,9 +47,9 @@ export const asyncIoBench: Bench = {
 async function run(context: BenchContext): Promise<void> {
   const { report, quick } = context
   const poolSizes = quick ? [0, 1] : allPoolSizes
-  const chosen = quick
+  const selected = quick
     ? [{ ...disks[1]!, seconds: 1, rounds: 1, rate: 150 }]
-    : disks.filter(({ name }) => context.wants(name))
+    : disks.filter(({ name }) => context.isSelected(name))
   report.begin({
     stores: 3,
     regions: 100,
@@ -57,16 +57,16 @@ async function run(context: BenchContext): Promise<void> {
     baseTickMs: 100,
     electionTicks: 10,
     poolSizes,
-    disks: chosen.map(({ name }) => name),
+    disks: selected.map(({ name }) => name),
     durability: 'a write is synced by a majority before it is acknowledged',
   })
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-async-'))
   try {
     const slowDisk = await buildSlowDisk(directory)
-    for (const disk of chosen) {
+    for (const disk of selected) {
       if (slowDisk === undefined && disk.delayUs > 0)
         report.note(`${disk.name}: skipped, because throttling the disk needs a C compiler.`)
-      else await measure(context, poolSizes, disk, disk.delayUs === 0 ? {} : slowDisk!.watch(disk.delayUs).env)
+      else await measure(context, poolSizes, disk, disk.delayUs === 0 ? {} : slowDisk!.delaySyncs(disk.delayUs).env)
     }
     report.note('inline is pool size 0: the store blocks while its log is written.')
   } finally {

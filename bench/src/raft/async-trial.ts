@@ -17,7 +17,7 @@ import {
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
-import { DiskSpaceGate, prepareRegions, RaftKv, RaftStore, StoreMessages } from '@stratakv/raftstore'
+import { DiskSpaceGuard, prepareRegions, RaftKv, RaftStore, StoreTransport } from '@stratakv/raftstore'
 import { completeConfig, raftStoreOptions } from '@stratakv/server'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import type { AsyncTrialResult } from './async-io.ts'
@@ -65,7 +65,7 @@ async function openStore(
     'raftstore.store-io-pool-size': poolSize,
   })
   const transport = network.connect(storeId)
-  const messages = new StoreMessages(transport)
+  const messages = new StoreTransport(transport)
   const store = await RaftStore.open(
     {
       engine,
@@ -79,7 +79,7 @@ async function openStore(
     raftStoreOptions(config, { storeId, snapshotDirectory: join(directory, `snap-${storeId}`) }),
   )
   messages.deliverTo(store)
-  const diskSpace = new DiskSpaceGate({ reserveBytes: 0 })
+  const diskSpace = new DiskSpaceGuard({ reserveBytes: 0 })
   return {
     store,
     kv: new RaftKv({ store, diskSpace }, { raftEntryMaxBytes }),

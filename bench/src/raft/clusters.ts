@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ServerProcess, startServer } from '../kv/process.ts'
-import { commandPath, freeAddress, type OtherBuild, type ServerUnderTest } from '../kv/servers.ts'
+import { commandPath, findFreeAddress, type OtherBuild, type ServerUnderTest } from '../kv/servers.ts'
 
 const anyPort = '127.0.0.1:0'
-const pollMs = 50
+const pollIntervalMs = 50
 
 export interface StrataClusterOptions {
   /** Default: the build of this commit. */
@@ -67,7 +67,7 @@ ${ownConfig}`
       const statusAddress = /http:\/\/([^/]+)\/metrics/.exec(output)![1]!
       stores.push({ pid, statusAddress, dataDirectory: join(directory, name) })
     }
-    while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollMs))
+    while ((await voterCount(address)) < storeCount) await new Promise((resolve) => setTimeout(resolve, pollIntervalMs))
     return { target: 'stratakv', impl: build?.commit ?? 'stratakv', address, stop, stores }
   } catch (error) {
     await stop()
@@ -85,7 +85,7 @@ async function voterCount(pdAddress: string): Promise<number> {
 export async function startEtcdCluster(directory: string, memberCount: number): Promise<ServerUnderTest> {
   const members: { name: string; client: string; peer: string }[] = []
   for (let at = 0; at < memberCount; at++) {
-    members.push({ name: `m${at}`, client: await freeAddress(), peer: await freeAddress() })
+    members.push({ name: `m${at}`, client: await findFreeAddress(), peer: await findFreeAddress() })
   }
   const cluster = members.map(({ name, peer }) => `${name}=http://${peer}`).join(',')
   const starting = members.map(({ name, client, peer }) =>

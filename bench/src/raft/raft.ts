@@ -32,15 +32,15 @@ async function run(context: BenchContext): Promise<void> {
     callers: callerCounts,
     durability: 'a write is synced by a majority before it is acknowledged, on both sides',
   })
-  if (context.wants('single-replica-overhead')) await measureOverhead(context)
-  if (!context.wants('write-throughput') && !context.wants('write-p99')) return
+  if (context.isSelected('single-replica-overhead')) await measureOverhead(context)
+  if (!context.isSelected('write-throughput') && !context.isSelected('write-p99')) return
   if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
   const hasEtcd = await hasCommand('etcd', '--version')
   if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
-  using clone = against === undefined ? undefined : await Clone.built(against)
+  using clone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const build = clone && { commit: against!, command: clone.command }
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-'))
   try {
@@ -129,12 +129,12 @@ function reportResults(
   for (const [impl, all] of results) {
     const value = median(all.map(metric))
     values.set(impl, value)
-    const shown = {
+    const extraColumns = {
       'ops/s': median(all.map(({ opsPerSecond }) => opsPerSecond)).toFixed(0),
       'p50 ms': median(all.map(({ p50Ms }) => p50Ms)).toFixed(2),
       'p99 ms': median(all.map(({ p99Ms }) => p99Ms)).toFixed(2),
     }
-    report.measure({ case: name, impl, value, unit, better, shown })
+    report.measure({ case: name, impl, value, unit, better, extraColumns })
   }
   const ours = values.get('stratakv')!
   for (const [against, theirs] of values) {

@@ -15,12 +15,12 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { findNativeFileSystem } from '@stratakv/file-io-native'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
-import { DiskSpaceGate, joinCluster, loadRegions, RaftKv, RaftStore } from '@stratakv/raftstore'
+import { DiskSpaceGuard, joinCluster, loadRegions, RaftKv, RaftStore } from '@stratakv/raftstore'
 import { completeConfig, raftStoreOptions } from '@stratakv/server'
 import { LocalKv } from '@stratakv/testkit'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import type { BenchContext } from '../bench.ts'
-import { newPlacementDriver, storeAt } from '../placement-driver.ts'
+import { describeStore, openMemoryPlacementDriver } from '../placement-driver.ts'
 
 const valueBytes = 1024
 const keyCount = 10_000
@@ -33,7 +33,7 @@ const loads = [
 ] as const
 type Load = (typeof loads)[number]
 
-interface Side {
+interface Variant {
   readonly impl: 'raft' | 'local'
   readonly kv: Kv
   readonly region: Region
@@ -46,40 +46,40 @@ interface Side {
  */
 export async function measureOverhead({ report, quick, seed }: BenchContext): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-bench-single-'))
-  const sides: Side[] = []
+  const variants: Variant[] = []
   try {
-    sides.push(await openRaft(join(directory, 'raft')), await openLocal(join(directory, 'local')))
+    variants.push(await openRaft(join(directory, 'raft')), await openLocal(join(directory, 'local')))
     const trialMs = quick ? 100 : 500
     const rounds = quick ? 2 : 21
     const random = seededRandom(seed)
     for (const load of loads) {
-      const samples = new Map<string, number[]>(sides.map(({ impl }) => [impl, []]))
-      for (const side of sides) await writeFor(side, load, trialMs, random.fork('warm-up'))
+      const samples = new Map<string, number[]>(variants.map(({ impl }) => [impl, []]))
+      for (const variant of variants) await runWrites(variant, load, trialMs, random.fork('warm-up'))
       for (let round = 0; round < rounds; round++) {
-        for (const side of round % 2 === 0 ? sides : sides.toReversed()) {
-          const latencies = await writeFor(side, load, trialMs, random)
-          samples.get(side.impl)!.push(...latencies)
+        for (const variant of round % 2 === 0 ? variants : variants.toReversed()) {
+          const latencies = await runWrites(variant, load, trialMs, random)
+          samples.get(variant.impl)!.push(...latencies)
         }
       }
       const name = `single-replica-overhead/${load.name}`
       const medians = [...samples].map(([impl, all]) => {
         const sorted = all.sort((left, right) => left - right)
         const at = (fraction: number) => sorted[Math.floor(sorted.length * fraction)]!
-        const shown = { 'p50 ms': at(0.5).toFixed(3), 'p99 ms': at(0.99).toFixed(3) }
-        report.measure({ case: name, impl, value: at(0.5), unit: 'ms', better: 'lower', shown })
+        const extraColumns = { 'p50 ms': at(0.5).toFixed(3), 'p99 ms': at(0.99).toFixed(3) }
+        report.measure({ case: name, impl, value: at(0.5), unit: 'ms', better: 'lower', extraColumns })
         return at(0.5)
       })
       report.ratio({ case: name, ratio: medians[0]! / medians[1]!, against: 'local', better: 'lower' })
     }
   } finally {
-    for (const side of sides) await side.close()
+    for (const variant of variants) await variant.close()
     await rm(directory, { recursive: true })
   }
 }
 
 /** @returns the latency of each write in ms, including the read if it is read back */
-async function writeFor(
-  { kv, region }: Side,
+async function runWrites(
+  { kv, region }: Variant,
   { callerCount, readsBack }: Load,
   durationMs: number,
   random: ReturnType<typeof seededRandom>,
@@ -109,24 +109,28 @@ async function readBack(kv: Kv, region: Region, key: Uint8Array): Promise<void> 
   if (value?.length !== valueBytes) throw new Error('an acknowledged write could not be read back')
 }
 
-const gate = () => new DiskSpaceGate({ reserveBytes: 0 })
+const createDiskSpaceGate = () => new DiskSpaceGuard({ reserveBytes: 0 })
 const raftEntryMaxBytes = 8 * 1024 * 1024
 
-async function prepared(path: string): Promise<{ engine: KvEngine; region: Region; storeId: StoreId }> {
+async function bootstrapEngine(path: string): Promise<{ engine: KvEngine; region: Region; storeId: StoreId }> {
   const engine = await openLevelEngine({ path })
-  const { storeId } = await joinCluster(engine, await newPlacementDriver(systemRandom()), storeAt('127.0.0.1:20160'))
+  const { storeId } = await joinCluster(
+    engine,
+    await openMemoryPlacementDriver(systemRandom()),
+    describeStore('127.0.0.1:20160'),
+  )
   const [region] = await loadRegions(engine)
   return { engine, region: region!, storeId }
 }
 
-async function openLocal(directory: string): Promise<Side> {
-  const { engine, region, storeId } = await prepared(`${directory}-kv`)
+async function openLocal(directory: string): Promise<Variant> {
+  const { engine, region, storeId } = await bootstrapEngine(`${directory}-kv`)
   const kv = new LocalKv({ engine, storeId, regions: [region] })
   return { impl: 'local', kv, region, close: () => engine.close() }
 }
 
-async function openRaft(directory: string): Promise<Side> {
-  const { engine, region, storeId } = await prepared(`${directory}-kv`)
+async function openRaft(directory: string): Promise<Variant> {
+  const { engine, region, storeId } = await bootstrapEngine(`${directory}-kv`)
   // As in a server: use the native file system if it is built.
   const fileSystem = findNativeFileSystem() ?? createNodeFileSystem()
   const clock = systemClock()
@@ -144,8 +148,8 @@ async function openRaft(directory: string): Promise<Side> {
     },
     raftStoreOptions(completeConfig({}), { storeId, snapshotDirectory: `${directory}-snap` }),
   )
-  await store.awaitSoleLeaders()
-  const kv = new RaftKv({ store, diskSpace: gate() }, { raftEntryMaxBytes })
+  await store.waitForSoleVoterLeaders()
+  const kv = new RaftKv({ store, diskSpace: createDiskSpaceGate() }, { raftEntryMaxBytes })
   return {
     impl: 'raft',
     kv,

@@ -31,7 +31,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
     const { pd } = await nextMessage<{ pd: string }>(node)
     const client = await connect({ pd: [pd] })
     try {
-      const requests = await requestsOf(client)
+      const requests = await prepareRequests(client)
       for (const [name, request] of Object.entries(requests)) {
         for (const callerCount of callerCounts) {
           // The first round warms up connections, caches and the JIT.
@@ -42,10 +42,10 @@ async function run({ report, quick }: BenchContext): Promise<void> {
           node.send('end')
           const counts = await nextMessage<Counts>(node)
           // Ticks and heartbeats also call a few functions, so count a file only if most requests execute it.
-          const passed = counts.files.filter(([, callCount]) => callCount >= requestCount / callerCount / 2)
+          const executedFiles = counts.files.filter(([, callCount]) => callCount >= requestCount / callerCount / 2)
           const measured = [
             ['calls', counts.callCount / requestCount],
-            ['files', passed.length],
+            ['files', executedFiles.length],
             ['promises', counts.promiseCount / requestCount],
           ] as const
           for (const [unit, value] of measured) {
@@ -53,7 +53,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
           }
           if (process.env.STRATA_BENCH_PROFILE === undefined) continue
           report.note(`Calls of ${name}/${callerCount} by file:`)
-          for (const [path, callCount] of passed.toSorted(([, left], [, right]) => right - left)) {
+          for (const [path, callCount] of executedFiles.toSorted(([, left], [, right]) => right - left)) {
             report.note(`${(callCount / requestCount).toFixed(1).padStart(7)}  ${path}`)
           }
         }
@@ -71,7 +71,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
 
 type Request = (index: number) => Promise<unknown>
 
-async function requestsOf({ raw, txn, snapshot }: Client): Promise<Readonly<Record<string, Request>>> {
+async function prepareRequests({ raw, txn, snapshot }: Client): Promise<Readonly<Record<string, Request>>> {
   const encoder = new TextEncoder()
   const value = new Uint8Array(valueBytes).fill(7)
   const keys = Array.from({ length: keyCount }, (_, at) => encoder.encode(`key-${at}`))

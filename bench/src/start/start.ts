@@ -30,7 +30,7 @@ const warmupCount = 3
 
 async function run({ report, quick, seed, against }: BenchContext): Promise<void> {
   const roundCount = quick ? 2 : 15
-  const root = memoryDirectory()
+  const root = tmpfsDirectory()
   report.begin({
     operation: 'start, one put and one get over a new gRPC connection, stop, until it has exited',
     rounds: roundCount,
@@ -41,11 +41,11 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   const hasEtcd = await hasCommand('etcd', '--version')
   if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
-  using other = against === undefined ? undefined : await Clone.built(against)
+  using other = against === undefined ? undefined : await Clone.createAndBuild(against)
   const loadedMs: number[] = []
   /** Times until the command reports that it is ready, for this commit and for the `--against` commit. */
   const readyMs = { ours: [] as number[], theirs: [] as number[] }
-  const sides: Record<Case | 'etcd', () => Promise<Trial>> = {
+  const variants: Record<Case | 'etcd', () => Promise<Trial>> = {
     'in-process': warmNodeTrial,
     'in-process-first': async () => {
       const trial = await firstNodeTrial()
@@ -63,13 +63,13 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     },
     etcd: () => etcdTrial(directory),
   }
-  const names = (Object.keys(sides) as (Case | 'etcd')[]).filter((name) => hasEtcd || name !== 'etcd')
+  const names = (Object.keys(variants) as (Case | 'etcd')[]).filter((name) => hasEtcd || name !== 'etcd')
   const trials = new Map<string, Trial[]>(names.map((name) => [name, []]))
   try {
     for (let count = 0; count < warmupCount; count++) await warmNodeTrial()
     const random = seededRandom(seed)
     for (let round = 0; round < roundCount; round++) {
-      for (const name of shuffled(names, random)) trials.get(name)!.push(await sides[name]())
+      for (const name of shuffled(names, random)) trials.get(name)!.push(await variants[name]())
     }
   } finally {
     rmSync(directory, { recursive: true, force: true })
@@ -98,12 +98,12 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
 
   function reportResults(name: Case, impl: string, measured: readonly Trial[]): number {
     const value = median(measured.map(({ respondedMs, stoppedMs }) => respondedMs + stoppedMs))
-    const shown = {
+    const extraColumns = {
       'responded ms': median(measured.map(({ respondedMs }) => respondedMs)).toFixed(1),
       'stopped ms': median(measured.map(({ stoppedMs }) => stoppedMs)).toFixed(1),
       'slowest ms': Math.max(...measured.map(({ respondedMs, stoppedMs }) => respondedMs + stoppedMs)).toFixed(1),
     }
-    report.measure({ case: name, impl, value, unit: 'ms', better: 'lower', shown })
+    report.measure({ case: name, impl, value, unit: 'ms', better: 'lower', extraColumns })
     return value
   }
 }
@@ -111,7 +111,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
 /**
  * Returns a tmpfs directory if available. The node runs in memory, so etcd should not have to wait for a disk either.
  */
-function memoryDirectory(): string {
+function tmpfsDirectory(): string {
   try {
     accessSync('/dev/shm', constants.W_OK)
     return '/dev/shm'

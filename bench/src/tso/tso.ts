@@ -80,7 +80,7 @@ function reportResults(report: BenchContext['report'], name: string, rounds: rea
     const values = rounds.map(read).toSorted((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }
-  const shown = {
+  const extraColumns = {
     'p50 ms': medianOf(({ p50Ms }) => p50Ms).toFixed(2),
     'p99 ms': medianOf(({ p99Ms }) => p99Ms).toFixed(2),
   }
@@ -88,7 +88,14 @@ function reportResults(report: BenchContext['report'], name: string, rounds: rea
   const durableWrites = medianOf((round) => round.durableWritesPerMinute)
   const impl = 'stratakv'
   report.measure({ case: `${name}/core`, impl, value: perCpuSecond, unit: 'timestamps/CPU s', better: 'higher' })
-  report.measure({ case: `${name}/clock`, impl, value: perSecond, unit: 'timestamps/s', better: 'higher', shown })
+  report.measure({
+    case: `${name}/clock`,
+    impl,
+    value: perSecond,
+    unit: 'timestamps/s',
+    better: 'higher',
+    extraColumns,
+  })
   report.measure({ case: `${name}/disk`, impl, value: durableWrites, unit: 'durable writes/min', better: 'lower' })
 }
 
@@ -117,7 +124,7 @@ async function measure(
   durationMs: number,
 ): Promise<Round> {
   const waitsMs: number[] = []
-  const greatest = clients.map((): Timestamp => 0n)
+  const lastTimestamps = clients.map((): Timestamp => 0n)
   const before = await usageOf(placementDriver)
   const startedAt = performance.now()
   const endsAt = startedAt + durationMs
@@ -126,8 +133,9 @@ async function measure(
       const timestamp = await clients[index]!.timestamps(1)
       // A client serves its callers in order, so each timestamp must exceed the previous one, whichever caller
       // received it.
-      if (timestamp <= greatest[index]!) throw new Error(`timestamp ${timestamp} was returned after ${greatest[index]}`)
-      greatest[index] = timestamp
+      if (timestamp <= lastTimestamps[index]!)
+        throw new Error(`timestamp ${timestamp} was returned after ${lastTimestamps[index]}`)
+      lastTimestamps[index] = timestamp
       const now = performance.now()
       waitsMs.push(now - requestedAt)
       requestedAt = now

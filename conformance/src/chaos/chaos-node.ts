@@ -58,7 +58,7 @@ export class ChaosNode {
    * @throws ProgramFailedError if the restart fails
    */
   async kill(durationMs: number): Promise<boolean> {
-    const end = await this.machine.process.end('SIGKILL')
+    const end = await this.machine.process.stop('SIGKILL')
     await sleep(this.#clock, durationMs)
     await this.machine.process.start(this.#clock)
     return end === 'SIGKILL'

@@ -26,7 +26,7 @@ export function buildPorcupine(): Promise<string> {
  * Checks linearizability with Porcupine. Writes the history to `directory`, with a visualization of the first key that
  * fails.
  */
-export async function registerAnomalies(
+export async function findRegisterAnomalies(
   porcupine: string,
   directory: string,
   operations: readonly RegisterOperation[],
@@ -47,7 +47,7 @@ export async function registerAnomalies(
 }
 
 /** Checks snapshot isolation, and that no transaction starts before a commit that was already acknowledged. */
-export function* txnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['lists']): Iterable<string> {
+export function* findTxnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['lists']): Iterable<string> {
   const txnGroups = groupBy(txns, ({ reads, appends }) => generationOf([...reads.keys(), ...appends.keys()][0] ?? ''))
   const listGroups = groupBy(lists, ([key]) => generationOf(key))
   for (const generation of new Set([...txnGroups.keys(), ...listGroups.keys()])) {
@@ -66,7 +66,7 @@ export function* txnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['l
  * Checks that the change stream delivered exactly the versions that led to the final state: each once, in commit order,
  * and no later than the checkpoint that covers it.
  */
-export function* changeAnomalies(history: ChaosHistory, final: FinalState): Iterable<string> {
+export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): Iterable<string> {
   let earliest = 0n
   for (const { changes, checkpoint } of history.batches) {
     for (const { key, timestamp } of changes) {

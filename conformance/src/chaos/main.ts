@@ -4,16 +4,16 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { connect } from '@stratakv/client/grpc'
 import { randomBelow, seededRandom, systemClock, systemRandom } from '@stratakv/core'
-import { serverConfig } from '../api-space.ts'
-import { quickElections } from '../cluster-load.ts'
+import { serverConfig } from '../api-mode.ts'
+import { fastElectionConfig } from '../cluster-load.ts'
 import { findGo } from '../go-toolchain.ts'
 import { MachineCluster } from '../machine-cluster.ts'
-import { poll, within } from '../poll.ts'
+import { poll, withTimeout } from '../poll.ts'
 import { voterCount } from '../strata-cluster.ts'
-import { Tally } from '../tally.ts'
+import { TestReporter } from '../test-reporter.ts'
 import { TimestampChecker } from '../timestamp-checker.ts'
 import { ChaosNode } from './chaos-node.ts'
-import { buildPorcupine, changeAnomalies, registerAnomalies, txnAnomalies } from './checkers.ts'
+import { buildPorcupine, findChangeAnomalies, findRegisterAnomalies, findTxnAnomalies } from './checkers.ts'
 import { type FinalState, writeRecords } from './history.ts'
 import { Nemesis } from './nemesis.ts'
 import { Workloads } from './workloads.ts'
@@ -25,7 +25,7 @@ const clientCount = 4
  */
 const maxRecoveryMs = 120_000
 /** A short Raft log makes restarted nodes catch up by snapshot. */
-const config = `${quickElections}raft-log-gc-count-limit = 100
+const config = `${fastElectionConfig}raft-log-gc-count-limit = 100
 [resolved-ts]
 advance-ts-interval = "1s"
 [continuous-profiling]
@@ -49,47 +49,47 @@ const failure = new Promise<never>((_, reject) => {
 process.on('uncaughtException', (error) => fail(error.stack ?? error))
 const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.directory, clock, fail))
 const workloads = new Workloads(clock, random)
-const nemesis = new Nemesis({ cluster, nodes, clock, random, log, recovered })
-const tally = new Tally(console.log)
+const nemesis = new Nemesis({ cluster, nodes, clock, random, log, waitForRecovery })
+const reporter = new TestReporter(console.log)
 let longestRecoveryMs = 0
 let final: FinalState | undefined
 
 try {
   await Promise.race([run(), failure])
-  tally.pass('cluster', `longest recovery ${(longestRecoveryMs / 1000).toFixed(1)} s`)
+  reporter.pass('cluster', `longest recovery ${(longestRecoveryMs / 1000).toFixed(1)} s`)
 } catch (error) {
-  tally.fail('cluster', String(error))
+  reporter.fail('cluster', String(error))
   await writeRecords(join(cluster.directory, 'regions.jsonl'), await cluster.regions().catch(() => []))
 }
 await check()
-if (tally.exitCode === 0) await cluster.remove()
-console.log(tally.summary())
-if (tally.exitCode !== 0) console.log(`seed ${seed}: logs, history and data are kept in ${cluster.directory}`)
+if (reporter.exitCode === 0) await cluster.remove()
+console.log(reporter.summary())
+if (reporter.exitCode !== 0) console.log(`seed ${seed}: logs, history and data are kept in ${cluster.directory}`)
 // After a failure, calls and faults are still in flight. Exiting kills all child processes.
-process.exit(tally.exitCode)
+process.exit(reporter.exitCode)
 
 async function run(): Promise<void> {
   for (const node of nodes) await node.route(nodes)
   await cluster.start()
   const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
   const open = () => poll(clock, maxRecoveryMs, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
-  workloads.follow(await open()).catch(fail)
+  workloads.recordChanges(await open()).catch(fail)
   await poll(clock, maxRecoveryMs, 'the change stream did not start', () => workloads.assertDelivered(0n))
   workloads.start(await Promise.all(Array.from({ length: clientCount }, open)))
   const timestamps = new TimestampChecker(pd, clock, 100)
-  await replicated()
-  await recovered()
+  await waitForReplication()
+  await waitForRecovery()
   await nemesis.run(seconds * 1000)
-  await recovered()
-  await within(clock, maxRecoveryMs, 'calls did not return', Promise.all([workloads.stop(), timestamps.stop()]))
-  report('timestamps', String(timestamps.count), timestamps.count > 0 ? timestamps.faults : ['no progress'])
-  final = await within(clock, maxRecoveryMs, 'the final scan did not end', workloads.readFinalState(await open()))
+  await waitForRecovery()
+  await withTimeout(clock, maxRecoveryMs, 'calls did not return', Promise.all([workloads.stop(), timestamps.stop()]))
+  report('timestamps', String(timestamps.count), timestamps.count > 0 ? timestamps.violations : ['no progress'])
+  final = await withTimeout(clock, maxRecoveryMs, 'the final scan did not end', workloads.readFinalState(await open()))
   const { timestamp } = final
   await poll(clock, maxRecoveryMs, 'the change stream did not catch up', () => workloads.assertDelivered(timestamp))
-  await replicated()
+  await waitForReplication()
 }
 
-async function recovered(): Promise<void> {
+async function waitForRecovery(): Promise<void> {
   const [since, { lastCommitTs }] = [clock.now(), workloads]
   await poll(clock, maxRecoveryMs, 'the cluster did not recover', () => {
     workloads.assertWritten(since)
@@ -103,7 +103,7 @@ async function recovered(): Promise<void> {
  * Waits until every region has a voter on each node. Two nodes can serve all requests, so no other check detects a
  * third node that never catches up.
  */
-function replicated(): Promise<void> {
+function waitForReplication(): Promise<void> {
   return poll(clock, maxRecoveryMs, 'the replicas did not catch up', async () => {
     for (const machine of cluster.machines) {
       const regions = await cluster.regions(machine)
@@ -116,8 +116,8 @@ function replicated(): Promise<void> {
 async function check(): Promise<void> {
   // Stop the workloads first: a CAS in flight is not in the history yet, although other clients may have read its
   // value.
-  await within(clock, maxRecoveryMs, 'calls did not return', workloads.stop()).catch((error) =>
-    tally.fail('workloads', String(error)),
+  await withTimeout(clock, maxRecoveryMs, 'calls did not return', workloads.stop()).catch((error) =>
+    reporter.fail('workloads', String(error)),
   )
   const { history, unexpectedErrors } = workloads
   const { registers, txns, batches } = history
@@ -127,12 +127,12 @@ async function check(): Promise<void> {
     nemesis.missingKinds.map((kind) => `no ${kind} took effect`),
   )
   report('errors', formatCounts(workloads.errorCounts), unexpectedErrors)
-  report('registers', formatOutcomes(registers), await registerAnomalies(porcupine, cluster.directory, registers))
+  report('registers', formatOutcomes(registers), await findRegisterAnomalies(porcupine, cluster.directory, registers))
   const inconclusive = ['inconclusive: the final state was not read']
-  report('transactions', formatOutcomes(txns), final ? txnAnomalies(txns, final.lists) : inconclusive)
+  report('transactions', formatOutcomes(txns), final ? findTxnAnomalies(txns, final.lists) : inconclusive)
   const changeCount = batches.reduce((sum, { changes }) => sum + changes.length, 0)
-  report('changes', `${changeCount} delivered`, final ? changeAnomalies(history, final) : inconclusive)
-  if (tally.exitCode === 0) return
+  report('changes', `${changeCount} delivered`, final ? findChangeAnomalies(history, final) : inconclusive)
+  if (reporter.exitCode === 0) return
   for (const [name, records] of Object.entries({ transactions: txns, changes: batches, final: final ? [final] : [] })) {
     await writeRecords(join(cluster.directory, `${name}.jsonl`), records)
   }
@@ -141,8 +141,8 @@ async function check(): Promise<void> {
 function report(name: string, counts: string, found: Iterable<string>): void {
   const anomalies = [...found]
   for (const anomaly of anomalies) log(`anomaly in ${name}: ${anomaly}`)
-  if (anomalies.length === 0) tally.pass(name, counts)
-  else tally.fail(name, `${counts}; ${anomalies.length} anomalies, the first: ${anomalies[0]}`)
+  if (anomalies.length === 0) reporter.pass(name, counts)
+  else reporter.fail(name, `${counts}; ${anomalies.length} anomalies, the first: ${anomalies[0]}`)
 }
 
 function log(line: string): void {

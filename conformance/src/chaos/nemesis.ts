@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { type Clock, type Random, randomBelow, type SeededRandom, sleep, toHex } from '@stratakv/core'
-import { regionKey } from '../api-space.ts'
+import { regionKey } from '../api-mode.ts'
 import type { MachineCluster } from '../machine-cluster.ts'
 import { poll } from '../poll.ts'
 import type { ChaosNode } from './chaos-node.ts'
@@ -21,7 +21,7 @@ export interface NemesisDeps {
   readonly random: SeededRandom
   readonly log: (line: string) => void
   /** Resolves when the cluster serves again, and rejects if it does not. */
-  readonly recovered: () => Promise<void>
+  readonly waitForRecovery: () => Promise<void>
 }
 
 /** Injects outages, clock jumps and region changes, in three independent sequences that overlap. */
@@ -38,7 +38,7 @@ export class Nemesis {
   }
   readonly #deps: NemesisDeps
   /** Outages are drawn without replacement, so that a short run has every kind. */
-  #deck: OutageKind[] = [...outageKinds]
+  #remainingOutages: OutageKind[] = [...outageKinds]
 
   constructor(deps: NemesisDeps) {
     this.#deps = deps
@@ -77,10 +77,10 @@ export class Nemesis {
   }
 
   async #outage(random: Random): Promise<void> {
-    const { nodes, recovered } = this.#deps
-    if (this.#deck.length === 0)
-      this.#deck = [...outageKinds, 'kill', 'kill', 'pause', 'pause', 'partition', 'partition']
-    const kind = this.#deck.splice(randomBelow(random, this.#deck.length), 1)[0]!
+    const { nodes, waitForRecovery } = this.#deps
+    if (this.#remainingOutages.length === 0)
+      this.#remainingOutages = [...outageKinds, 'kill', 'kill', 'pause', 'pause', 'partition', 'partition']
+    const kind = this.#remainingOutages.splice(randomBelow(random, this.#remainingOutages.length), 1)[0]!
     const node = pick(random, nodes)
     const durationMs = 500 + randomBelow(random, 6000)
     const killAll = async () => (await Promise.all(nodes.map((each) => each.kill(durationMs / 4)))).every(Boolean)
@@ -90,7 +90,7 @@ export class Nemesis {
       (kind === 'partition' || randomBelow(random, 4) === 0) && this.#partition(random),
     ])
     // Occasionally the next outage hits a cluster that is still recovering.
-    if (randomBelow(random, 4) !== 0) await recovered()
+    if (randomBelow(random, 4) !== 0) await waitForRecovery()
   }
 
   #partition(random: Random): Promise<void> {

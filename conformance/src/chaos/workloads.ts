@@ -51,7 +51,7 @@ const expectedErrors = [
 ]
 
 const textOf = (bytes: Uint8Array | undefined) => Buffer.from(bytes ?? []).toString()
-const listOf = (bytes: Uint8Array | undefined) => (bytes === undefined ? [] : textOf(bytes).split(',').map(Number))
+const parseList = (bytes: Uint8Array | undefined) => (bytes === undefined ? [] : textOf(bytes).split(',').map(Number))
 
 /**
  * Runs the register and list-append workloads and a change stream consumer on the real client, and records their
@@ -102,7 +102,7 @@ export class Workloads {
   }
 
   /** Records the change stream. The stream never ends, so the promise can only reject. */
-  async follow(client: TikvClient): Promise<never> {
+  async recordChanges(client: TikvClient): Promise<never> {
     const maxBufferBytes = randomBelow(this.#random.fork('changes'), 2) === 0 ? KiB(32) : MiB(64)
     for await (const { changes, checkpoint } of client.changes({ maxBufferBytes }).batches()) {
       const recorded = changes.map(({ key, value, timestamp }) => ({
@@ -143,7 +143,7 @@ export class Workloads {
     }
     const snapshot = await client.snapshot()
     const lists = new Map<string, number[]>()
-    for await (const { key, value } of snapshot.scan({ prefix: 'txn' })) lists.set(textOf(key), listOf(value))
+    for await (const { key, value } of snapshot.scan({ prefix: 'txn' })) lists.set(textOf(key), parseList(value))
     return { timestamp: snapshot.timestamp, registers, lists }
   }
 
@@ -157,11 +157,11 @@ export class Workloads {
       const abort = new AbortController()
       // Some calls are abandoned halfway. Half of the register callers time out early, so that they reach other
       // regions during an outage.
-      const usualMs = name === 'register' && index % 2 === 1 ? shortTimeoutMs : timeoutMs
-      const limitMs = randomBelow(random, 50) === 0 ? randomBelow(random, 20) : usualMs
+      const defaultTimeoutMs = name === 'register' && index % 2 === 1 ? shortTimeoutMs : timeoutMs
+      const callTimeoutMs = randomBelow(random, 50) === 0 ? randomBelow(random, 20) : defaultTimeoutMs
       const startedAt = this.#clock.now()
       let backoffMs = 0
-      const timer = this.#clock.after(limitMs, () => abort.abort())
+      const timer = this.#clock.after(callTimeoutMs, () => abort.abort())
       try {
         await operation(random, abort.signal)
       } catch (error) {
@@ -214,7 +214,7 @@ export class Workloads {
     const minStartTs = isStale ? 0n : this.#lastCommitTs
     const snapshot = await client.snapshot({ readFrom: 'follower', signal, ...(isStale && { ageMs: 1500 }) })
     const values = await snapshot.batchGet(keys, { signal })
-    const reads = new Map(keys.map((key, at) => [key, listOf(values[at])]))
+    const reads = new Map(keys.map((key, at) => [key, parseList(values[at])]))
     this.history.txns.push({
       id,
       startTs: snapshot.timestamp,
@@ -246,11 +246,12 @@ export class Workloads {
       // Locking reads see newer data than the snapshot, so pessimistic transactions are checked by their writes alone.
       if (mode === 'optimistic') {
         const read = keys.filter((_, slot) => slots.has(slot) || randomBelow(random, 4) === 0)
-        for (const [at, value] of (await txn.batchGet(read, { signal })).entries()) reads.set(read[at]!, listOf(value))
+        for (const [at, value] of (await txn.batchGet(read, { signal })).entries())
+          reads.set(read[at]!, parseList(value))
       }
       for (const slot of slots) {
         const key = keys[slot]!
-        const list = 'getForUpdate' in txn ? listOf(await txn.getForUpdate(key, { signal })) : reads.get(key)!
+        const list = 'getForUpdate' in txn ? parseList(await txn.getForUpdate(key, { signal })) : reads.get(key)!
         txn.put(key, [...list, id].join())
         appends.set(key, 1)
       }

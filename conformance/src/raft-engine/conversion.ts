@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { seededRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { checkLog, convertLog } from '@stratakv/raft-engine/tools'
-import { surveyDirectory } from './directory-survey.ts'
-import { appendOf } from './endings.ts'
+import { summarizeDirectory } from './directory-summary.ts'
 import { ExchangeError } from './exchange.ts'
+import { createAppendStep } from './final-steps.ts'
+import type { LogImplementation } from './implementations.ts'
 import { firstDifference, LogModel, type RegionDump } from './log-model.ts'
-import type { LogPeer } from './peers.ts'
 import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
@@ -18,7 +18,11 @@ import type { Script } from './script.ts'
  * writer creates them. Version 1 must not contain atomic groups, because the older crate reads that version. The writer
  * ends with a crash, and our log checker must find no problem.
  */
-export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer[], seed: number): Promise<void> {
+export async function checkConversion(
+  writer: LogImplementation,
+  implementations: readonly LogImplementation[],
+  seed: number,
+): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-converted-'))
   try {
     const formatVersion = writer.formatVersions.at(-1)!
@@ -31,16 +35,16 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
       writeCount: 150,
       maxDataBytes: 60_000,
       // The older crate cannot recover overwritten log tails once the file with the original entries has been purged.
-      replacesTails: false,
+      overwritesLogTails: false,
       emptiesLogs: false,
       open,
       between: writer.rewritesOnDemand ? [{ step: { type: 'rewrite-append' }, every: 30 }] : [],
     })
     const groups: Script = writer.rewritesOnDemand
-      ? [appendOf(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }]
+      ? [createAppendStep(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }]
       : []
     await writer.run(dir, [...script, ...groups, { type: 'crash' }], join(directory, 'written.script'))
-    const { hasAtomicGroups } = await surveyDirectory(dir)
+    const { hasAtomicGroups } = await summarizeDirectory(dir)
     failIf(
       hasAtomicGroups === writer.rewritesOnDemand ? undefined : 'atomic groups were unexpectedly present or missing',
     )
@@ -54,7 +58,9 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
         const { findings } = await checkLog(deps, { paths: [checked] })
         failIf(findings.find(({ severity }) => severity !== 'info')?.detail)
       }
-      for (const reader of peers.filter((peer) => peer.formatVersions.includes(version))) {
+      for (const reader of implementations.filter((implementation) =>
+        implementation.formatVersions.includes(version),
+      )) {
         const difference = firstDifference(expected, await dumpCopy(reader, target))
         failIf(difference && `version ${version}, read by ${reader.name}: ${difference}`)
       }
@@ -68,11 +74,11 @@ export async function exchangeConverted(writer: LogPeer, peers: readonly LogPeer
 }
 
 /** Dumps a copy of the directory, because opening it for reading may modify it. */
-async function dumpCopy(peer: LogPeer, dir: string): Promise<readonly RegionDump[]> {
+async function dumpCopy(implementation: LogImplementation, dir: string): Promise<readonly RegionDump[]> {
   const copy = `${dir}.read`
   await cp(dir, copy, { recursive: true })
   try {
-    return await peer.dump(copy)
+    return await implementation.dump(copy)
   } finally {
     await rm(copy, { recursive: true, force: true })
   }

@@ -9,7 +9,7 @@ export function dataBytes(data: Data): Uint8Array {
 }
 
 /** Formats data in script syntax. */
-export function dataText(data: Data): string {
+export function formatData(data: Data): string {
   return data.kind === 'bytes' ? `x:${toHex(data.bytes)}` : `${data.kind}:${data.seed}:${data.length}`
 }
 

@@ -2,22 +2,22 @@ import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { assert, seededRandom } from '@stratakv/core'
-import { type DirectorySurvey, surveyDirectory } from './directory-survey.ts'
-import { appendOf, compactAll, groupsByPurge, putOf } from './endings.ts'
+import { type DirectorySummary, summarizeDirectory } from './directory-summary.ts'
+import { compactAll, createAppendStep, createAtomicGroupPurgeSteps, createPutStep } from './final-steps.ts'
+import type { LogImplementation } from './implementations.ts'
 import { firstDifference, firstDifferenceAfterPurge, LogModel, type RegionDump } from './log-model.ts'
-import type { LogPeer } from './peers.ts'
 import { type RandomScriptOptions, randomScript } from './random-script.ts'
 import type { OpenOptions, Script, Step } from './script.ts'
 
 /** A sequence of operations that produces a log directory in a particular state. */
-export interface History {
+export interface Scenario {
   readonly name: string
   readonly formatVersions: readonly (1 | 2)[]
   /** Requires a writer that can rewrite queues on demand. */
   readonly onDemand?: boolean
   /** Whether data is rewritten. Rewritten data may reappear after a purge: see `firstDifferenceAfterPurge`. */
-  readonly copies: boolean
-  readonly replacesTails: boolean
+  readonly rewritesData: boolean
+  readonly overwritesLogTails: boolean
   /** Readers without atomic groups mistake their markers for user data, and are skipped. */
   readonly atomicGroups?: boolean
   readonly open?: Omit<OpenOptions, 'formatVersion' | 'compressionThreshold'>
@@ -33,44 +33,44 @@ export interface History {
    * Checks that the directory is in the state that this scenario should produce. Returns a description of what is
    * missing, or `undefined`.
    */
-  missing(survey: DirectorySurvey, writer: LogPeer): string | undefined
+  findMissingProperty(summary: DirectorySummary, writer: LogImplementation): string | undefined
 }
 
 export const smallFiles = { targetFileSize: 16_384, purgeThreshold: 65_536, purgeRewriteThreshold: 32_768 }
 
-export const histories: readonly History[] = [
+export const scenarios: readonly Scenario[] = [
   {
     name: 'plain',
     formatVersions: [1, 2],
-    copies: false,
-    replacesTails: true,
+    rewritesData: false,
+    overwritesLogTails: true,
     open: { targetFileSize: 16_384 },
     writeCount: 120,
     maxDataBytes: 20_000,
     reopenEvery: 50,
-    missing: () => undefined,
+    findMissingProperty: () => undefined,
   },
   {
     name: 'both-versions',
     formatVersions: [2],
-    copies: false,
-    replacesTails: true,
+    rewritesData: false,
+    overwritesLogTails: true,
     open: { targetFileSize: 16_384 },
     writeCount: 120,
     maxDataBytes: 20_000,
     reopenEvery: 50,
     firstFormatVersion: 1,
-    missing: ({ formatVersions }) => (formatVersions.has(1) ? undefined : 'no file of version 1'),
+    findMissingProperty: ({ formatVersions }) => (formatVersions.has(1) ? undefined : 'no file of version 1'),
   },
   {
     name: 'crashed',
     formatVersions: [1, 2],
-    copies: false,
-    replacesTails: true,
+    rewritesData: false,
+    overwritesLogTails: true,
     writeCount: 60,
     maxDataBytes: 20_000,
     end: () => [{ type: 'crash' }],
-    missing: ({ hasZeroTail }, { preallocates }) => {
+    findMissingProperty: ({ hasZeroTail }, { preallocates }) => {
       return hasZeroTail === preallocates
         ? undefined
         : 'zeros after the last batch were unexpectedly present or missing'
@@ -79,30 +79,32 @@ export const histories: readonly History[] = [
   {
     name: 'purged',
     formatVersions: [1, 2],
-    copies: true,
-    replacesTails: false,
+    rewritesData: true,
+    overwritesLogTails: false,
     open: smallFiles,
     writeCount: 400,
     maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
-    missing: ({ isPurged, rewrittenCount }) => (isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged'),
+    findMissingProperty: ({ isPurged, rewrittenCount }) =>
+      isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged',
   },
   {
     name: 'purged-replaced',
     formatVersions: [1, 2],
-    copies: true,
-    replacesTails: true,
+    rewritesData: true,
+    overwritesLogTails: true,
     open: smallFiles,
     writeCount: 400,
     maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
-    missing: ({ isPurged, rewrittenCount }) => (isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged'),
+    findMissingProperty: ({ isPurged, rewrittenCount }) =>
+      isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged',
   },
   {
     name: 'recycled-tail',
     formatVersions: [2],
-    copies: true,
-    replacesTails: true,
+    rewritesData: true,
+    overwritesLogTails: true,
     // Large enough to recycle all files of one purge, so that the recycled files' sequence numbers are contiguous with
     // the log.
     open: { ...smallFiles, purgeThreshold: 262_144 },
@@ -113,30 +115,30 @@ export const histories: readonly History[] = [
       compactAll(model),
       { type: 'purge' },
       // The first put fills the file. The second goes into a recycled file, whose old contents remain after it.
-      putOf(17_000),
-      putOf(10),
+      createPutStep(17_000),
+      createPutStep(10),
       { type: 'crash' },
     ],
-    missing: ({ hasStaleTail, hasGap }) =>
+    findMissingProperty: ({ hasStaleTail, hasGap }) =>
       hasStaleTail && !hasGap ? undefined : 'no stale bytes after the end of a file',
   },
   {
     name: 'rewritten',
     formatVersions: [1, 2],
     onDemand: true,
-    copies: true,
-    replacesTails: false,
+    rewritesData: true,
+    overwritesLogTails: false,
     writeCount: 120,
     maxDataBytes: 4_000,
     between: [{ step: { type: 'rewrite-append' }, every: 25 }],
-    missing: ({ rewrittenCount }) => (rewrittenCount > 0 ? undefined : 'nothing was rewritten'),
+    findMissingProperty: ({ rewrittenCount }) => (rewrittenCount > 0 ? undefined : 'nothing was rewritten'),
   },
   {
     name: 'atomic-groups',
     formatVersions: [1, 2],
     onDemand: true,
-    copies: true,
-    replacesTails: true,
+    rewritesData: true,
+    overwritesLogTails: true,
     atomicGroups: true,
     writeCount: 150,
     maxDataBytes: 120_000,
@@ -145,29 +147,29 @@ export const histories: readonly History[] = [
       { step: { type: 'rewrite-rewrite' }, every: 45 },
     ],
     // Append enough to one region that its rewrite cannot fit in one batch.
-    end: (model) => [appendOf(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }],
-    missing: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
+    end: (model) => [createAppendStep(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }],
+    findMissingProperty: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
   },
   {
     name: 'purged-groups',
     formatVersions: [1, 2],
-    copies: true,
-    replacesTails: true,
+    rewritesData: true,
+    overwritesLogTails: true,
     atomicGroups: true,
     open: smallFiles,
     writeCount: 100,
     maxDataBytes: 4_000,
     between: [{ step: { type: 'purge' }, every: 10 }],
-    end: groupsByPurge,
-    missing: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
+    end: createAtomicGroupPurgeSteps,
+    findMissingProperty: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
   },
 ]
 
 export interface ExchangeCase {
-  readonly writer: LogPeer
+  readonly writer: LogImplementation
   /** All implementations, including the writer. */
-  readonly peers: readonly LogPeer[]
-  readonly history: History
+  readonly implementations: readonly LogImplementation[]
+  readonly scenario: Scenario
   readonly formatVersion: 1 | 2
   readonly compressed: boolean
   readonly seed: number
@@ -183,60 +185,60 @@ export class ExchangeError extends Error {
  * find exactly what was written. Each reader then continues writing to a copy, and all readers must agree again.
  * Returns the readers.
  */
-export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> {
-  const { writer, history, formatVersion } = test
-  const readers = test.peers.filter((peer) => canRead(peer, history, formatVersion))
-  const random = seededRandom(test.seed)
-  const open: OpenOptions = { formatVersion, compressionThreshold: test.compressed ? 1 : 0 }
+export async function exchange(testCase: ExchangeCase): Promise<readonly LogImplementation[]> {
+  const { writer, scenario, formatVersion } = testCase
+  const readers = testCase.implementations.filter((implementation) => canRead(implementation, scenario, formatVersion))
+  const random = seededRandom(testCase.seed)
+  const open: OpenOptions = { formatVersion, compressionThreshold: testCase.compressed ? 1 : 0 }
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-'))
   try {
     const dir = join(directory, 'written')
     const model = new LogModel()
-    const reopen = { type: 'open' as const, options: { ...open, ...history.open } } satisfies Step
+    const reopen = { type: 'open' as const, options: { ...open, ...scenario.open } } satisfies Step
     const script = randomScript({
-      writeCount: history.writeCount,
-      maxDataBytes: history.maxDataBytes,
-      replacesTails: history.replacesTails,
-      emptiesLogs: !history.copies,
+      writeCount: scenario.writeCount,
+      maxDataBytes: scenario.maxDataBytes,
+      overwritesLogTails: scenario.overwritesLogTails,
+      emptiesLogs: !scenario.rewritesData,
       between: [
-        ...(history.between ?? []),
-        ...(history.reopenEvery === undefined ? [] : [{ step: reopen, every: history.reopenEvery }]),
+        ...(scenario.between ?? []),
+        ...(scenario.reopenEvery === undefined ? [] : [{ step: reopen, every: scenario.reopenEvery }]),
       ],
       random: random.fork('write'),
       model,
-      open: { ...reopen.options, formatVersion: history.firstFormatVersion ?? formatVersion },
+      open: { ...reopen.options, formatVersion: scenario.firstFormatVersion ?? formatVersion },
     })
-    const end = history.end?.(model) ?? []
+    const end = scenario.end?.(model) ?? []
     for (const step of end) if (step.type === 'write') for (const change of step.changes) model.apply(change)
     await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
-    const survey = await surveyDirectory(dir)
-    failIf(history.missing(survey, writer))
-    failIf(survey.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
-    const compressed = survey.compressedCount > 0
-    failIf(compressed === test.compressed ? undefined : `${survey.compressedCount} batches are compressed`)
-    const found = await readByAll(directory, dir, readers, model.dump(), history.copies)
+    const summary = await summarizeDirectory(dir)
+    failIf(scenario.findMissingProperty(summary, writer))
+    failIf(summary.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
+    const compressed = summary.compressedCount > 0
+    failIf(compressed === testCase.compressed ? undefined : `${summary.compressedCount} batches are compressed`)
+    const found = await readByAll(directory, dir, readers, model.dump(), scenario.rewritesData)
 
-    for (const peer of readers) {
-      const next = join(directory, `continued-${peer.name}`)
+    for (const implementation of readers) {
+      const next = join(directory, `continued-${implementation.name}`)
       await cp(dir, next, { recursive: true })
       // Data that reappeared after a purge is part of the log for the next writer.
       const nextModel = LogModel.from(found)
-      const further = randomScript({
-        random: random.fork(`continue ${peer.name}`),
+      const continuation = randomScript({
+        random: random.fork(`continue ${implementation.name}`),
         model: nextModel,
         open,
-        replacesTails: history.replacesTails,
-        emptiesLogs: !history.copies,
+        overwritesLogTails: scenario.overwritesLogTails,
+        emptiesLogs: !scenario.rewritesData,
         writeCount: 30,
         maxDataBytes: 20_000,
       })
-      await peer.run(next, further, join(directory, `continued-${peer.name}.script`))
-      await readByAll(directory, next, readers, nextModel.dump(), history.copies).catch((error: unknown) => {
-        throw new ExchangeError(`continued by ${peer.name}: ${errorMessage(error)}`, { cause: error })
+      await implementation.run(next, continuation, join(directory, `continued-${implementation.name}.script`))
+      await readByAll(directory, next, readers, nextModel.dump(), scenario.rewritesData).catch((error: unknown) => {
+        throw new ExchangeError(`continued by ${implementation.name}: ${errorMessage(error)}`, { cause: error })
       })
     }
   } catch (error) {
-    throw new ExchangeError(`${errorMessage(error)} (seed ${test.seed})`, { cause: error })
+    throw new ExchangeError(`${errorMessage(error)} (seed ${testCase.seed})`, { cause: error })
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
@@ -244,16 +246,17 @@ export async function exchange(test: ExchangeCase): Promise<readonly LogPeer[]> 
 }
 
 /** Whether an implementation can run the scenario in the given format version. */
-export function canWrite(peer: LogPeer, history: History, formatVersion: 1 | 2): boolean {
-  if (!history.formatVersions.includes(formatVersion) || !canRead(peer, history, formatVersion)) return false
-  if (history.atomicGroups && !peer.marksGroupsIn.includes(formatVersion)) return false
-  return peer.rewritesOnDemand || !history.onDemand
+export function canWrite(implementation: LogImplementation, scenario: Scenario, formatVersion: 1 | 2): boolean {
+  if (!scenario.formatVersions.includes(formatVersion) || !canRead(implementation, scenario, formatVersion))
+    return false
+  if (scenario.atomicGroups && !implementation.atomicGroupFormatVersions.includes(formatVersion)) return false
+  return implementation.rewritesOnDemand || !scenario.onDemand
 }
 
-function canRead(peer: LogPeer, history: History, formatVersion: 1 | 2): boolean {
-  if (history.atomicGroups && !peer.knowsAtomicGroups) return false
-  if (history.copies && history.replacesTails && !peer.recoversReplacedTails) return false
-  return peer.formatVersions.includes(formatVersion)
+function canRead(implementation: LogImplementation, scenario: Scenario, formatVersion: 1 | 2): boolean {
+  if (scenario.atomicGroups && !implementation.supportsAtomicGroups) return false
+  if (scenario.rewritesData && scenario.overwritesLogTails && !implementation.recoversOverwrittenTails) return false
+  return implementation.formatVersions.includes(formatVersion)
 }
 
 /**
@@ -263,9 +266,9 @@ function canRead(peer: LogPeer, history: History, formatVersion: 1 | 2): boolean
 async function readByAll(
   directory: string,
   dir: string,
-  readers: readonly LogPeer[],
+  readers: readonly LogImplementation[],
   expected: readonly RegionDump[],
-  copies: boolean,
+  rewritesData: boolean,
 ): Promise<readonly RegionDump[]> {
   let agreed: readonly RegionDump[] | undefined
   for (const reader of readers) {
@@ -273,7 +276,7 @@ async function readByAll(
     await cp(dir, copy, { recursive: true })
     const dump = await reader.dump(copy)
     await rm(copy, { recursive: true, force: true })
-    const difference = copies ? firstDifferenceAfterPurge(expected, dump) : firstDifference(expected, dump)
+    const difference = rewritesData ? firstDifferenceAfterPurge(expected, dump) : firstDifference(expected, dump)
     failIf(difference && `read by ${reader.name}: ${difference}`)
     const disagreement = agreed && firstDifference(agreed, dump)
     failIf(disagreement && `${reader.name} and ${readers[0]?.name} disagree: ${disagreement}`)

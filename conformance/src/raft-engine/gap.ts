@@ -2,12 +2,12 @@ import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RaftLogCorruptionError, seededRandom } from '@stratakv/core'
-import { surveyDirectory } from './directory-survey.ts'
-import { compactAll, putOf } from './endings.ts'
+import { summarizeDirectory } from './directory-summary.ts'
 import { ExchangeError, smallFiles } from './exchange.ts'
+import { compactAll, createPutStep } from './final-steps.ts'
+import type { LogImplementation } from './implementations.ts'
 import { firstDifference, LogModel } from './log-model.ts'
-import { dumpOurs } from './our-peer.ts'
-import type { LogPeer } from './peers.ts'
+import { dumpWithOurEngine } from './our-implementation.ts'
 import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
@@ -17,7 +17,7 @@ import type { Script } from './script.ts'
  * file is indistinguishable from this, so our engine rejects such a directory unless the recovery mode is
  * `tolerate-any-corruption`.
  */
-export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> {
+export async function checkFileSequenceGap(writer: LogImplementation, seed: number): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-gap-'))
   try {
     const dir = join(directory, 'written')
@@ -27,7 +27,7 @@ export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> 
       model,
       writeCount: 400,
       maxDataBytes: 4_000,
-      replacesTails: true,
+      overwritesLogTails: true,
       emptiesLogs: false,
       open: { formatVersion: 2, ...smallFiles },
       between: [{ step: { type: 'purge' }, every: 10 }],
@@ -35,23 +35,23 @@ export async function exchangeGap(writer: LogPeer, seed: number): Promise<void> 
     // Purge more files in one go than can be kept for recycling.
     const end: Script = [
       compactAll(model),
-      ...Array.from({ length: 20 }, () => putOf(17_000)),
+      ...Array.from({ length: 20 }, () => createPutStep(17_000)),
       { type: 'purge' },
-      putOf(10),
+      createPutStep(10),
       { type: 'crash' },
     ]
     await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
-    if (!(await surveyDirectory(dir)).hasGap) throw new ExchangeError(`no gap between the files (seed ${seed})`)
+    if (!(await summarizeDirectory(dir)).hasGap) throw new ExchangeError(`no gap between the files (seed ${seed})`)
 
     const theirs = join(directory, 'theirs')
     await cp(dir, theirs, { recursive: true })
     const expected = await writer.dump(theirs)
-    const rejected = await dumpOurs(dir).then(
+    const rejected = await dumpWithOurEngine(dir).then(
       () => false,
       (error: unknown) => error instanceof RaftLogCorruptionError,
     )
     if (!rejected) throw new ExchangeError(`a directory with a gap was not rejected (seed ${seed})`)
-    const difference = firstDifference(expected, await dumpOurs(dir, 'tolerate-any-corruption'))
+    const difference = firstDifference(expected, await dumpWithOurEngine(dir, 'tolerate-any-corruption'))
     if (difference !== undefined) throw new ExchangeError(`${difference} (seed ${seed})`)
   } finally {
     await rm(directory, { recursive: true, force: true })

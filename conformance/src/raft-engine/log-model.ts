@@ -107,7 +107,7 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
   const wanted = new Map(expected.map((region) => [region.region, region]))
   for (const region of got) {
     const other = wanted.get(region.region)
-    if (other === undefined) return `unexpected region ${region.region}: ${shape(region)}`
+    if (other === undefined) return `unexpected region ${region.region}: ${describeRegion(region)}`
     wanted.delete(region.region)
     if (JSON.stringify(other) === JSON.stringify(region)) continue
     const part = other.entries.find(([, payload], at) => region.entries[at]?.[1] !== payload)
@@ -115,12 +115,12 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
       ([key, value], at) => region.pairs[at]?.[0] !== key || region.pairs[at]?.[1] !== value,
     )
     return [
-      `region ${region.region} is ${shape(region)}, should be ${shape(other)}`,
+      `region ${region.region} is ${describeRegion(region)}, should be ${describeRegion(other)}`,
       part === undefined ? '' : `; entry ${part[0]} differs or is missing`,
       pair === undefined ? '' : `; key ${pair[0]} differs or is missing`,
     ].join('')
   }
-  for (const region of wanted.values()) return `region ${region.region} is missing: ${shape(region)}`
+  for (const region of wanted.values()) return `region ${region.region} is missing: ${describeRegion(region)}`
   return undefined
 }
 
@@ -153,6 +153,6 @@ export function firstDifferenceAfterPurge(
   return firstDifference(expected, trimmed)
 }
 
-function shape({ first, last, pairs }: RegionDump): string {
+function describeRegion({ first, last, pairs }: RegionDump): string {
   return `${first === null ? 'no entries' : `[${first}, ${last}]`} and ${pairs.length} keys`
 }

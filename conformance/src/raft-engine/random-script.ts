@@ -12,7 +12,7 @@ export interface RandomScriptOptions {
   /** Steps inserted between writes, each once per `every` writes. */
   readonly between?: readonly { readonly step: Step; readonly every: number }[]
   /** If true, appends occasionally overwrite the tail of a log, as after a leader change. */
-  readonly replacesTails: boolean
+  readonly overwritesLogTails: boolean
   /**
    * A compaction occasionally empties a log, which then continues at a higher index, as after a snapshot. Never set
    * this if queues are rewritten: a Compact lost with its file can leave a hole that makes the crate panic.
@@ -47,7 +47,7 @@ export function randomScript(options: RandomScriptOptions): Script {
 }
 
 function randomChange(
-  { random, maxDataBytes, replacesTails, emptiesLogs }: RandomScriptOptions,
+  { random, maxDataBytes, overwritesLogTails, emptiesLogs }: RandomScriptOptions,
   model: LogModel,
 ): ScriptChange {
   const region = regions[randomBelow(random, regions.length)]!
@@ -62,7 +62,7 @@ function randomChange(
     const index = emptiesLogs && randomBelow(random, 12) === 0 ? next : first + randomBelow(random, next - first)
     return { type: 'compact', region, index }
   }
-  const replaces = replacesTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
+  const replaces = overwritesLogTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
   const overlap = replaces ? randomBelow(random, next - first) : 0
   // An empty log restarts at a higher index, as after a snapshot. Version 0.2.0 accepts an index below the compacted
   // range, but panics on recovery.

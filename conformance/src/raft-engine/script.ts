@@ -1,4 +1,4 @@
-import { type Data, dataText, toHex } from './data.ts'
+import { type Data, formatData, toHex } from './data.ts'
 
 /** Overrides of the default engine options. Sizes are in bytes. */
 export interface OpenOptions {
@@ -40,7 +40,7 @@ export type Script = readonly Step[]
  * Formats a script in the grammar of `raft-engine-rs/src/script.rs`. Pass `withFormatVersion: false` for a program that
  * supports only one format version.
  */
-export function scriptText(script: Script, withFormatVersion: boolean): string {
+export function formatScript(script: Script, withFormatVersion: boolean): string {
   return script.flatMap((step) => stepLines(step, withFormatVersion)).join('\n')
 }
 
@@ -69,7 +69,7 @@ function changeLine(change: ScriptChange): string {
   const { type, region } = change
   switch (type) {
     case 'append':
-      return [type, region, change.firstIndex, change.term, ...change.entries.map(dataText)].join(' ')
+      return [type, region, change.firstIndex, change.term, ...change.entries.map(formatData)].join(' ')
     case 'put':
       return `${type} ${region} ${toHex(change.key)} ${toHex(change.value) || '-'}`
     case 'delete':

@@ -21,8 +21,8 @@ export class Arguments {
 
   /** Consumes the next positional argument. `what` describes it in the error message. */
   next(what: string): string {
-    const bare = this.rest
-    const found = bare[0]
+    const positionals = this.rest
+    const found = positionals[0]
     if (found === undefined) throw new ScenarioCommandError(`${this.#command.name} is missing ${what}`)
     this.#position++
     return found
@@ -30,7 +30,7 @@ export class Arguments {
 
   /** The positional arguments that have not been consumed. */
   get rest(): readonly string[] {
-    return this.#bare.slice(this.#position)
+    return this.#positionals.slice(this.#position)
   }
 
   takeRest(): readonly string[] {
@@ -74,7 +74,7 @@ export class Arguments {
   }
 
   /** @throws ScenarioCommandError for an argument that was not consumed */
-  end(): void {
+  assertAllConsumed(): void {
     const extra = [
       ...this.rest,
       ...this.#command.arguments
@@ -84,7 +84,7 @@ export class Arguments {
     if (extra.length > 0) throw new ScenarioCommandError(`${this.#command.name} does not accept ${extra.join(', ')}`)
   }
 
-  get #bare(): readonly string[] {
+  get #positionals(): readonly string[] {
     return this.#command.arguments.filter(({ values }) => values.length === 0).map(({ key }) => key)
   }
 }

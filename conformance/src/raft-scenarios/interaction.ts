@@ -14,7 +14,7 @@ import {
 import type { ScenarioCommand } from '@stratakv/testkit'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 import { parseChanges, scenarioConfChanges } from './conf-changes.ts'
-import { entriesText, messageText, readyText } from './format.ts'
+import { formatEntries, formatMessage, formatReady } from './format.ts'
 import { parseLevel, ScenarioOutput } from './output.ts'
 import { ScenarioNode } from './scenario-node.ts'
 
@@ -45,7 +45,7 @@ export class Interaction {
       // Errors from a node are part of the scenario's output.
       failure = error instanceof Error ? error.message : String(error)
     }
-    args.end()
+    args.assertAllConsumed()
     const { isSilent } = this.#output
     if (level !== undefined) this.#output.level = before
     const printed = this.#output.take()
@@ -79,7 +79,7 @@ export class Interaction {
     const node = this.node(id)
     const { raft } = node
     const ready = raft.ready()
-    this.#output.print(readyText(ready))
+    this.#output.print(formatReady(ready))
     const isSync = 'advance' in raft
     if (isSync) {
       node.write(ready)
@@ -95,14 +95,14 @@ export class Interaction {
 
   /** Delivers or drops the messages queued for a node, optionally of one type. Returns their number. */
   deliver(to: NodeId, { type, drop = false }: { type?: string | undefined; drop?: boolean } = {}): number {
-    const isMeant = (message: Message): boolean =>
+    const matches = (message: Message): boolean =>
       message.to === to &&
       !(drop && (message.from === message.to || message.from < 0)) &&
       (type === undefined || messageName(message.type) === type)
-    const meant = this.#messages.filter(isMeant)
-    this.#messages = this.#messages.filter((message) => !isMeant(message))
-    for (const message of meant) {
-      this.#output.print(`${drop ? 'dropped: ' : ''}${messageText(message)}\n`)
+    const matching = this.#messages.filter(matches)
+    this.#messages = this.#messages.filter((message) => !matches(message))
+    for (const message of matching) {
+      this.#output.print(`${drop ? 'dropped: ' : ''}${formatMessage(message)}\n`)
       if (drop) continue
       try {
         this.node(to).raft.step(message)
@@ -110,19 +110,19 @@ export class Interaction {
         this.#output.print(`${error instanceof Error ? error.message : String(error)}\n`)
       }
     }
-    return meant.length
+    return matching.length
   }
 
-  work(id: NodeId, thread: 'append' | 'apply'): void {
+  processStorageWork(id: NodeId, thread: 'append' | 'apply'): void {
     const node = this.node(id)
-    const work = thread === 'append' ? node.workOnAppend() : node.workOnApply()
+    const work = thread === 'append' ? node.processAppendWork() : node.processApplyWork()
     if (work === undefined) {
       this.#output.print(`no ${thread} work to perform`)
       return
     }
-    this.#output.print(`Processing:\n${messageText({ ...work, responses: [] })}\nResponses:\n`)
+    this.#output.print(`Processing:\n${formatMessage({ ...work, responses: [] })}\nResponses:\n`)
     for (const response of work.responses) {
-      this.#output.print(`${messageText(response)}\n`)
+      this.#output.print(`${formatMessage(response)}\n`)
       this.post(response)
     }
   }
@@ -135,7 +135,7 @@ export class Interaction {
         for (const id of ids) {
           if (!isDue(id)) continue
           isDone = false
-          this.titled(`> ${id} ${title}`, () => run(id))
+          this.runWithTitle(`> ${id} ${title}`, () => run(id))
         }
       }
       each(
@@ -154,25 +154,25 @@ export class Interaction {
           (id) => queue(id).length > 0,
           `processing ${thread} thread`,
           (id) => {
-            while (queue(id).length > 0) this.work(id, thread)
+            while (queue(id).length > 0) this.processStorageWork(id, thread)
           },
         )
       }
     }
   }
 
-  titled(title: string, run: () => void): void {
+  runWithTitle(title: string, run: () => void): void {
     this.#output.print(`${title}\n`)
     this.#output.indented(run)
   }
 }
 
 /** Runs `run` for each node in the arguments. With several nodes, each node's output gets a title. */
-function forEach(environment: Interaction, args: Arguments, title: string, run: (id: NodeId) => void): void {
+function forEachNode(environment: Interaction, args: Arguments, title: string, run: (id: NodeId) => void): void {
   const ids = args.takeRest().map(Number)
   for (const id of ids) {
     if (ids.length === 1) run(id)
-    else environment.titled(`> ${id} ${title}`, () => run(id))
+    else environment.runWithTitle(`> ${id} ${title}`, () => run(id))
   }
 }
 
@@ -251,13 +251,13 @@ const handlers: Readonly<Record<string, Handler>> = {
     for (let tick = 0; tick < heartbeatTicks; tick++) raft.tick()
   },
   'process-ready': (environment, args) => {
-    forEach(environment, args, 'handling Ready', (id) => environment.handleReady(id))
+    forEachNode(environment, args, 'handling Ready', (id) => environment.handleReady(id))
   },
   'process-append-thread': (environment, args) => {
-    forEach(environment, args, 'processing append thread', (id) => environment.work(id, 'append'))
+    forEachNode(environment, args, 'processing append thread', (id) => environment.processStorageWork(id, 'append'))
   },
   'process-apply-thread': (environment, args) => {
-    forEach(environment, args, 'processing apply thread', (id) => environment.work(id, 'apply'))
+    forEachNode(environment, args, 'processing apply thread', (id) => environment.processStorageWork(id, 'apply'))
   },
   'deliver-msgs': (environment, args) => {
     const type = args.text('type')
@@ -294,7 +294,7 @@ const handlers: Readonly<Record<string, Handler>> = {
     const { raft, storage } = environment.node(from)
     const message = newMessage('snapshot', to, from, raft.status.term, { snapshot: storage.snapshot() })
     environment.post(message)
-    environment.output.print(messageText(message))
+    environment.output.print(formatMessage(message))
   },
   'transfer-leadership': (environment, args) => {
     const from = args.integer('from')
@@ -323,5 +323,5 @@ function printLog(environment: Interaction, id: NodeId): void {
   const first = storage.firstIndex()
   const last = storage.lastIndex()
   if (last < first) environment.output.print(`log is empty: first index=${first}, last index=${last}`)
-  else environment.output.print(entriesText(storage.entries(first, last + 1, Number.POSITIVE_INFINITY)))
+  else environment.output.print(formatEntries(storage.entries(first, last + 1, Number.POSITIVE_INFINITY)))
 }

@@ -44,7 +44,7 @@ async function runFile(file: string, name: string): Promise<boolean> {
       console.log(`pass ${name}`)
       return true
     }
-    console.log(`FAIL ${name}:${outcome.at} ${outcome.command}\n${difference(outcome.expected, outcome.actual)}`)
+    console.log(`FAIL ${name}:${outcome.at} ${outcome.command}\n${formatDiff(outcome.expected, outcome.actual)}`)
   } catch (error) {
     if (!(error instanceof ScenarioSyntaxError)) throw error
     console.log(`FAIL ${name}:${error.line} ${error.message}`)
@@ -56,7 +56,7 @@ async function runFile(file: string, name: string): Promise<boolean> {
  * Formats a simple diff: up to three common lines of context, then the expected lines (`-`) and the actual lines (`+`)
  * between the common prefix and suffix.
  */
-export function difference(expected: string, actual: string): string {
+export function formatDiff(expected: string, actual: string): string {
   const left = expected.split('\n')
   const right = actual.split('\n')
   let same = 0

@@ -1,17 +1,17 @@
-import { formatMembership, formatProgress, type Members, MembershipChanger, noMembership } from '@stratakv/raft'
+import { emptyMembership, formatMembership, formatProgress, type Members, MembershipChanger } from '@stratakv/raft'
 import type { ScenarioCommand } from '@stratakv/testkit'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 import { parseChanges } from './conf-changes.ts'
 
 /** Runs etcd's confchange scenarios. Each command is a membership change that counts as one log entry. */
 export class MembershipScenario {
-  #members: Members = { membership: noMembership, progress: new Map() }
+  #members: Members = { membership: emptyMembership, progress: new Map() }
   #lastIndex = 0
 
   run(command: ScenarioCommand): string {
     const args = new Arguments(command)
     const autoLeave = args.flag('autoleave')
-    args.end()
+    args.assertAllConsumed()
     const changes = parseChanges(command.input)
     const changer = new MembershipChanger({
       lastIndex: this.#lastIndex,

@@ -1,4 +1,11 @@
-import { type JointVoters, jointCommitted, jointVote, type NodeId, type VoteResult, votersOf } from '@stratakv/raft'
+import {
+  type JointVoters,
+  jointCommittedIndex,
+  jointVoteResult,
+  type NodeId,
+  type VoteResult,
+  votersOf,
+} from '@stratakv/raft'
 import type { ScenarioCommand } from '@stratakv/testkit'
 import { Arguments, ScenarioCommandError } from './arguments.ts'
 
@@ -22,43 +29,43 @@ export function runQuorumCommand(command: ScenarioCommand): string {
   const ids = [...new Set([...incoming, ...second])]
   const swapped: JointVoters = { incoming: voters.outgoing, outgoing: voters.incoming }
   if (command.name === 'committed') {
-    const acked = acknowledged(ids, args.list('idx') ?? [])
-    args.end()
-    const index = jointCommitted(voters, (id) => acked.get(id))
-    const other = jointCommitted(swapped, (id) => acked.get(id))
-    const note = index === other ? '' : `${indexText(other)} <-- via symmetry\n`
-    return `${table(votersOf(voters), acked)}${indexText(index)}\n${note}`
+    const acked = parseAckedIndexes(ids, args.list('idx') ?? [])
+    args.assertAllConsumed()
+    const index = jointCommittedIndex(voters, (id) => acked.get(id))
+    const other = jointCommittedIndex(swapped, (id) => acked.get(id))
+    const note = index === other ? '' : `${formatIndex(other)} <-- via symmetry\n`
+    return `${formatAckTable(votersOf(voters), acked)}${formatIndex(index)}\n${note}`
   }
   if (command.name !== 'vote') throw new ScenarioCommandError(`unknown command ${command.name}`)
-  const votes = votesOf(ids, args.list('votes') ?? [])
-  args.end()
-  const result = jointVote(voters, votes)
-  const other = jointVote(swapped, votes)
+  const votes = parseVotes(ids, args.list('votes') ?? [])
+  args.assertAllConsumed()
+  const result = jointVoteResult(voters, votes)
+  const other = jointVoteResult(swapped, votes)
   return `${voteNames[result]}\n${result === other ? '' : `${voteNames[other]} <-- via symmetry\n`}`
 }
 
-function acknowledged(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, number> {
-  sameCount(ids, texts)
+function parseAckedIndexes(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, number> {
+  assertSameCount(ids, texts)
   const acked = new Map<NodeId, number>()
   for (const [at, id] of ids.entries()) if (texts[at] !== '_') acked.set(id, Number(texts[at]))
   return acked
 }
 
-function votesOf(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, boolean> {
-  sameCount(ids, texts)
+function parseVotes(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, boolean> {
+  assertSameCount(ids, texts)
   const votes = new Map<NodeId, boolean>()
   for (const [at, id] of ids.entries()) if (texts[at] !== '_') votes.set(id, texts[at] === 'y')
   return votes
 }
 
-function sameCount(ids: readonly NodeId[], texts: readonly string[]): void {
+function assertSameCount(ids: readonly NodeId[], texts: readonly string[]): void {
   if (ids.length !== texts.length) {
     throw new ScenarioCommandError(`${ids.length} voters, but values for ${texts.length}`)
   }
 }
 
 /** Formats one row per voter, with a bar whose length is the number of voters with a lower acknowledged index. */
-function table(ids: readonly NodeId[], acked: ReadonlyMap<NodeId, number>): string {
+function formatAckTable(ids: readonly NodeId[], acked: ReadonlyMap<NodeId, number>): string {
   if (ids.length === 0) return '<empty majority quorum>'
   const rows = ids.map((id) => {
     const index = acked.get(id)
@@ -70,6 +77,6 @@ function table(ids: readonly NodeId[], acked: ReadonlyMap<NodeId, number>): stri
   return `${' '.repeat(ids.length)}    idx\n${rows.join('')}`
 }
 
-function indexText(index: number): string {
+function formatIndex(index: number): string {
   return index === Number.POSITIVE_INFINITY ? '∞' : `${index}`
 }

@@ -75,7 +75,7 @@ export class ScenarioNode {
   }
 
   /** Performs and returns the next piece of append work, if any. */
-  workOnAppend(): Message | undefined {
+  processAppendWork(): Message | undefined {
     const work = this.appendWork.shift()
     if (work === undefined) return undefined
     const { term, vote, commit, entries, snapshot } = work
@@ -85,7 +85,7 @@ export class ScenarioNode {
     return work
   }
 
-  workOnApply(): Message | undefined {
+  processApplyWork(): Message | undefined {
     const work = this.applyWork.shift()
     if (work !== undefined) this.apply(work.entries)
     return work

@@ -2,7 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { buildPorcupine, changeAnomalies, registerAnomalies, txnAnomalies } from '../../src/chaos/checkers.ts'
+import {
+  buildPorcupine,
+  findChangeAnomalies,
+  findRegisterAnomalies,
+  findTxnAnomalies,
+} from '../../src/chaos/checkers.ts'
 import type { RecordedBatch, RecordedTxn, RegisterOperation } from '../../src/chaos/history.ts'
 
 const [register, list] = ['raw0/0', 'txn0/0']
@@ -35,7 +40,7 @@ describe('the register checker', { tags: ['tools', 'long'] }, () => {
   }, 600_000)
   afterAll(() => rm(directory, { recursive: true }))
   const check = (operations: RegisterOperation[], timeoutMs?: number) =>
-    registerAnomalies(porcupine, directory, [swap(1, '', 'a'), ...operations], timeoutMs)
+    findRegisterAnomalies(porcupine, directory, [swap(1, '', 'a'), ...operations], timeoutMs)
 
   it('accepts swaps of unknown outcome that take effect late or never', async () => {
     const unknown = Array.from({ length: 100 }, (_, id) => swap(2, 'a', `b${id}`, 'unknown'))
@@ -56,12 +61,13 @@ describe('the register checker', { tags: ['tools', 'long'] }, () => {
     const exponential = [...Array(60).fill(read(2, 'a')), read(3, 'x')]
     expect(await check(exponential, 1)).toEqual([`inconclusive: no verdict on ${register}`])
     expect((await check([], Number.NaN)).join()).toContain('inconclusive: Porcupine ended with 1')
-    expect((await registerAnomalies(porcupine, directory, [read(1, '')])).join()).toContain('no progress')
+    expect((await findRegisterAnomalies(porcupine, directory, [read(1, '')])).join()).toContain('no progress')
   })
 })
 
 describe('the transaction checker', () => {
-  const check = (txns: RecordedTxn[], final: number[]) => [...txnAnomalies(txns, new Map([[list, final]]))].join('\n')
+  const check = (txns: RecordedTxn[], final: number[]) =>
+    [...findTxnAnomalies(txns, new Map([[list, final]]))].join('\n')
 
   it('accepts a serial history', () => {
     expect(check([append(1, []), append(2, [1])], [1, 2])).toBe('')
@@ -87,7 +93,7 @@ describe('the change stream checker', () => {
   const registers = [swap(1, '', 'a', 'unknown'), swap(2, 'a', 'b')]
   const txns = [append(1, []), append(2, [1])]
   const final = { timestamp: 30n, registers: new Map([[register, 'b']]), lists: new Map([[list, [1, 2]]]) }
-  const check = (batches: RecordedBatch[]) => [...changeAnomalies({ registers, txns, batches }, final)].join('\n')
+  const check = (batches: RecordedBatch[]) => [...findChangeAnomalies({ registers, txns, batches }, final)].join('\n')
 
   it('accepts a complete stream', () => {
     expect(check([batch(15n, a, b, first), batch(15n), batch(30n, second)])).toBe('')

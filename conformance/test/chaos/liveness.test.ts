@@ -2,7 +2,7 @@ import { seededRandom, systemClock } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { Workloads } from '../../src/chaos/workloads.ts'
-import { poll, within } from '../../src/poll.ts'
+import { poll, withTimeout } from '../../src/poll.ts'
 import { ClusterProcess } from '../../src/strata-cluster.ts'
 
 it('a process that exits by itself is reported, and one that was killed is not', async () => {
@@ -12,7 +12,7 @@ it('a process that exits by itself is reported, and one that was killed is not',
     node.options = { nodeArgs, hasStdin: true, onUnexpectedExit }
   })
   await node.start(systemClock())
-  await node.end('SIGKILL')
+  await node.stop('SIGKILL')
   await node.start(systemClock())
   node.program!.writeLine('exit')
   expect((await exited).message).toContain('exited unexpectedly (0)')
@@ -24,7 +24,7 @@ it('missing writes, a stalled stream and a hanging call fail at the deadline', a
   const failures = [
     poll(clock, 1000, 'no recovery', () => workloads.assertWritten(0)),
     poll(clock, 1000, 'no recovery', () => workloads.assertDelivered(1n)),
-    within(clock, 1000, 'no recovery', new Promise(() => {})),
+    withTimeout(clock, 1000, 'no recovery', new Promise(() => {})),
   ].map((wait) => wait.catch(String))
   await clock.advance(1000)
   for (const failure of failures) expect(await failure).toContain('no recovery within 1 s')

@@ -5,10 +5,7 @@ import { openRaftEngine } from '@stratakv/raft-engine'
 import { type Config, completeConfig, composeNode, prometheusTelemetry, serveNode } from '@stratakv/server'
 import { openSqliteEngine } from '@stratakv-examples/sqlite-engine'
 
-/**
- * Opens a TiKV-compatible node that stores its data in SQLite. It does what `StorageNode.open` and `serve` do, but with
- * a custom engine.
- */
+/** Opens a node that stores its data in SQLite: like `StorageNode.open` and `serve`, but with a custom engine. */
 export async function openCustomNode(dataDir: string, settings: Partial<Config> = {}) {
   const config = completeConfig(settings)
   const [fs, clock, random] = [createNodeFileSystem(), systemClock(), systemRandom()]

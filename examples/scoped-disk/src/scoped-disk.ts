@@ -37,61 +37,69 @@ class ScopedDisk implements FileSystem {
   }
 
   open(path: string, mode: OpenMode): Promise<File> {
-    return this.#at(path, 'open', async (inside) => new ScopedFile(await this.#inner.open(inside, mode), path))
+    return this.#withInnerPath(
+      path,
+      'open',
+      async (innerPath) => new ScopedFile(await this.#inner.open(innerPath, mode), path),
+    )
   }
 
   createDirectory(path: string): Promise<void> {
-    return this.#at(path, 'createDirectory', (inside) => this.#inner.createDirectory(inside))
+    return this.#withInnerPath(path, 'createDirectory', (innerPath) => this.#inner.createDirectory(innerPath))
   }
 
   list(path: string): Promise<DirectoryEntry[]> {
-    return this.#at(path, 'list', (inside) => this.#inner.list(inside))
+    return this.#withInnerPath(path, 'list', (innerPath) => this.#inner.list(innerPath))
   }
 
   stat(path: string): Promise<FileStatus | undefined> {
-    return this.#at(path, 'stat', (inside) => this.#inner.stat(inside))
+    return this.#withInnerPath(path, 'stat', (innerPath) => this.#inner.stat(innerPath))
   }
 
   rename(from: string, to: string): Promise<void> {
-    return this.#at(from, 'rename', (inside) => this.#at(to, 'rename', (target) => this.#inner.rename(inside, target)))
+    return this.#withInnerPath(from, 'rename', (innerPath) =>
+      this.#withInnerPath(to, 'rename', (target) => this.#inner.rename(innerPath, target)),
+    )
   }
 
   link(existing: string, path: string): Promise<void> {
-    return this.#at(existing, 'link', (inside) => this.#at(path, 'link', (made) => this.#inner.link(inside, made)))
+    return this.#withInnerPath(existing, 'link', (innerPath) =>
+      this.#withInnerPath(path, 'link', (newPath) => this.#inner.link(innerPath, newPath)),
+    )
   }
 
   remove(path: string): Promise<void> {
-    return this.#at(path, 'remove', (inside) => this.#inner.remove(inside))
+    return this.#withInnerPath(path, 'remove', (innerPath) => this.#inner.remove(innerPath))
   }
 
   removeDirectory(path: string): Promise<void> {
-    return this.#at(path, 'removeDirectory', (inside) => this.#inner.removeDirectory(inside))
+    return this.#withInnerPath(path, 'removeDirectory', (innerPath) => this.#inner.removeDirectory(innerPath))
   }
 
   syncDirectory(path: string): Promise<void> {
-    return this.#at(path, 'syncDirectory', (inside) => this.#inner.syncDirectory(inside))
+    return this.#withInnerPath(path, 'syncDirectory', (innerPath) => this.#inner.syncDirectory(innerPath))
   }
 
   lock(path: string): Promise<FileLock> {
-    return this.#at(path, 'lock', (inside) => this.#inner.lock(inside))
+    return this.#withInnerPath(path, 'lock', (innerPath) => this.#inner.lock(innerPath))
   }
 
   diskSpace(path: string): Promise<DiskSpace> {
-    return this.#at(path, 'diskSpace', (inside) => this.#inner.diskSpace(inside))
+    return this.#withInnerPath(path, 'diskSpace', (innerPath) => this.#inner.diskSpace(innerPath))
   }
 
   /** Runs `call` with the inner path, and translates the paths in its errors back to the caller's. */
-  async #at<T>(path: string, operation: string, call: (inside: string) => Promise<T>): Promise<T> {
+  async #withInnerPath<T>(path: string, operation: string, call: (innerPath: string) => Promise<T>): Promise<T> {
     if (path.split('/').includes('..')) throw new FileIoError(path, operation, 'EACCES')
     try {
       return await call(`${this.#directory}/${path.replace(/^\/+/, '')}`.replace(/\/+$/, ''))
     } catch (error) {
-      throw renamed(error, (inside) => this.#outside(inside))
+      throw translateErrorPath(error, (innerPath) => this.#toOuterPath(innerPath))
     }
   }
 
-  #outside(inside: string): string {
-    return inside.startsWith(this.#directory) ? inside.slice(this.#directory.length) || '/' : inside
+  #toOuterPath(innerPath: string): string {
+    return innerPath.startsWith(this.#directory) ? innerPath.slice(this.#directory.length) || '/' : innerPath
   }
 }
 
@@ -105,32 +113,33 @@ class ScopedFile implements File {
     this.path = path
   }
 
-  sizeBytes = () => this.#as(this.#inner.sizeBytes())
-  readAt = (target: Uint8Array, offset: number) => this.#as(this.#inner.readAt(target, offset))
+  sizeBytes = () => this.#translateErrors(this.#inner.sizeBytes())
+  readAt = (target: Uint8Array, offset: number) => this.#translateErrors(this.#inner.readAt(target, offset))
   writeAt = (chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all') =>
-    this.#as(this.#inner.writeAt(chunks, offset, sync))
-  append = (chunks: readonly Uint8Array[]) => this.#as(this.#inner.append(chunks))
-  allocate = (offset: number, lengthBytes: number) => this.#as(this.#inner.allocate(offset, lengthBytes))
-  truncate = (sizeBytes: number) => this.#as(this.#inner.truncate(sizeBytes))
-  sync = (what: 'data' | 'all') => this.#as(this.#inner.sync(what))
-  close = () => this.#as(this.#inner.close())
+    this.#translateErrors(this.#inner.writeAt(chunks, offset, sync))
+  append = (chunks: readonly Uint8Array[]) => this.#translateErrors(this.#inner.append(chunks))
+  allocate = (offset: number, lengthBytes: number) => this.#translateErrors(this.#inner.allocate(offset, lengthBytes))
+  truncate = (sizeBytes: number) => this.#translateErrors(this.#inner.truncate(sizeBytes))
+  sync = (what: 'data' | 'all') => this.#translateErrors(this.#inner.sync(what))
+  close = () => this.#translateErrors(this.#inner.close())
 
-  async #as<T>(result: Promise<T>): Promise<T> {
+  async #translateErrors<T>(result: Promise<T>): Promise<T> {
     try {
       return await result
     } catch (error) {
-      throw renamed(error, () => this.path)
+      throw translateErrorPath(error, () => this.path)
     }
   }
 }
 
 /** The same error with a translated path. ClosedError and unknown errors have no path and are returned unchanged. */
-function renamed(error: unknown, nameOf: (path: string) => string): unknown {
+function translateErrorPath(error: unknown, translatePath: (path: string) => string): unknown {
   const options = { cause: error }
-  if (error instanceof FileNotFoundError) return new FileNotFoundError(nameOf(error.path), options)
-  if (error instanceof FileExistsError) return new FileExistsError(nameOf(error.path), options)
-  if (error instanceof FileLockedError) return new FileLockedError(nameOf(error.path), error.holder, options)
-  if (error instanceof NoSpaceError) return new NoSpaceError(nameOf(error.path), options)
-  if (error instanceof FileIoError) return new FileIoError(nameOf(error.path), error.operation, error.errno, options)
+  if (error instanceof FileNotFoundError) return new FileNotFoundError(translatePath(error.path), options)
+  if (error instanceof FileExistsError) return new FileExistsError(translatePath(error.path), options)
+  if (error instanceof FileLockedError) return new FileLockedError(translatePath(error.path), error.holder, options)
+  if (error instanceof NoSpaceError) return new NoSpaceError(translatePath(error.path), options)
+  if (error instanceof FileIoError)
+    return new FileIoError(translatePath(error.path), error.operation, error.errno, options)
   return error
 }

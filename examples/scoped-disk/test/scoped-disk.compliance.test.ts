@@ -15,10 +15,10 @@ fileSystemCompliance(
         fs: scopedDisk(disk, '/tenants/a'),
         root: '/data',
         dispose: async () => {},
-        powerCut: async () => scopedDisk(disk.clonePowerCut(), '/tenants/a'),
+        simulatePowerFailure: async () => scopedDisk(disk.cloneAfterPowerFailure(), '/tenants/a'),
       }
     },
-    ownDisk: true,
-    powerCuts: true,
+    exclusiveDisk: true,
+    supportsPowerFailure: true,
   },
 )

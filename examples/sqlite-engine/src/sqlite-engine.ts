@@ -16,8 +16,8 @@ import {
   type KvEngine,
 } from '@stratakv/core'
 import type { Database } from 'node-sqlite3-wasm'
-import { endOf, type Pin, SqliteIterator } from './sqlite-iterator.ts'
-import { type Statements, schema, sqlOf } from './sqlite-schema.ts'
+import { type Pin, SqliteIterator, toUpperBound } from './sqlite-iterator.ts'
+import { type Statements, schema, sqlStatements } from './sqlite-schema.ts'
 
 // Node cannot detect the named exports of this CommonJS module, so load it with `require` and apply its type
 // declarations.
@@ -70,7 +70,7 @@ class SqliteEngine implements KvEngine {
   constructor(database: Database, lock: FileLock) {
     this.#database = database
     this.#lock = lock
-    const prepared = Object.entries(sqlOf).map(([name, sql]) => [name, database.prepare(sql)])
+    const prepared = Object.entries(sqlStatements).map(([name, sql]) => [name, database.prepare(sql)])
     this.#statements = Object.fromEntries(prepared) as Statements
     this.#version = Number(database.get('select coalesce(max(since), 0) as version from entry')!.version)
   }
@@ -113,7 +113,7 @@ class SqliteEngine implements KvEngine {
   async deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     this.#commit(options, (version) => {
       const family = columnFamilies.indexOf(cf)
-      this.#statements.endRange.run([version, family, start, ...endOf(family, end)])
+      this.#statements.endRange.run([version, family, start, ...toUpperBound(family, end)])
     })
   }
 
@@ -126,7 +126,7 @@ class SqliteEngine implements KvEngine {
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
     this.#checkOpen()
     const family = columnFamilies.indexOf(cf)
-    return Number(this.#statements.size.get([family, start, ...endOf(family, end)])!.bytes)
+    return Number(this.#statements.size.get([family, start, ...toUpperBound(family, end)])!.bytes)
   }
 
   async close(): Promise<void> {

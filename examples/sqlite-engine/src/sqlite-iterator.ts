@@ -23,13 +23,13 @@ interface Row {
  * Returns the exclusive upper bound of a range as a `(cf, key)` pair for SQL comparison. An empty key means the end of
  * the column family.
  */
-export function endOf(family: number, key: Uint8Array): [number, Uint8Array] {
+export function toUpperBound(family: number, key: Uint8Array): [number, Uint8Array] {
   return key.length === 0 ? [family + 1, emptyBytes] : [family, key]
 }
 
 /** Returns the smallest key that is greater than `key`. */
-const after = (key: Uint8Array) => concatBytes(key, Uint8Array.of(0))
-const larger = (left: Uint8Array, right: Uint8Array) => (compareBytes(left, right) >= 0 ? left : right)
+const nextKey = (key: Uint8Array) => concatBytes(key, Uint8Array.of(0))
+const maxKey = (left: Uint8Array, right: Uint8Array) => (compareBytes(left, right) >= 0 ? left : right)
 
 /** Held by a snapshot or iterator to prevent the rows of its version from being pruned. */
 export interface Pin {
@@ -48,7 +48,7 @@ export class SqliteIterator implements EngineIterator {
   readonly #expectedCount: number
   readonly #onClose: () => void
   #rows: readonly Row[] = []
-  #at = 0
+  #position = 0
   #direction: 'forward' | 'backward' = 'forward'
   #isOpen = true
 
@@ -65,7 +65,7 @@ export class SqliteIterator implements EngineIterator {
   }
 
   get valid(): boolean {
-    return this.#at < this.#rows.length
+    return this.#position < this.#rows.length
   }
 
   get key(): Uint8Array {
@@ -77,12 +77,12 @@ export class SqliteIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): boolean {
-    return this.#load('forward', larger(key, this.#lower), this.#upper, this.#expectedCount)
+    return this.#load('forward', maxKey(key, this.#lower), this.#upper, this.#expectedCount)
   }
 
   seekForPrev(key: Uint8Array): boolean {
     const isBeyond = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
-    return this.#load('backward', this.#lower, isBeyond ? this.#upper : after(key), this.#expectedCount)
+    return this.#load('backward', this.#lower, isBeyond ? this.#upper : nextKey(key), this.#expectedCount)
   }
 
   seekToFirst(): boolean {
@@ -94,7 +94,7 @@ export class SqliteIterator implements EngineIterator {
   }
 
   next(): boolean {
-    return this.#step('forward', () => [after(this.key), this.#upper])
+    return this.#step('forward', () => [nextKey(this.key), this.#upper])
   }
 
   prev(): boolean {
@@ -110,20 +110,20 @@ export class SqliteIterator implements EngineIterator {
   }
 
   #row(): Row {
-    const row = this.#rows[this.#at]
+    const row = this.#rows[this.#position]
     assert(row !== undefined, 'the iterator is valid')
     return row
   }
 
   /** @param remainingRange returns the range beyond the current row, in the given direction */
-  #step(direction: 'forward' | 'backward', rest: () => [start: Uint8Array, end: Uint8Array]): boolean {
+  #step(direction: 'forward' | 'backward', remainingRange: () => [start: Uint8Array, end: Uint8Array]): boolean {
     if (!this.#isOpen) throw new ClosedError('engine iterator')
     this.#row()
-    if (direction === this.#direction && this.#at + 1 < this.#rows.length) {
-      this.#at++
+    if (direction === this.#direction && this.#position + 1 < this.#rows.length) {
+      this.#position++
       return true
     }
-    return this.#load(direction, ...rest(), maxReadAheadCount)
+    return this.#load(direction, ...remainingRange(), maxReadAheadCount)
   }
 
   #load(direction: 'forward' | 'backward', start: Uint8Array, end: Uint8Array, count: number): boolean {
@@ -131,7 +131,7 @@ export class SqliteIterator implements EngineIterator {
     const { version } = this.#pin
     const family = this.#family
     const limit = Math.min(Math.max(count, 1), maxReadAheadCount)
-    const from = [family, start, ...endOf(family, end)]
+    const from = [family, start, ...toUpperBound(family, end)]
     this.#rows = this.#statements[direction].all([
       this.#keysOnly ? 1 : 0,
       ...from,
@@ -139,7 +139,7 @@ export class SqliteIterator implements EngineIterator {
       version,
       limit,
     ]) as unknown as Row[]
-    this.#at = 0
+    this.#position = 0
     this.#direction = direction
     return this.valid
   }

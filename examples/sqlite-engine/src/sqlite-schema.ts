@@ -23,7 +23,7 @@ export const schema: readonly string[] = [
 ]
 
 /** The statements to prepare. `(cf, key)` is compared as a row value, so that the primary key alone bounds a scan. */
-export const sqlOf = {
+export const sqlStatements = {
   get: 'select value from entry where cf = ? and key = ? and since <= ? and until > ?',
   put: `insert or replace into entry (cf, key, since, until, value) values (?, ?, ?, ${currentUntil}, ?)`,
   end: `update entry set until = ? where cf = ? and key = ? and until = ${currentUntil}`,
@@ -38,4 +38,4 @@ export const sqlOf = {
     where (cf, key) >= (?, ?) and (cf, key) < (?, ?) and since <= ? and until > ? order by cf desc, key desc limit ?`,
 } as const
 
-export type Statements = { readonly [name in keyof typeof sqlOf]: Statement }
+export type Statements = { readonly [name in keyof typeof sqlStatements]: Statement }

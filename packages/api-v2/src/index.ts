@@ -28,8 +28,8 @@ export {
   migrationRecordPrefix,
   migrationStateName,
   parseMigrationState,
-  reportingStore,
   type StoreReport,
+  storeIdOfReport,
   storeReportName,
   type V1Caller,
 } from './migration/migration-record.ts'

@@ -2,11 +2,11 @@ import { MalformedRawDataError, type RawValue } from '@stratakv/core'
 import { expiryBytes, readExpiry, writeExpiry } from './expiry.ts'
 
 /** The last byte of a stored value holds these flags. The other bits are reserved. */
-const hasExpiry = 0b01
-const isDeleted = 0b10
+const expiryFlag = 0b01
+const deleteFlag = 0b10
 
 /** The stored value of a deletion. */
-export const tombstone: Uint8Array = Uint8Array.of(isDeleted)
+export const tombstone: Uint8Array = Uint8Array.of(deleteFlag)
 
 /** Encodes a value, followed by its optional expiry time and the flags. Returns a new array. */
 export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array {
@@ -15,7 +15,7 @@ export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): 
   stored.set(value)
   if (expires) {
     writeExpiry(stored, value.length, expiresAtUnixSeconds)
-    stored[stored.length - 1] = hasExpiry
+    stored[stored.length - 1] = expiryFlag
   }
   return stored
 }
@@ -27,15 +27,15 @@ export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): 
 export function decodeV2Value(stored: Uint8Array, nowUnixSeconds: number): RawValue | undefined {
   const flags = stored[stored.length - 1]
   if (flags === undefined) throw new MalformedRawDataError('value', stored, 'missing flags byte')
-  if ((flags & ~(hasExpiry | isDeleted)) !== 0) {
+  if ((flags & ~(expiryFlag | deleteFlag)) !== 0) {
     throw new MalformedRawDataError('value', stored, `unknown flags ${flags}`)
   }
-  if ((flags & hasExpiry) === 0) {
+  if ((flags & expiryFlag) === 0) {
     return flags === 0 ? { value: stored.subarray(0, -1), expiresAtUnixSeconds: 0 } : undefined
   }
   const valueBytes = stored.length - 1 - expiryBytes
   if (valueBytes < 0) throw new MalformedRawDataError('value', stored, 'too short for an expiry time')
   const expiresAtUnixSeconds = readExpiry(stored, valueBytes)
-  if ((flags & isDeleted) !== 0 || expiresAtUnixSeconds <= nowUnixSeconds) return undefined
+  if ((flags & deleteFlag) !== 0 || expiresAtUnixSeconds <= nowUnixSeconds) return undefined
   return { value: stored.subarray(0, valueBytes), expiresAtUnixSeconds }
 }

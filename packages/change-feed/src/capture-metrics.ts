@@ -2,17 +2,17 @@ import type { Counter, Gauge, Histogram, Telemetry } from '@stratakv/core'
 
 /** TiKV's CDC metrics. */
 export class CaptureMetrics {
-  readonly #setRegionCount: Gauge
-  readonly #setScanCounts: Gauge
+  readonly #regionCount: Gauge
+  readonly #scanCounts: Gauge
   readonly #scanBytes: Counter
   readonly #scanSeconds: Histogram
 
   constructor(telemetry: Telemetry) {
-    this.#setRegionCount = telemetry.gauge({
+    this.#regionCount = telemetry.gauge({
       name: 'tikv_cdc_captured_region_total',
       help: 'Regions with a subscriber',
     })
-    this.#setScanCounts = telemetry.gauge({
+    this.#scanCounts = telemetry.gauge({
       name: 'tikv_cdc_scan_tasks',
       help: 'Incremental scans: total (running or queued) and ongoing',
       labels: ['type'],
@@ -28,12 +28,12 @@ export class CaptureMetrics {
   }
 
   setRegionCount(count: number): void {
-    this.#setRegionCount.set(count)
+    this.#regionCount.set(count)
   }
 
   setScanCounts(totalCount: number, runningCount: number): void {
-    this.#setScanCounts.set(totalCount, 'total')
-    this.#setScanCounts.set(runningCount, 'ongoing')
+    this.#scanCounts.set(totalCount, 'total')
+    this.#scanCounts.set(runningCount, 'ongoing')
   }
 
   addScanBytes(sizeBytes: number): void {

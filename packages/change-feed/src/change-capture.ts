@@ -18,10 +18,10 @@ import { type ChangeQueue, changeQueueCheck } from './change-queue.ts'
 import type { ChangeRow } from './change-row.ts'
 import {
   type CaptureSource,
-  IncrementalScans,
-  type IncrementalScansOptions,
-  incrementalScansOptionsCheck,
-} from './incremental-scans.ts'
+  type IncrementalScanOptions,
+  IncrementalScanRunner,
+  incrementalScanOptionsCheck,
+} from './incremental-scan-runner.ts'
 import { rawRows } from './raw-rows.ts'
 import { Subscription, type SubscriptionRequest, subscriptionRequestCheck } from './subscription.ts'
 import { transactionRows } from './transaction-rows.ts'
@@ -39,7 +39,7 @@ export interface ChangeCaptureDeps extends CaptureSource {
    * Requests a new resolved timestamp. Called when a subscriber has received a committed change or has just finished
    * its incremental scan, and now waits for `resolve`. Called frequently. Must not throw.
    */
-  onWaiting(): void
+  requestResolvedTs(): void
 }
 
 const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
@@ -47,7 +47,7 @@ const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
   observe: is.function,
   leaderOf: is.function,
   resolvedTs: is.function,
-  onWaiting: is.function,
+  requestResolvedTs: is.function,
   clock: is.clock,
   apiVersion: is.function,
   snapshot: is.function,
@@ -63,17 +63,17 @@ const changeCaptureDepsCheck = is.object<ChangeCaptureDeps>({
  */
 export class ChangeCapture {
   readonly #deps: ChangeCaptureDeps
-  readonly #scans: IncrementalScans
+  readonly #scans: IncrementalScanRunner
   readonly #metrics: CaptureMetrics
   readonly #byRegion = new Map<RegionId, Set<Subscription>>()
   #stopObserving: (() => void) | undefined
 
-  constructor(deps: ChangeCaptureDeps, options: IncrementalScansOptions) {
+  constructor(deps: ChangeCaptureDeps, options: IncrementalScanOptions) {
     checkArgument('deps', deps, changeCaptureDepsCheck)
-    checkArgument('options', options, incrementalScansOptionsCheck)
+    checkArgument('options', options, incrementalScanOptionsCheck)
     this.#deps = deps
     this.#metrics = new CaptureMetrics(deps.telemetry)
-    this.#scans = new IncrementalScans({ ...deps, metrics: this.#metrics }, options)
+    this.#scans = new IncrementalScanRunner({ ...deps, metrics: this.#metrics }, options)
   }
 
   get regionCount(): number {
@@ -97,7 +97,7 @@ export class ChangeCapture {
       readOldValues: (rows) => this.#readOldValues(request.regionId, rows),
       onEnd: () => this.#unregister(subscription),
     })
-    void this.#begin(subscription)
+    void this.#initialize(subscription)
     return subscription
   }
 
@@ -111,12 +111,12 @@ export class ChangeCapture {
     for (const subscription of this.#byRegion.get(regionId) ?? []) subscription.resolve(timestamp)
   }
 
-  async #begin(subscription: Subscription): Promise<void> {
+  async #initialize(subscription: Subscription): Promise<void> {
     try {
       await this.#scans.run(subscription, () => this.#register(subscription))
       // Send the current resolved timestamp, because no newer one arrives while a lock holds it back.
       subscription.resolve(this.#deps.resolvedTs(subscription.request.regionId) ?? 0n)
-      if (!subscription.isEnded) this.#deps.onWaiting()
+      if (!subscription.isEnded) this.#deps.requestResolvedTs()
     } catch (error) {
       // Report any scan error to the subscriber.
       subscription.end(error as StrataError)
@@ -128,24 +128,24 @@ export class ChangeCapture {
       const subscriptions = this.#byRegion.get(id)
       if (subscriptions !== undefined) this.#onWrite(subscriptions, write)
     },
-    onLoseLeadership: ({ id }) => this.#endAll(id, () => new NotLeaderError(id, this.#deps.leaderOf(id))),
+    onLoseLeadership: ({ id }) => this.#endSubscriptions(id, () => new NotLeaderError(id, this.#deps.leaderOf(id))),
     onRegionChange: (change) => this.#onRegionChange(change),
   }
 
   #register(subscription: Subscription): void {
     const { regionId } = subscription.request
-    const others = this.#byRegion.get(regionId)
-    if (others === undefined) this.#byRegion.set(regionId, new Set([subscription]))
-    else others.add(subscription)
+    const existing = this.#byRegion.get(regionId)
+    if (existing === undefined) this.#byRegion.set(regionId, new Set([subscription]))
+    else existing.add(subscription)
     this.#stopObserving ??= this.#deps.observe(this.#observer)
     this.#metrics.setRegionCount(this.#byRegion.size)
   }
 
   #unregister(subscription: Subscription): void {
     const { regionId } = subscription.request
-    const left = this.#byRegion.get(regionId)
-    left?.delete(subscription)
-    if (left?.size === 0) this.#byRegion.delete(regionId)
+    const remaining = this.#byRegion.get(regionId)
+    remaining?.delete(subscription)
+    if (remaining?.size === 0) this.#byRegion.delete(regionId)
     this.#metrics.setRegionCount(this.#byRegion.size)
     if (this.#byRegion.size > 0) return
     this.#stopObserving?.()
@@ -154,29 +154,29 @@ export class ChangeCapture {
 
   #onWrite(subscriptions: ReadonlySet<Subscription>, { index, changes }: AppliedWrite): void {
     // Rows are built once per kind (raw or transactional) and shared by its subscribers.
-    const rowsOf = new Map<'raw' | 'transactional', readonly ChangeRow[]>()
-    let isCommitted = false
+    const rowsByKind = new Map<'raw' | 'transactional', readonly ChangeRow[]>()
+    let hasCommittedRows = false
     for (const subscription of [...subscriptions]) {
       const kind = subscription.request.mode === 'raw' ? 'raw' : 'transactional'
       try {
-        let rows = rowsOf.get(kind)
+        let rows = rowsByKind.get(kind)
         if (rows === undefined) {
           rows = kind === 'raw' ? rawRows(changes, this.#deps.apiVersion()) : transactionRows(changes)
-          rowsOf.set(kind, rows)
+          rowsByKind.set(kind, rows)
         }
-        if (subscription.onWrite(index, rows)) isCommitted = true
+        if (subscription.onWrite(index, rows)) hasCommittedRows = true
       } catch (error) {
         // The write contains a corrupt record. End the subscription, because an observer must not throw.
         subscription.end(error as StrataError)
       }
     }
-    if (isCommitted) this.#deps.onWaiting()
+    if (hasCommittedRows) this.#deps.requestResolvedTs()
   }
 
   #onRegionChange(change: RegionChange): void {
     const { region } = change
     const regions = change.type === 'split' ? [region, ...change.created] : [region]
-    this.#endAll(region.id, ({ epoch }) => {
+    this.#endSubscriptions(region.id, ({ epoch }) => {
       // Only a newer epoch version ends a subscription. A conf change keeps the version, and older versions are seen
       // while this store catches up.
       if (region.epoch.version <= epoch.version) return undefined
@@ -185,7 +185,7 @@ export class ChangeCapture {
   }
 
   /** Ends each subscription of the region for which `errorFor` returns an error. */
-  #endAll(regionId: RegionId, errorFor: (request: SubscriptionRequest) => StrataError | undefined): void {
+  #endSubscriptions(regionId: RegionId, errorFor: (request: SubscriptionRequest) => StrataError | undefined): void {
     for (const subscription of [...(this.#byRegion.get(regionId) ?? [])]) {
       const error = errorFor(subscription.request)
       if (error !== undefined) subscription.end(error)
@@ -196,9 +196,9 @@ export class ChangeCapture {
     const { snapshot } = await this.#deps.snapshot({ regionId })
     try {
       return await withReader(snapshot, undefined, function* (reader) {
-        const complete: ChangeRow[] = []
-        for (const row of rows) complete.push(yield* oldValueSteps(reader, encodeKey(row.key), row))
-        return complete
+        const rowsWithOldValues: ChangeRow[] = []
+        for (const row of rows) rowsWithOldValues.push(yield* oldValueSteps(reader, encodeKey(row.key), row))
+        return rowsWithOldValues
       })
     } finally {
       snapshot.release()

@@ -3,7 +3,7 @@ import type { ChangeEvent, SubscriptionId } from './change-event.ts'
 
 export interface ChangeQueueOptions {
   /** The memory quota shared by all streams of the store. */
-  readonly total: ByteQuota
+  readonly sharedQuota: ByteQuota
   /** Memory limit for this stream, so that one slow reader cannot use up the shared quota. */
   readonly maxStreamBytes: number
   /**
@@ -29,7 +29,7 @@ const maxBatchBytes = 64 * 1024
 
 export const changeQueueCheck = is.implementing('ChangeQueue', 'tryReserve', 'reserve')
 const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
-  total: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
+  sharedQuota: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
   maxStreamBytes: is.nonNegative,
   onEvent: is.function,
 })
@@ -66,22 +66,22 @@ export class ChangeQueue {
 
   /** Reserves memory for the rows of a write. Returns false, and reserves nothing, if a quota is exhausted. */
   tryReserve(sizeBytes: number): boolean {
-    const { total, maxStreamBytes } = this.#options
-    const isUnderPressure = total.usedBytes * 2 >= total.limitBytes
+    const { sharedQuota, maxStreamBytes } = this.#options
+    const isUnderPressure = sharedQuota.usedBytes * 2 >= sharedQuota.limitBytes
     if (this.#reservedBytes + sizeBytes > maxStreamBytes * (isUnderPressure ? fractionUnderPressure : 1)) return false
-    if (!total.tryAcquire(sizeBytes)) return false
+    if (!sharedQuota.tryAcquire(sizeBytes)) return false
     this.#reservedBytes += sizeBytes
     return true
   }
 
   /** Reserves memory for data that was already read, even beyond the limits. */
   reserve(sizeBytes: number): void {
-    this.#options.total.acquire(sizeBytes)
+    this.#options.sharedQuota.acquire(sizeBytes)
     this.#reservedBytes += sizeBytes
   }
 
   unreserve(sizeBytes: number): void {
-    this.#options.total.release(sizeBytes)
+    this.#options.sharedQuota.release(sizeBytes)
     this.#reservedBytes -= sizeBytes
   }
 

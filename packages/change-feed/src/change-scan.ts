@@ -21,11 +21,11 @@ export const maxPageBytes = 1024 * 1024
 /**
  * Number of `next` calls over the old versions of a key before the cursor falls back to a seek (TiKV's `SEEK_BOUND`).
  */
-const stepsBeforeSeek = 8
+const seekBound = 8
 
 /** Moves the cursor past the remaining versions of `key`. */
 export function* skipVersions(cursor: EngineIterator, key: Uint8Array): Steps<void> {
-  for (let step = 0; step < stepsBeforeSeek; step++) {
+  for (let step = 0; step < seekBound; step++) {
     yield* wait(cursor.next())
     if (!cursor.valid || !isVersionOf(cursor.key, key)) return
   }

@@ -14,8 +14,8 @@ export class CongestedError extends StrataError {
 }
 
 /** The checkpoint is below the GC safe point, so GC may have removed changes that were committed after it. */
-export class ChangesCollectedError extends StrataError {
-  readonly code = 'CHANGE_FEED_CHANGES_COLLECTED'
+export class CheckpointBelowSafePointError extends StrataError {
+  readonly code = 'CHANGE_FEED_CHECKPOINT_BELOW_SAFE_POINT'
   readonly regionId: RegionId
   readonly checkpoint: Timestamp
   readonly safePoint: Timestamp
@@ -30,8 +30,8 @@ export class ChangesCollectedError extends StrataError {
 }
 
 /** An incremental scan found corrupt data in the subscribed range. Resubscribing would fail again. */
-export class ChangesUnreadableError extends StrataError {
-  readonly code = 'CHANGE_FEED_CHANGES_UNREADABLE'
+export class ScanCorruptionError extends StrataError {
+  readonly code = 'CHANGE_FEED_SCAN_CORRUPTION'
   readonly regionId: RegionId
   constructor(regionId: RegionId, cause: Error) {
     super(

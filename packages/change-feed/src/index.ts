@@ -12,8 +12,9 @@ export { ChangeCapture, type ChangeCaptureDeps } from './change-capture.ts'
 export type { ChangedRows, ChangeEvent, SubscriptionId } from './change-event.ts'
 export { ChangeQueue, type ChangeQueueOptions } from './change-queue.ts'
 export type { ChangeRow, ChangeStage } from './change-row.ts'
-export { ChangesCollectedError, ChangesUnreadableError, CongestedError } from './errors.ts'
-export type { CaptureSource, IncrementalScansOptions, IndexedSnapshot } from './incremental-scans.ts'
+export { CheckpointBelowSafePointError, CongestedError, ScanCorruptionError } from './errors.ts'
+export type { InFlightWrites } from './in-flight-writes.ts'
+export type { CaptureSource, IncrementalScanOptions, IndexedSnapshot } from './incremental-scan-runner.ts'
 export type { LeaderView, RegionLeaders } from './region-leaders.ts'
 export {
   type ResolvedRegion,
@@ -23,4 +24,3 @@ export {
 } from './resolved-timestamps.ts'
 export { type ReadState, SafeTimestamps } from './safe-timestamps.ts'
 export { Subscription, type SubscriptionDeps, type SubscriptionRequest } from './subscription.ts'
-export type { WritesInFlight } from './writes-in-flight.ts'

@@ -38,14 +38,14 @@ export class RawScan implements ChangeScan {
   }
 
   next(): MaybePromise<readonly ChangeRow[] | undefined> {
-    return runSteps(this.#page())
+    return runSteps(this.#readPage())
   }
 
   close(): void {
     this.#cursor.close()
   }
 
-  *#page(): Steps<readonly ChangeRow[] | undefined> {
+  *#readPage(): Steps<readonly ChangeRow[] | undefined> {
     const cursor = this.#cursor
     const { checkpoint, apiVersion } = this.#options
     if (!this.#isStarted) {

@@ -10,7 +10,7 @@ export interface LeaderView {
    * True if no other store can lead the region, because the local leader has a lease or is the only voter. Otherwise
    * another leader may have been elected without this store knowing.
    */
-  readonly isLeadershipCertain: boolean
+  readonly isLeadershipConfirmed: boolean
 }
 
 /** The raftstore operations that the resolved timestamp computation depends on. */

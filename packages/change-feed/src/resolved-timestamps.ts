@@ -18,16 +18,16 @@ import {
   type Term,
   type Timestamp,
 } from '@stratakv/core'
+import { type InFlightWrites, inFlightWritesCheck } from './in-flight-writes.ts'
+import { dataLockStartTs, LockTracker } from './lock-tracker.ts'
 import { type LeaderView, type RegionLeaders, regionLeadersCheck } from './region-leaders.ts'
-import { changeStartTs, RegionLocks } from './region-locks.ts'
 import { SafeTimestamps } from './safe-timestamps.ts'
-import { type WritesInFlight, writesInFlightCheck } from './writes-in-flight.ts'
 
 export interface ResolvedTimestampsDeps {
   readonly clock: Clock
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
   readonly leaders: RegionLeaders
-  readonly writes: WritesInFlight
+  readonly writes: InFlightWrites
   /** Called when the locks of a region cannot be read from the engine. */
   readonly onError: (error: Error, regionId: RegionId) => void
 }
@@ -55,7 +55,7 @@ export interface ResolvedRegion {
 interface LeaderRegion {
   region: Region
   readonly term: Term
-  locks: RegionLocks
+  locks: LockTracker
   /** The last resolved timestamp. It is cleared when the region's epoch version changes. */
   latest: ResolvedRegion | undefined
 }
@@ -68,7 +68,7 @@ interface Candidate {
    * Upper bound for the new resolved timestamp: the timestamp from PD, lowered to the `minLockTs` of the writes that
    * were in flight when `advance` started.
    */
-  readonly bound: Timestamp
+  readonly maxResolvedTs: Timestamp
 }
 
 /** A scan yields to the event loop after this many locks. */
@@ -78,7 +78,7 @@ const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
   clock: is.clock,
   placementDriver: is.implementing('PlacementDriver', 'timestamps'),
   leaders: regionLeadersCheck,
-  writes: writesInFlightCheck,
+  writes: inFlightWritesCheck,
   onError: is.function,
 })
 const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ maxLockBytes: is.nonNegative })
@@ -102,7 +102,7 @@ export class ResolvedTimestamps implements RegionObserver {
   /** The safe timestamps of all local replicas. A follower receives them from its leader. */
   readonly safe = new SafeTimestamps()
   readonly #listeners = new Set<(regions: readonly ResolvedRegion[]) => void>()
-  readonly #toScan = new Set<LeaderRegion>()
+  readonly #scanQueue = new Set<LeaderRegion>()
   #scanning: Promise<void> | undefined
   #isClosed = false
 
@@ -157,7 +157,7 @@ export class ResolvedTimestamps implements RegionObserver {
    * The last resolved timestamp of a region that this store leads; `undefined` when its current term and key range have
    * none yet.
    */
-  of(regionId: RegionId): Timestamp | undefined {
+  resolvedTsOf(regionId: RegionId): Timestamp | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     return this.#tracked.get(regionId)?.latest?.resolvedTs
   }
@@ -178,27 +178,27 @@ export class ResolvedTimestamps implements RegionObserver {
     for (const id of regionIds) {
       const tracked = this.#tracked.get(id)
       if (tracked === undefined) continue
-      if (tracked.locks.isInvalidated) this.#scan(tracked)
-      const lowest = writes.minLockTs(tracked.region)
-      const bound = lowest === undefined || lowest > timestamp ? timestamp : lowest
-      candidates.push({ tracked, version: tracked.region.epoch.version, bound })
+      if (tracked.locks.isInvalidated) this.#scheduleScan(tracked)
+      const minLockTs = writes.minLockTs(tracked.region)
+      const maxResolvedTs = minLockTs === undefined || minLockTs > timestamp ? timestamp : minLockTs
+      candidates.push({ tracked, version: tracked.region.epoch.version, maxResolvedTs })
     }
     await this.#scanning
     await leaders.awaitApplied()
     const unconfirmed: { readonly candidate: Candidate; readonly view: LeaderView }[] = []
-    const moved: ResolvedRegion[] = []
+    const advanced: ResolvedRegion[] = []
     for (const candidate of candidates) {
-      const view = this.#viewOf(candidate)
+      const view = this.#validLeaderView(candidate)
       if (view === undefined) continue
-      if (view.isLeadershipCertain) this.#resolve(candidate, view, moved)
+      if (view.isLeadershipConfirmed) this.#resolve(candidate, view, advanced)
       else unconfirmed.push({ candidate, view })
     }
-    this.#notify(moved)
+    this.#notify(advanced)
     if (unconfirmed.length === 0) return
     const confirmed = await leaders.confirm(unconfirmed.map(({ view }) => view))
     const advancedLater: ResolvedRegion[] = []
     for (const { candidate } of unconfirmed) {
-      const view = confirmed.has(candidate.tracked.region.id) ? this.#viewOf(candidate) : undefined
+      const view = confirmed.has(candidate.tracked.region.id) ? this.#validLeaderView(candidate) : undefined
       if (view !== undefined) this.#resolve(candidate, view, advancedLater)
     }
     this.#notify(advancedLater)
@@ -206,16 +206,16 @@ export class ResolvedTimestamps implements RegionObserver {
 
   onBecomeLeader(region: Region, term: Term): void {
     this.onLoseLeadership(region)
-    const tracked: LeaderRegion = { region, term, locks: new RegionLocks(this.#quota), latest: undefined }
+    const tracked: LeaderRegion = { region, term, locks: new LockTracker(this.#quota), latest: undefined }
     this.#tracked.set(region.id, tracked)
-    this.#scan(tracked)
+    this.#scheduleScan(tracked)
   }
 
   onLoseLeadership({ id }: Region): void {
     const tracked = this.#tracked.get(id)
     if (tracked === undefined) return
     this.#tracked.delete(id)
-    this.#toScan.delete(tracked)
+    this.#scanQueue.delete(tracked)
     tracked.locks.close()
   }
 
@@ -228,32 +228,32 @@ export class ResolvedTimestamps implements RegionObserver {
     tracked.region = region
     // A scan that runs during a split would still find locks on keys that the region no longer owns, and they would
     // never be removed.
-    if (type === 'split' && tracked.locks.isComplete) tracked.locks.keepWithin(region)
+    if (type === 'split' && tracked.locks.isComplete) tracked.locks.retainRange(region)
     // A merge needs a rescan, because the source's leader may have been on another store, so its locks were not
     // tracked here.
-    else if (type === 'split' || type === 'merge') this.#scan(tracked)
+    else if (type === 'split' || type === 'merge') this.#scheduleScan(tracked)
   }
 
   onWrite({ id }: Region, { changes }: AppliedWrite): void {
     const tracked = this.#tracked.get(id)
-    if (tracked !== undefined && !tracked.locks.onWrite(changes)) this.#scan(tracked)
+    if (tracked !== undefined && !tracked.locks.onWrite(changes)) this.#scheduleScan(tracked)
   }
 
   /** Must be called when locks in `[start, end)` were deleted directly from the engine, bypassing the observers. */
-  locksDestroyed(start: Uint8Array, end: Uint8Array): void {
+  onLocksDestroyed(start: Uint8Array, end: Uint8Array): void {
     checkBytes('start', start)
     checkBytes('end', end)
     for (const tracked of this.#tracked.values()) {
       const { startKey, endKey } = tracked.region
       const isAfter = end.length > 0 && compareBytes(end, startKey) <= 0
       const isBefore = endKey.length > 0 && compareBytes(endKey, start) <= 0
-      if (!isAfter && !isBefore) this.#scan(tracked)
+      if (!isAfter && !isBefore) this.#scheduleScan(tracked)
     }
   }
 
   close(): void {
     this.#isClosed = true
-    this.#toScan.clear()
+    this.#scanQueue.clear()
     this.#listeners.clear()
   }
 
@@ -261,23 +261,23 @@ export class ResolvedTimestamps implements RegionObserver {
    * Returns the leader view if the region's term and version are unchanged since `advance` started, and its locks have
    * been scanned.
    */
-  #viewOf({ tracked, version }: Candidate): LeaderView | undefined {
+  #validLeaderView({ tracked, version }: Candidate): LeaderView | undefined {
     const { region, term, locks } = tracked
     if (this.#isClosed || this.#tracked.get(region.id) !== tracked || !locks.isComplete) return undefined
     const view = this.#deps.leaders.view(region.id)
     return view?.term === term && view.region.epoch.version === version ? view : undefined
   }
 
-  #resolve({ tracked, bound }: Candidate, view: LeaderView, moved: ResolvedRegion[]): void {
+  #resolve({ tracked, maxResolvedTs }: Candidate, view: LeaderView, advanced: ResolvedRegion[]): void {
     const { region, term, appliedIndex } = view
     const { minStartTs } = tracked.locks
-    const resolvedTs = minStartTs === undefined || minStartTs > bound ? bound : minStartTs
+    const resolvedTs = minStartTs === undefined || minStartTs > maxResolvedTs ? maxResolvedTs : minStartTs
     // Never move backward. A transaction with an older start timestamp may have locked a key since, but the previous
     // resolved timestamp remains valid.
     if (tracked.latest !== undefined && tracked.latest.resolvedTs >= resolvedTs) return
     tracked.latest = { region, term, resolvedTs, appliedIndex }
     this.safe.update(region, { appliedIndex, safeTs: resolvedTs })
-    moved.push(tracked.latest)
+    advanced.push(tracked.latest)
   }
 
   #notify(regions: readonly ResolvedRegion[]): void {
@@ -285,19 +285,19 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   /** Queues a scan of the region's locks. */
-  #scan(tracked: LeaderRegion): void {
+  #scheduleScan(tracked: LeaderRegion): void {
     if (this.#isClosed) return
     tracked.locks.close()
-    tracked.locks = new RegionLocks(this.#quota)
-    this.#toScan.add(tracked)
+    tracked.locks = new LockTracker(this.#quota)
+    this.#scanQueue.add(tracked)
     this.#scanning ??= this.#runScans()
   }
 
   async #runScans(): Promise<void> {
     // Do not scan synchronously within the store's callback.
     await Promise.resolve()
-    for (const tracked of this.#toScan) {
-      this.#toScan.delete(tracked)
+    for (const tracked of this.#scanQueue) {
+      this.#scanQueue.delete(tracked)
       const { locks } = tracked
       try {
         const snapshot = this.#deps.leaders.snapshot(tracked.region.id)
@@ -314,12 +314,12 @@ export class ResolvedTimestamps implements RegionObserver {
     this.#scanning = undefined
   }
 
-  async #scanRegion(locks: RegionLocks, snapshot: KvSnapshot): Promise<void> {
+  async #scanRegion(locks: LockTracker, snapshot: KvSnapshot): Promise<void> {
     const cursor = snapshot.iterate('lock')
     try {
       await cursor.seekToFirst()
       for (let count = 1; cursor.valid; count++) {
-        const startTs = changeStartTs(cursor.value)
+        const startTs = dataLockStartTs(cursor.value)
         if (startTs !== undefined && !locks.addScanned(cursor.key, startTs)) return
         if (count % locksPerYield === 0) await sleep(this.#deps.clock, 0)
         const moved = cursor.next()

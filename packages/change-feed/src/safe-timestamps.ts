@@ -16,20 +16,20 @@ export interface ReadState {
   readonly safeTs: Timestamp
 }
 
-interface Progress {
+interface ReadProgress {
   /** The region's epoch version for which the timestamps are valid. */
   version: number
   /** Every commit at or below this timestamp is in the local engine. */
   safeTs: Timestamp
   /** Read states whose index is not applied locally yet, in ascending order. */
-  waiting: readonly ReadState[]
+  pending: readonly ReadState[]
 }
 
 /**
  * Maximum number of pending states per region. When the list is full, a new state replaces the newest one, so that the
  * oldest can still take effect.
  */
-const maxWaitingCount = 8
+const maxPendingStates = 8
 
 const readStateCheck = is.having<ReadState>({ appliedIndex: is.anyNumber, safeTs: is.bigint })
 
@@ -40,7 +40,7 @@ const readStateCheck = is.having<ReadState>({ appliedIndex: is.anyNumber, safeTs
  * A safe timestamp stays valid across leader changes. It is not persisted.
  */
 export class SafeTimestamps implements RegionObserver {
-  readonly #regions = new Map<RegionId, Progress>()
+  readonly #regions = new Map<RegionId, ReadProgress>()
 
   /**
    * Records a read state from the leader. `region` is the local region, and must have the version that the leader sent
@@ -50,26 +50,26 @@ export class SafeTimestamps implements RegionObserver {
     checkArgument('region', region, regionCheck)
     checkArgument('state', state, readStateCheck)
     const progress = this.#progressOf(region)
-    const { waiting } = progress
-    const newest = waiting.at(-1)
+    const { pending } = progress
+    const newest = pending.at(-1)
     if (state.safeTs <= progress.safeTs || (newest !== undefined && newest.safeTs >= state.safeTs)) return
-    progress.waiting = [...waiting.slice(0, maxWaitingCount - 1), state]
+    progress.pending = [...pending.slice(0, maxPendingStates - 1), state]
   }
 
   /**
    * Returns the region's safe timestamp, or 0 if it is unknown. Every commit at or below it is in the engine, and no
    * commit at or below it will be added. `appliedIndex` is the local replica's applied index.
    */
-  at(regionId: RegionId, appliedIndex: LogIndex): Timestamp {
+  getSafeTs(regionId: RegionId, appliedIndex: LogIndex): Timestamp {
     checkArgument('regionId', regionId, is.unsigned)
     checkArgument('appliedIndex', appliedIndex, is.anyNumber)
     const progress = this.#regions.get(regionId)
     if (progress === undefined) return 0n
-    const { waiting } = progress
-    if (waiting.length > 0 && waiting[0]!.appliedIndex <= appliedIndex) {
-      const reached = waiting.findLast((state) => state.appliedIndex <= appliedIndex)!
+    const { pending } = progress
+    if (pending.length > 0 && pending[0]!.appliedIndex <= appliedIndex) {
+      const reached = pending.findLast((state) => state.appliedIndex <= appliedIndex)!
       progress.safeTs = reached.safeTs
-      progress.waiting = waiting.filter(({ safeTs }) => safeTs > reached.safeTs)
+      progress.pending = pending.filter(({ safeTs }) => safeTs > reached.safeTs)
     }
     return progress.safeTs
   }
@@ -96,18 +96,18 @@ export class SafeTimestamps implements RegionObserver {
   }
 
   /** Drops the state of the regions that no longer have a replica on this store. */
-  keepOnly(canReadLocally: (id: RegionId) => boolean): void {
-    checkArgument('isLocal', canReadLocally, is.function)
-    for (const id of this.#regions.keys()) if (!canReadLocally(id)) this.#regions.delete(id)
+  retainRegions(isLocal: (id: RegionId) => boolean): void {
+    checkArgument('isLocal', isLocal, is.function)
+    for (const id of this.#regions.keys()) if (!isLocal(id)) this.#regions.delete(id)
   }
 
-  #progressOf(region: Region): Progress {
-    const known = this.#regions.get(region.id)
-    return known?.version === region.epoch.version ? known : this.#set(region, 0n)
+  #progressOf(region: Region): ReadProgress {
+    const existing = this.#regions.get(region.id)
+    return existing?.version === region.epoch.version ? existing : this.#set(region, 0n)
   }
 
-  #set(region: Region, safeTs: Timestamp): Progress {
-    const progress: Progress = { version: region.epoch.version, safeTs, waiting: [] }
+  #set(region: Region, safeTs: Timestamp): ReadProgress {
+    const progress: ReadProgress = { version: region.epoch.version, safeTs, pending: [] }
     this.#regions.set(region.id, progress)
     return progress
   }
@@ -117,6 +117,6 @@ export class SafeTimestamps implements RegionObserver {
  * The last safe timestamp of a region whose epoch version is changing. Pending states count too: the leader published
  * them before it applied the change, so their entries precede the change and are already applied locally.
  */
-function finalSafeTs(progress: Progress | undefined): Timestamp {
-  return progress?.waiting.at(-1)?.safeTs ?? progress?.safeTs ?? 0n
+function finalSafeTs(progress: ReadProgress | undefined): Timestamp {
+  return progress?.pending.at(-1)?.safeTs ?? progress?.safeTs ?? 0n
 }

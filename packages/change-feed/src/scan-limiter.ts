@@ -8,14 +8,14 @@ export interface ScanLimiterOptions {
 }
 
 /** How long a scan may run before it yields to the event loop. */
-const sliceMs = 5
+const timeSliceMs = 5
 
 /** Limits the concurrency and throughput of incremental scans. */
 export class ScanLimiter {
   readonly #clock: Clock
   readonly #options: ScanLimiterOptions
   #runningCount = 0
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
   /** The time at which the rate limit will have paid for all bytes read so far. */
   #busyUntil: Instant = Number.NEGATIVE_INFINITY
 
@@ -29,17 +29,17 @@ export class ScanLimiter {
   }
 
   get waitingCount(): number {
-    return this.#waiting.length
+    return this.#waiters.length
   }
 
   /** Waits for a scan slot. Each call must be paired with `release`. */
   async acquire(): Promise<void> {
     if (this.#runningCount < this.#options.concurrency) this.#runningCount++
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    else await new Promise<void>((resolve) => this.#waiters.push(resolve))
   }
 
   release(): void {
-    const next = this.#waiting.shift()
+    const next = this.#waiters.shift()
     // Hand the slot directly to the next scan.
     if (next === undefined) this.#runningCount--
     else next()
@@ -53,9 +53,9 @@ export class ScanLimiter {
   async throttle(since: Instant, readBytes: number): Promise<Instant> {
     const now = this.#clock.now()
     this.#busyUntil = Math.max(this.#busyUntil, now) + (readBytes / this.#options.bytesPerSecond) * 1000
-    const aheadMs = this.#busyUntil - now
-    if (aheadMs < sliceMs && now - since < sliceMs) return since
-    await sleep(this.#clock, aheadMs < sliceMs ? 0 : aheadMs)
+    const delayMs = this.#busyUntil - now
+    if (delayMs < timeSliceMs && now - since < timeSliceMs) return since
+    await sleep(this.#clock, delayMs < timeSliceMs ? 0 : delayMs)
     return this.#clock.now()
   }
 }

@@ -37,7 +37,7 @@ interface BufferedRows {
 }
 
 /** Rows or a resolved timestamp that must wait for earlier events. */
-type Buffered = BufferedRows | { readonly type: 'resolved'; readonly timestamp: Timestamp }
+type BufferedEvent = BufferedRows | { readonly type: 'resolved'; readonly timestamp: Timestamp }
 
 export interface SubscriptionDeps {
   readonly queue: ChangeQueue
@@ -75,13 +75,13 @@ export class Subscription {
   readonly request: SubscriptionRequest
   readonly #deps: SubscriptionDeps
   readonly #queue: ChangeQueue
-  #buffered: Buffered[] = []
+  #buffered: BufferedEvent[] = []
   /** Position of the scan's snapshot in the region's log. `undefined` until it is taken. */
-  #scannedIndex: LogIndex | undefined
+  #snapshotIndex: LogIndex | undefined
   #isInitialized = false
-  #isReading = false
+  #isReadingOldValues = false
   #isEnded = false
-  #resolved: Timestamp
+  #resolvedTs: Timestamp
 
   constructor(request: SubscriptionRequest, deps: SubscriptionDeps) {
     checkArgument('request', request, subscriptionRequestCheck)
@@ -89,7 +89,7 @@ export class Subscription {
     this.request = request
     this.#deps = deps
     this.#queue = deps.queue
-    this.#resolved = request.checkpoint
+    this.#resolvedTs = request.checkpoint
   }
 
   get isEnded(): boolean {
@@ -104,9 +104,9 @@ export class Subscription {
    * Handles a write to the region. `allRows` may include rows outside the subscription. Returns true if the subscriber
    * receives a row other than a prewrite.
    */
-  onWrite(index: LogIndex, all: readonly ChangeRow[]): boolean {
-    if (this.#isEnded || (this.#scannedIndex !== undefined && index <= this.#scannedIndex)) return false
-    const rows = this.#filter(all)
+  onWrite(index: LogIndex, allRows: readonly ChangeRow[]): boolean {
+    if (this.#isEnded || (this.#snapshotIndex !== undefined && index <= this.#snapshotIndex)) return false
+    const rows = this.#filter(allRows)
     if (rows.length === 0) return false
     const sizeBytes = sizeOf(rows)
     if (!this.#queue.tryReserve(sizeBytes)) {
@@ -121,8 +121,8 @@ export class Subscription {
 
   /** Emits a resolved timestamp. All writes so far must have been passed to `onWrite`. */
   resolve(timestamp: Timestamp): void {
-    if (this.#isEnded || !this.#isInitialized || timestamp <= this.#resolved) return
-    this.#resolved = timestamp
+    if (this.#isEnded || !this.#isInitialized || timestamp <= this.#resolvedTs) return
+    this.#resolvedTs = timestamp
     // A newer resolved timestamp supersedes one that is still at the end of the buffer.
     if (this.#buffered.at(-1)?.type === 'resolved') this.#buffered.pop()
     this.#buffered.push({ type: 'resolved', timestamp })
@@ -131,17 +131,17 @@ export class Subscription {
 
   /** Records the scan's snapshot, which contains all writes up to `index` and no later ones. */
   onScanStart(index: LogIndex): void {
-    assert(this.#scannedIndex === undefined, 'a subscription scans its region once')
-    this.#scannedIndex = index
-    const isLater = (buffered: Buffered) => buffered.type === 'resolved' || buffered.index > index
+    assert(this.#snapshotIndex === undefined, 'a subscription scans its region once')
+    this.#snapshotIndex = index
+    const isLater = (buffered: BufferedEvent) => buffered.type === 'resolved' || buffered.index > index
     for (const buffered of this.#buffered)
       if (!isLater(buffered) && buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
     this.#buffered = this.#buffered.filter(isLater)
   }
 
   /** Emits rows from the incremental scan. */
-  onScanRows(all: readonly ChangeRow[]): void {
-    const rows = this.#filter(all)
+  onScanRows(allRows: readonly ChangeRow[]): void {
+    const rows = this.#filter(allRows)
     if (this.#isEnded || rows.length === 0) return
     const sizeBytes = sizeOf(rows)
     this.#queue.reserve(sizeBytes)
@@ -183,7 +183,7 @@ export class Subscription {
 
   /** Moves the buffered events to the queue, in order. */
   #flush(): void {
-    while (this.#isInitialized && !this.#isReading && this.#buffered.length > 0) {
+    while (this.#isInitialized && !this.#isReadingOldValues && this.#buffered.length > 0) {
       if (this.#buffered[0]!.type === 'rows' && this.request.includeOldValues) void this.#flushWithOldValues()
       else this.#flushNext()
     }
@@ -198,7 +198,7 @@ export class Subscription {
   /** Later events wait until the old values of these rows have been read. */
   async #flushWithOldValues(): Promise<void> {
     const first = this.#buffered[0] as BufferedRows
-    this.#isReading = true
+    this.#isReadingOldValues = true
     try {
       const rows = await this.#deps.readOldValues(first.rows)
       if (this.#isEnded) return
@@ -210,7 +210,7 @@ export class Subscription {
       this.end(error as StrataError)
       return
     } finally {
-      this.#isReading = false
+      this.#isReadingOldValues = false
     }
     this.#flush()
   }

@@ -26,13 +26,13 @@ type Put = Extract<Modify, { type: 'put' }>
  */
 export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
   const rows: ChangeRow[] = []
-  const values = new LongValues(changes)
+  const values = new DefaultCfValues(changes)
   const arena = RowArena.for(changes)
   for (const [at, change] of changes.entries()) {
     if (change.type !== 'put') continue
     let row: ChangeRow | undefined
-    if (change.cf === 'lock') row = writtenLock(change, values, arena)
-    else if (change.cf === 'write') row = writtenRecord(change, values, arena, endsPrewrite(changes, at))
+    if (change.cf === 'lock') row = rowFromLockPut(change, values, arena)
+    else if (change.cf === 'write') row = rowFromWritePut(change, values, arena, isSecondPhaseCommit(changes, at))
     if (row !== undefined) rows.push(row)
   }
   return rows
@@ -75,20 +75,20 @@ export function committedRow(
   value: Uint8Array | undefined,
   arena: RowArena,
 ): ChangeRow | undefined {
-  const row = recordRow(key, commitTs, write, value, arena)
+  const row = commitRow(key, commitTs, write, value, arena)
   return row && { ...row, stage: 'committed', oldValueTs: commitTs - 1n }
 }
 
-function writtenLock({ key, value }: Put, values: LongValues, arena: RowArena): ChangeRow | undefined {
+function rowFromLockPut({ key, value }: Put, values: DefaultCfValues, arena: RowArena): ChangeRow | undefined {
   const lock = decodeLock(value)
   if (lock.kind !== 'put' || lock.shortValue !== undefined) return lockRow(key, lock, undefined, arena)
-  const long = values.find(key, lock.startTs)
-  return long && lockRow(key, lock, long, arena)
+  const defaultCfValue = values.find(key, lock.startTs)
+  return defaultCfValue && lockRow(key, lock, defaultCfValue, arena)
 }
 
-function writtenRecord(
+function rowFromWritePut(
   { key: stored, value }: Put,
-  values: LongValues,
+  values: DefaultCfValues,
   arena: RowArena,
   isSecondPhase: boolean,
 ): ChangeRow | undefined {
@@ -98,9 +98,9 @@ function writtenRecord(
   // An existing record was rewritten to also represent an overlapped rollback: see `Write.gcFence`.
   if (write.gcFence !== undefined) return rollbackRow(key, commitTs)
   if (write.kind === 'rollback') return rollbackRow(key, write.startTs)
-  if (isSecondPhase) return recordRow(key, commitTs, write, undefined, arena)
-  const isLong = write.kind === 'put' && write.shortValue === undefined
-  return committedRow(key, { commitTs, write }, isLong ? values.find(key, write.startTs) : undefined, arena)
+  if (isSecondPhase) return commitRow(key, commitTs, write, undefined, arena)
+  const isValueInDefaultCf = write.kind === 'put' && write.shortValue === undefined
+  return committedRow(key, { commitTs, write }, isValueInDefaultCf ? values.find(key, write.startTs) : undefined, arena)
 }
 
 /**
@@ -108,13 +108,13 @@ function writtenRecord(
  * deletes the lock. A one-phase commit has no prewrite lock; if it finds a pessimistic lock, it deletes that before it
  * puts the record. See `MvccTxn.commitDeferred`.
  */
-function endsPrewrite(changes: readonly Modify[], at: number): boolean {
+function isSecondPhaseCommit(changes: readonly Modify[], at: number): boolean {
   const next = changes[at + 1]
   if (next?.type !== 'delete' || next.cf !== 'lock') return false
   return equalBytes(next.key, keyOf((changes[at] as Put).key))
 }
 
-function recordRow(
+function commitRow(
   key: Uint8Array,
   commitTs: Timestamp,
   write: Write,
@@ -153,7 +153,7 @@ function rollbackRow(key: Uint8Array, startTs: Timestamp): ChangeRow {
  * Looks up the values that one write puts into CF default. They appear in the same order as the locks and write records
  * that refer to them.
  */
-class LongValues {
+class DefaultCfValues {
   readonly #changes: readonly Modify[]
   #at = 0
 

@@ -42,7 +42,7 @@ export class TransactionScan implements ChangeScan {
   }
 
   next(): MaybePromise<readonly ChangeRow[] | undefined> {
-    return runSteps(this.#page())
+    return runSteps(this.#readPage())
   }
 
   close(): void {
@@ -51,7 +51,7 @@ export class TransactionScan implements ChangeScan {
     this.#writes.close()
   }
 
-  *#page(): Steps<readonly ChangeRow[] | undefined> {
+  *#readPage(): Steps<readonly ChangeRow[] | undefined> {
     const [locks, writes] = [this.#locks, this.#writes]
     if (!this.#isStarted) {
       this.#isStarted = true
@@ -65,7 +65,7 @@ export class TransactionScan implements ChangeScan {
     for (let count = 0; count < maxPageRecords && pageBytes < maxPageBytes; count++) {
       if (!locks.valid && !writes.valid) break
       const isLock = locks.valid && (!writes.valid || compareBytes(locks.key, keyOf(writes.key)) <= 0)
-      const row = yield* isLock ? this.#lock() : this.#version()
+      const row = yield* isLock ? this.#readLock() : this.#readVersion()
       if (row === undefined) continue
       rows.push(row)
       pageBytes += rowBytes(row)
@@ -73,17 +73,17 @@ export class TransactionScan implements ChangeScan {
     return rows
   }
 
-  *#lock(): Steps<ChangeRow | undefined> {
+  *#readLock(): Steps<ChangeRow | undefined> {
     const { key } = this.#locks
     const lock = decodeLock(this.#locks.value)
-    const isLong = lock.kind === 'put' && lock.shortValue === undefined
-    const value = isLong ? yield* wait(this.#reader.loadValue(key, lock)) : undefined
+    const isValueInDefaultCf = lock.kind === 'put' && lock.shortValue === undefined
+    const value = isValueInDefaultCf ? yield* wait(this.#reader.loadValue(key, lock)) : undefined
     const row = yield* this.#withOldValue(key, lockRow(key, lock, value, this.#arena))
     yield* wait(this.#locks.next())
     return row
   }
 
-  *#version(): Steps<ChangeRow | undefined> {
+  *#readVersion(): Steps<ChangeRow | undefined> {
     const cursor = this.#writes
     const key = keyOf(cursor.key)
     const commitTs = tsOf(cursor.key)
@@ -92,8 +92,8 @@ export class TransactionScan implements ChangeScan {
       return undefined
     }
     const write = decodeWrite(cursor.value)
-    const isLong = write.kind === 'put' && write.shortValue === undefined
-    const value = isLong ? yield* wait(this.#reader.loadValue(key, write)) : undefined
+    const isValueInDefaultCf = write.kind === 'put' && write.shortValue === undefined
+    const value = isValueInDefaultCf ? yield* wait(this.#reader.loadValue(key, write)) : undefined
     const row = yield* this.#withOldValue(key, committedRow(key, { commitTs, write }, value, this.#arena))
     yield* wait(cursor.next())
     return row
@@ -109,7 +109,7 @@ export class TransactionScan implements ChangeScan {
 /** Returns the row with its old value loaded. `key` is the row's encoded key. */
 export function* oldValueSteps(reader: MvccReader, key: Uint8Array, row: ChangeRow): Steps<ChangeRow> {
   if (row.oldValueTs === undefined) return row
-  const before = yield* reader.dataWriteSteps(key, row.oldValueTs)
-  const oldValue = before?.write.kind === 'put' ? yield* wait(reader.loadValue(key, before.write)) : undefined
+  const previous = yield* reader.dataWriteSteps(key, row.oldValueTs)
+  const oldValue = previous?.write.kind === 'put' ? yield* wait(reader.loadValue(key, previous.write)) : undefined
   return { ...row, oldValueTs: undefined, oldValue }
 }

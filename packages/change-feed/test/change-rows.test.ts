@@ -1,6 +1,6 @@
 import { keyspaceKey, v2 } from '@stratakv/api-v2'
 import { createLock, encodeKey, MvccTxn } from '@stratakv/mvcc'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { bytes, CapturedStore, defaultRequest, formatEvent, TestStream } from './support/captured-store.ts'
 import { TestTransactions } from './support/transactions.ts'
@@ -12,10 +12,10 @@ async function subscribed(request: Partial<typeof defaultRequest> = {}, options 
   const store = new CapturedStore(options)
   const stream = new TestStream(store)
   store.capture.subscribe({ ...defaultRequest, ...request }, stream.queue)
-  await settled()
+  await flushPromises()
   expect(stream.read().flatMap(formatEvent)).toEqual(['initialized'])
   const events = async () => {
-    await settled()
+    await flushPromises()
     return stream.read().flatMap(formatEvent)
   }
   return { store, transactions: new TestTransactions(store.regions), events }

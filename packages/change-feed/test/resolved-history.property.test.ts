@@ -71,7 +71,7 @@ class History {
     })
     const { regions, resolved } = this.world
     this.#here = new TestStore(regions)
-    this.#elsewhere = new TestStore(regions.elsewhere)
+    this.#elsewhere = new TestStore(regions.otherStore)
     regions.observe({
       // A new leader fetches a fresh timestamp before it chooses any itself.
       onBecomeLeader: () => this.#here.updateMaxTs(this.world.now()),
@@ -100,7 +100,7 @@ class History {
     expect(this.world.errors).toEqual([])
     // Nothing is locked any more, so every region has the newest timestamp.
     const newest = this.world.now() - 1n
-    for (const id of this.world.leaderIds) expect(this.world.resolved.of(id)).toBe(newest)
+    for (const id of this.world.leaderIds) expect(this.world.resolved.resolvedTsOf(id)).toBe(newest)
   }
 
   /** Yields for a random time. */
@@ -175,8 +175,8 @@ class History {
       running.push(this.world.resolved.advance())
       await this.#pause()
       for (const region of this.world.regions.regions) {
-        this.#promises.push({ region, timestamp: this.world.resolved.safe.at(region.id, 0) })
-        this.#promises.push({ region, timestamp: this.world.resolved.of(region.id) ?? 0n })
+        this.#promises.push({ region, timestamp: this.world.resolved.safe.getSafeTs(region.id, 0) })
+        this.#promises.push({ region, timestamp: this.world.resolved.resolvedTsOf(region.id) ?? 0n })
       }
     }
     await Promise.all(running)

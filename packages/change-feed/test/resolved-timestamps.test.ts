@@ -1,7 +1,7 @@
 import { ByteQuota, type Modify, type Timestamp } from '@stratakv/core'
 import { createLock, encodeKey, encodeLock, type LockKind } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
-import { RegionLocks } from '../src/region-locks.ts'
+import { LockTracker } from '../src/lock-tracker.ts'
 import { LeaderRegions } from './support/leader-regions.ts'
 
 const ascii = (text: string) => new TextEncoder().encode(text)
@@ -17,7 +17,7 @@ function unlock(name: string): Modify {
 
 describe('the lock tracker', () => {
   it('handles locks that are replaced or removed during and after its scan', () => {
-    const locks = new RegionLocks(new ByteQuota(10_000))
+    const locks = new LockTracker(new ByteQuota(10_000))
     locks.onWrite([unlock('unknown'), unlock('a'), lock('b', 30n)])
     for (const name of 'ab') locks.addScanned(encodeKey(ascii(name)), 10n)
     locks.finishScan()
@@ -30,7 +30,7 @@ describe('the lock tracker', () => {
 
   it('charges scanned locks and writes during the scan to its quota', () => {
     const quota = new ByteQuota(300)
-    const [scanned, written] = [new RegionLocks(quota), new RegionLocks(quota)]
+    const [scanned, written] = [new LockTracker(quota), new LockTracker(quota)]
     for (const name of 'abcd') scanned.addScanned(encodeKey(ascii(name)), 10n)
     written.onWrite([...'abcd'].map(unlock))
     expect([scanned.isInvalidated, written.isInvalidated, quota.usedBytes]).toEqual([true, true, 0])
@@ -42,8 +42,8 @@ describe('resolved timestamps', () => {
     const { resolved, published: events } = new LeaderRegions()
     await resolved.advance()
     expect(events).toMatchObject([{ resolvedTs: 101n, term: 5 }])
-    expect(resolved.of(1)).toBe(101n)
-    expect(resolved.safe.at(1, 0)).toBe(101n)
+    expect(resolved.resolvedTsOf(1)).toBe(101n)
+    expect(resolved.safe.getSafeTs(1, 0)).toBe(101n)
   })
 
   it('stop at the oldest transaction that has locked a key for a change', async () => {
@@ -62,7 +62,7 @@ describe('resolved timestamps', () => {
     await resolved.advance()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
     await resolved.advance()
-    expect(resolved.of(1)).toBe(101n)
+    expect(resolved.resolvedTsOf(1)).toBe(101n)
     await regions.write({ regionId: 1 }, [unlock('a')])
     await resolved.advance()
     expect(events.map(({ resolvedTs }) => resolvedTs)).toEqual([101n, 103n])
@@ -71,11 +71,11 @@ describe('resolved timestamps', () => {
   it('account for locks left by a previous leader', async () => {
     const { resolved, regions } = new LeaderRegions()
     await regions.loseLeadership(1)
-    await regions.elsewhere.write({ regionId: 1 }, [lock('a', 50n)])
-    expect(resolved.of(1)).toBeUndefined()
+    await regions.otherStore.write({ regionId: 1 }, [lock('a', 50n)])
+    expect(resolved.resolvedTsOf(1)).toBeUndefined()
     await regions.winLeadership(1)
     await resolved.advance()
-    expect(resolved.of(1)).toBe(50n)
+    expect(resolved.resolvedTsOf(1)).toBe(50n)
   })
 
   it('do not wait for a lock that a split moved out of the region during the scan', async () => {
@@ -88,7 +88,7 @@ describe('resolved timestamps', () => {
     await advancing
     await regions.write({ regionId: 3 }, [unlock('a')])
     await resolved.advance()
-    expect([resolved.of(1), resolved.of(3)]).toEqual([102n, 102n])
+    expect([resolved.resolvedTsOf(1), resolved.resolvedTsOf(3)]).toEqual([102n, 102n])
   })
 
   it('fall back to the oldest lock of the source region after a merge', async () => {
@@ -96,23 +96,23 @@ describe('resolved timestamps', () => {
     await regions.split(1, encodeKey(ascii('b')), { regionId: 3, peerIds: [4] })
     await regions.write({ regionId: 3 }, [lock('a', 50n)])
     await resolved.advance()
-    expect([resolved.of(3), resolved.of(1)]).toEqual([50n, 101n])
+    expect([resolved.resolvedTsOf(3), resolved.resolvedTsOf(1)]).toEqual([50n, 101n])
     await regions.merge(3, 1)
-    expect(resolved.of(1)).toBeUndefined()
-    expect(resolved.safe.at(1, 0)).toBe(50n)
+    expect(resolved.resolvedTsOf(1)).toBeUndefined()
+    expect(resolved.safe.getSafeTs(1, 0)).toBe(50n)
     await resolved.advance()
-    expect(resolved.of(1)).toBe(50n)
+    expect(resolved.resolvedTsOf(1)).toBe(50n)
   })
 
   it('do not wait for a lock that was deleted from the engine directly', async () => {
     const { resolved, regions, engine } = new LeaderRegions()
     await regions.write({ regionId: 1 }, [lock('a', 50n)])
     await resolved.advance()
-    expect(resolved.of(1)).toBe(50n)
+    expect(resolved.resolvedTsOf(1)).toBe(50n)
     await engine.deleteRange('lock', encodeKey(ascii('a')), encodeKey(ascii('b')), { sync: true })
-    resolved.locksDestroyed(encodeKey(ascii('a')), encodeKey(ascii('b')))
+    resolved.onLocksDestroyed(encodeKey(ascii('a')), encodeKey(ascii('b')))
     await resolved.advance()
-    expect(resolved.of(1)).toBe(102n)
+    expect(resolved.resolvedTsOf(1)).toBe(102n)
   })
 
   it('stop advancing while the locks exceed the memory quota', async () => {
@@ -127,6 +127,6 @@ describe('resolved timestamps', () => {
     expect([...resolved.lockedRegions()]).toMatchObject([{ region: { id: 1 }, startTimestamps: undefined }])
     await regions.write({ regionId: 1 }, names.map(unlock))
     await resolved.advance()
-    expect(resolved.of(1)).toBe(102n)
+    expect(resolved.resolvedTsOf(1)).toBe(102n)
   })
 })

@@ -1,7 +1,7 @@
 import { v2 } from '@stratakv/api-v2'
 import { randomBelow } from '@stratakv/core'
 import { createLock, encodeKey, MvccTxn } from '@stratakv/mvcc'
-import { forSeeds, settled } from '@stratakv/testkit'
+import { flushPromises, forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { bytes, CapturedStore, defaultRequest, formatEvent, TestStream } from './support/captured-store.ts'
 import { TestTransactions } from './support/transactions.ts'
@@ -12,7 +12,7 @@ const put = (key: string, value: string) => ({ kind: 'put', key, value }) as con
 async function collectEvents(store: CapturedStore, request: Partial<typeof defaultRequest> = {}) {
   const stream = new TestStream(store)
   const subscription = store.capture.subscribe({ ...defaultRequest, ...request }, stream.queue)
-  await settled()
+  await flushPromises()
   const lines = stream.read().flatMap(formatEvent)
   return { lines, stream, subscription }
 }
@@ -70,7 +70,7 @@ describe('the incremental scan of a new subscription', () => {
     const store = new CapturedStore()
     store.safePoint = 100n
     const { stream } = await collectEvents(store, { checkpoint: 99n })
-    expect((await collectEvents(store, { checkpoint: 99n })).lines).toEqual(['ended: ChangesCollectedError'])
+    expect((await collectEvents(store, { checkpoint: 99n })).lines).toEqual(['ended: CheckpointBelowSafePointError'])
     expect((await collectEvents(store, { checkpoint: 100n })).lines).toEqual(['initialized'])
     store.safePoint = new Error('unreachable')
     expect((await collectEvents(store, { checkpoint: 100n })).lines).toEqual(['ended: ServerIsBusyError'])
@@ -81,7 +81,7 @@ describe('the incremental scan of a new subscription', () => {
     const store = new CapturedStore({ maxScanCount: 2 })
     const stream = new TestStream(store)
     for (const requestId of [1, 2, 3]) store.capture.subscribe({ ...defaultRequest, requestId }, stream.queue)
-    await settled()
+    await flushPromises()
     expect(stream.read().flatMap(formatEvent).sort()).toEqual([
       'ended: ServerIsBusyError',
       'initialized',
@@ -177,7 +177,7 @@ describe('a scan', () => {
     cancelled.subscription.end()
     await store.regions.split(1, encodeKey(bytes('b')), { regionId: 4, peerIds: [5] })
     expect(running.read().map(({ type }) => type)).toEqual(['rows', 'rows', 'rows', 'rows', 'ended'])
-    await settled()
+    await flushPromises()
     expect([running.read(), cancelled.stream.read()]).toEqual([[], []])
     expect(queued.stream.read().flatMap(formatEvent)).toEqual(['ended: EpochNotMatchError'])
     expect([store.observerCount, store.memory.usedBytes]).toEqual([0, 0])
@@ -204,7 +204,7 @@ describe('a scan', () => {
     }
     const stream = new TestStream(store)
     store.capture.subscribe(defaultRequest, stream.queue)
-    await settled()
+    await flushPromises()
     expect(stream.queue.reservedBytes).toBeGreaterThan(4_000_000)
     expect(stream.queue.reservedBytes).toBeLessThan(6_000_000)
     let rowCount = 0
@@ -214,7 +214,7 @@ describe('a scan', () => {
         if (event.type === 'rows') rowCount += event.rows.length
         isInitialized ||= event.type === 'initialized'
       }
-      await settled()
+      await flushPromises()
     }
     expect(rowCount).toBe(100)
   })
@@ -274,7 +274,7 @@ it('emits every change exactly once, whenever a subscription starts', async () =
       )
     }
     await Promise.all([change('a'), change('b'), change('c'), subscribe(1), subscribe(2), subscribe(3)])
-    await settled()
+    await flushPromises()
 
     for (const { stream, checkpoint } of streams) {
       const rows = stream.read().flatMap((event) => (event.type === 'rows' ? event.rows : []))

@@ -42,11 +42,11 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
 
   function test(name: string, body: (client: TikvClient) => Promise<void>): void {
     it(name, async () => {
-      const subject = await options.create()
+      const fixture = await options.create()
       try {
-        await body(subject.client)
+        await body(fixture.client)
       } finally {
-        await subject.dispose()
+        await fixture.dispose()
       }
     })
   }
@@ -81,9 +81,9 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('preserves all byte values', async ({ raw }) => {
-      const every = Uint8Array.from({ length: 256 }, (_, byte) => byte)
-      await raw.put(every, every)
-      expect(bytesOf(await raw.get(every))).toEqual(bytesOf(every))
+      const allBytes = Uint8Array.from({ length: 256 }, (_, byte) => byte)
+      await raw.put(allBytes, allBytes)
+      expect(bytesOf(await raw.get(allBytes))).toEqual(bytesOf(allBytes))
     })
 
     test('stores 1 MiB values', async ({ raw }) => {
@@ -107,16 +107,16 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('rejects an oversized key with KeyTooLargeError', async ({ raw }) => {
-      const error = await failure(raw.put('k'.repeat(20_000), 'v'))
+      const error = await rejectionOf(raw.put('k'.repeat(20_000), 'v'))
       expect(error).toBeInstanceOf(KeyTooLargeError)
       expect((error as KeyTooLargeError).keyBytes).toBe(20_000 + (supports.columnFamilies === false ? 4 : 0))
     })
 
     if (supports.columnFamilies === false) {
       test('rejects column families', async ({ raw }) => {
-        expect(await failure(raw.put('k', 'v', { columnFamily: 'default' }))).toBeInstanceOf(InvalidArgumentError)
-        expect(await failure(raw.get('k', { columnFamily: 'write' }))).toBeInstanceOf(InvalidArgumentError)
-        expect(await failure(raw.deleteRange({ prefix: 'k' }, { columnFamily: 'write' }))).toBeInstanceOf(
+        expect(await rejectionOf(raw.put('k', 'v', { columnFamily: 'default' }))).toBeInstanceOf(InvalidArgumentError)
+        expect(await rejectionOf(raw.get('k', { columnFamily: 'write' }))).toBeInstanceOf(InvalidArgumentError)
+        expect(await rejectionOf(raw.deleteRange({ prefix: 'k' }, { columnFamily: 'write' }))).toBeInstanceOf(
           InvalidArgumentError,
         )
       })
@@ -130,7 +130,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       expect(textOf(await raw.get('k', { columnFamily: 'write' }))).toBe('in write')
       await raw.delete('k', { columnFamily: 'write' })
       expect(textOf(await raw.get('k'))).toBe('in default')
-      expect(await failure(raw.get('k', { columnFamily: 'no-such' }))).toBeInstanceOf(ServerError)
+      expect(await rejectionOf(raw.get('k', { columnFamily: 'no-such' }))).toBeInstanceOf(ServerError)
     })
   })
 
@@ -256,7 +256,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         expect(await keysOf(client.raw.scan(range))).toEqual([])
         expect(await keysOf(client.raw.reverseScan(range))).toEqual([])
         if (range.start <= range.end) await client.raw.deleteRange(range)
-        else expect(await failure(client.raw.deleteRange(range))).toBeInstanceOf(InvalidArgumentError)
+        else expect(await rejectionOf(client.raw.deleteRange(range))).toBeInstanceOf(InvalidArgumentError)
       }
       expect((await keysOf(client.raw.scan({}))).length).toBe(50)
     })
@@ -281,7 +281,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     test('rejects an invalid page size', async ({ raw }) => {
       for (const pageSize of [0, -1, 1.5, 10_241, Number.NaN]) {
         const scan = async () => raw.scan({}, { pageSize })
-        expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
+        expect(await rejectionOf(scan())).toBeInstanceOf(InvalidArgumentError)
       }
     })
 
@@ -308,7 +308,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       async (client) => {
         await fill(client)
         if (!supports.checksum) {
-          expect(await failure(client.raw.checksum({}))).toBeInstanceOf(CallRejectedError)
+          expect(await rejectionOf(client.raw.checksum({}))).toBeInstanceOf(CallRejectedError)
           return
         }
         const whole = await client.raw.checksum({})
@@ -341,8 +341,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       const matched = await raw.compareAndSwap('k', { previous: 'a', value: 'c' })
       expect([matched.swapped, textOf(matched.previous)]).toEqual([true, 'a'])
       expect(textOf(await raw.get('k'))).toBe('c')
-      const gone = await raw.compareAndSwap('none', { previous: 'a', value: 'c' })
-      expect(gone).toEqual({ swapped: false, previous: undefined })
+      const missing = await raw.compareAndSwap('none', { previous: 'a', value: 'c' })
+      expect(missing).toEqual({ swapped: false, previous: undefined })
     })
 
     test('distinguishes an empty value from a missing one', async ({ raw }) => {
@@ -377,27 +377,27 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         await raw.compareAndSwap('swapped', { previous: undefined, value: 'v' }, { ttlSeconds: 3600 })
         expect(await raw.getKeyTtl('no-ttl')).toBe(0)
         expect(await raw.getKeyTtl('no-ttl-too')).toBe(0)
-        const within = async (key: string, seconds: number) => {
+        const expectTtl = async (key: string, seconds: number) => {
           const left = await raw.getKeyTtl(key)
           expect(left! > seconds - 100 && left! <= seconds).toBe(true)
         }
-        await within('an-hour', 3600)
-        await within('a-day', 86_400)
-        await within('swapped', 3600)
+        await expectTtl('an-hour', 3600)
+        await expectTtl('a-day', 86_400)
+        await expectTtl('swapped', 3600)
         expect(await raw.getKeyTtl('none')).toBe(undefined)
       })
     } else {
       test('is rejected with the error from the server', async ({ raw }) => {
-        expect(await failure(raw.put('k', 'v', { ttlSeconds: 60 }))).toBeInstanceOf(ServerError)
-        expect(await failure(raw.batchPut([{ key: 'k', value: 'v', ttlSeconds: 60 }]))).toBeInstanceOf(ServerError)
-        expect(await failure(raw.getKeyTtl('k'))).toBeInstanceOf(ServerError)
+        expect(await rejectionOf(raw.put('k', 'v', { ttlSeconds: 60 }))).toBeInstanceOf(ServerError)
+        expect(await rejectionOf(raw.batchPut([{ key: 'k', value: 'v', ttlSeconds: 60 }]))).toBeInstanceOf(ServerError)
+        expect(await rejectionOf(raw.getKeyTtl('k'))).toBeInstanceOf(ServerError)
         expect(await raw.get('k')).toBe(undefined)
       })
     }
 
     test('must be a non-negative integer', async ({ raw }) => {
       for (const ttlSeconds of [-1, 0.5, Number.NaN]) {
-        expect(await failure(raw.put('k', 'v', { ttlSeconds }))).toBeInstanceOf(InvalidArgumentError)
+        expect(await rejectionOf(raw.put('k', 'v', { ttlSeconds }))).toBeInstanceOf(InvalidArgumentError)
       }
     })
   })
@@ -414,7 +414,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         collect(raw.scan({}, { signal })),
         raw.compareAndSwap('k', { previous: undefined, value: 'v' }, { signal }),
       ]
-      for (const error of await Promise.all(calls.map(failure))) expect(error).toBeInstanceOf(CallAbortedError)
+      for (const error of await Promise.all(calls.map(rejectionOf))) expect(error).toBeInstanceOf(CallAbortedError)
       expect(await raw.get('k')).toBe(undefined)
     })
 
@@ -422,8 +422,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       await client.raw.put('k', 'v')
       await client.close()
       await client.close()
-      expect(await failure(client.raw.get('k'))).toBeInstanceOf(ClosedError)
-      expect(await failure(collect(client.raw.scan({})))).toBeInstanceOf(ClosedError)
+      expect(await rejectionOf(client.raw.get('k'))).toBeInstanceOf(ClosedError)
+      expect(await rejectionOf(collect(client.raw.scan({})))).toBeInstanceOf(ClosedError)
     })
   })
 }
@@ -447,7 +447,7 @@ function bytesOf(bytes: Uint8Array | undefined): number[] {
 }
 
 /** The error that a promise rejects with; `undefined` when it does not reject. */
-function failure(promise: Promise<unknown>): Promise<unknown> {
+function rejectionOf(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(
     () => undefined,
     (error: unknown) => error,

@@ -33,11 +33,11 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
 
   function test(name: string, body: (client: TikvClient, other: TikvClient) => Promise<void>): void {
     it(name, async () => {
-      const subject = await options.create()
+      const fixture = await options.create()
       try {
-        await body(subject.client, subject.other)
+        await body(fixture.client, fixture.other)
       } finally {
-        await subject.dispose()
+        await fixture.dispose()
       }
     })
   }
@@ -72,7 +72,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         return textOf(await txn.get('k'))
       })
       expect(value).toBe('v')
-      const failed = await failure(
+      const failed = await rejectionOf(
         client.txn((txn) => {
           txn.put('k', 'w')
           throw new RangeError('the work failed')
@@ -120,14 +120,14 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       committed.put('k', 'v')
       await committed.commit()
       for (const call of [() => committed.commit(), () => committed.get('k'), () => committed.rollback()]) {
-        expect(await failure(call())).toBeInstanceOf(TransactionFinishedError)
+        expect(await rejectionOf(call())).toBeInstanceOf(TransactionFinishedError)
       }
       expect(() => committed.put('k', 'w')).toThrow(TransactionFinishedError)
       const rolledBack = await client.begin()
       rolledBack.put('k', 'w')
       await rolledBack.rollback()
       await rolledBack.rollback()
-      expect(await failure(rolledBack.commit())).toBeInstanceOf(TransactionFinishedError)
+      expect(await rejectionOf(rolledBack.commit())).toBeInstanceOf(TransactionFinishedError)
       expect(textOf(await (await client.snapshot()).get('k'))).toBe('v')
     })
 
@@ -151,7 +151,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('fail if a key is too long for the store', async (client) => {
-      const rejected = await failure(client.txn((txn) => txn.put('k'.repeat(20_000), 'v')))
+      const rejected = await rejectionOf(client.txn((txn) => txn.put('k'.repeat(20_000), 'v')))
       expect(rejected).toBeInstanceOf(KeyRejectedError)
     })
   })
@@ -163,7 +163,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       first.put('k', 'first')
       second.put('k', 'second')
       const firstTs = await first.commit()
-      const conflict = await failure(second.commit())
+      const conflict = await rejectionOf(second.commit())
       expect(conflict).toBeInstanceOf(WriteConflictError)
       expect((conflict as WriteConflictError).startTs).toBe(second.startTs)
       expect((conflict as WriteConflictError).conflictCommitTs).toBe(firstTs)
@@ -172,8 +172,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('lose no update when retried on conflict', async (client, other) => {
-      const increment = (by: TikvClient) =>
-        by.txn(async (txn) => {
+      const increment = (runner: TikvClient) =>
+        runner.txn(async (txn) => {
           const before = Number(textOf(await txn.get('counter')) ?? 0)
           txn.put('counter', String(before + 1))
         })
@@ -187,10 +187,10 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         txn.put('b', 'old')
       })
       const txn = await client.begin()
-      await other.txn((writing) => {
-        writing.put('a', 'new')
-        writing.delete('b')
-        writing.put('c', 'new')
+      await other.txn((writer) => {
+        writer.put('a', 'new')
+        writer.delete('b')
+        writer.put('c', 'new')
       })
       expect(textOf(await txn.get('a'))).toBe('old')
       expect((await txn.batchGet(['b', 'c'])).map(textOf)).toEqual(['old', undefined])
@@ -208,7 +208,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
 
     test('insert only keys that do not exist', async (client, other) => {
       await client.txn((txn) => txn.put('k', 'v'))
-      const exists = await failure(client.txn((txn) => txn.insert('k', 'w')))
+      const exists = await rejectionOf(client.txn((txn) => txn.insert('k', 'w')))
       expect(exists).toBeInstanceOf(KeyExistsError)
       expect(textOf((exists as KeyExistsError).key)).toBe('k')
       await other.txn((txn) => txn.delete('k'))
@@ -226,7 +226,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
           txn.insert(key, 'w')
           txn.delete(key)
         })
-      expect(await failure(insertAndDelete('k'))).toBeInstanceOf(KeyExistsError)
+      expect(await rejectionOf(insertAndDelete('k'))).toBeInstanceOf(KeyExistsError)
       await insertAndDelete('free')
       expect(await (await client.snapshot()).get('free')).toBe(undefined)
     })
@@ -238,7 +238,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       reader.lock('a')
       reader.put('b', 'because a is 1')
       await other.txn((txn) => txn.put('a', '2'))
-      expect(await failure(reader.commit())).toBeInstanceOf(WriteConflictError)
+      expect(await rejectionOf(reader.commit())).toBeInstanceOf(WriteConflictError)
       // Locking a key does not change its value.
       await client.txn((txn) => txn.lock('a'))
       expect(textOf(await (await client.snapshot()).get('a'))).toBe('2')
@@ -254,11 +254,11 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       })
       const txn = await client.begin({ mode })
       expect(textOf(await txn.get('c'))).toBe('old')
-      await other.txn((writing) => {
-        writing.put('a', 'new')
-        writing.delete('b')
-        writing.put('c', 'new')
-        writing.put('d', 'new')
+      await other.txn((writer) => {
+        writer.put('a', 'new')
+        writer.delete('b')
+        writer.put('c', 'new')
+        writer.put('d', 'new')
       })
       expect(textOf(await txn.getForUpdate('a'))).toBe('new')
       expect((await txn.lock(['d', 'b', 'a', 'e'])).map(textOf)).toEqual(['new', undefined, 'new', undefined])
@@ -276,26 +276,26 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('block others from locking and writing their keys until they finish', async (client, other) => {
-      const ends = [
+      const finishers = [
         (txn: PessimisticTransaction) => txn.commit(),
         (txn: PessimisticTransaction) => txn.rollback(),
         (txn: PessimisticTransaction) => txn[Symbol.asyncDispose](),
       ]
-      for (const end of ends) {
+      for (const end of finishers) {
         const txn = await client.begin({ mode })
         await txn.lock(['a', 'k'])
-        const late = await other.begin({ mode })
-        const locked = await failure(late.lock(['b', 'k'], { lockWaitTimeoutMs: 0 }))
+        const waiter = await other.begin({ mode })
+        const locked = await rejectionOf(waiter.lock(['b', 'k'], { lockWaitTimeoutMs: 0 }))
         expect(locked).toBeInstanceOf(KeyLockedError)
         expect((locked as KeyLockedError).lockStartTs).toBe(txn.startTs)
         // The failed call has released its other key.
         await client.txn((third) => third.getForUpdate('b', { lockWaitTimeoutMs: 0 }), { mode })
         expect(textOf((locked as KeyLockedError).key)).toBe('k')
-        const waiting = late.getForUpdate('k')
+        const waiting = waiter.getForUpdate('k')
         await end(txn)
         await waiting
-        late.put('k', 'late')
-        await late.commit()
+        waiter.put('k', 'late')
+        await waiter.commit()
         expect(textOf(await (await client.snapshot()).get('k'))).toBe('late')
       }
     })
@@ -306,14 +306,14 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         for (const account of accounts) txn.insert(account, '100')
       })
       let runCount = 0
-      const transfer = (by: TikvClient, index: number) =>
-        by.txn(
+      const transfer = (runner: TikvClient, index: number) =>
+        runner.txn(
           async (txn) => {
             runCount++
             const [from, to] = [accounts[index % 3]!, accounts[(index + 1) % 3]!]
-            const [held, receiving] = (await txn.lock([from, to])).map((value) => Number(textOf(value)))
-            txn.put(from, String(held! - index))
-            txn.put(to, String(receiving! + index))
+            const [fromBalance, toBalance] = (await txn.lock([from, to])).map((value) => Number(textOf(value)))
+            txn.put(from, String(fromBalance! - index))
+            txn.put(to, String(toBalance! + index))
           },
           { mode },
         )
@@ -327,34 +327,34 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     test('are retried after a deadlock', async (client, other) => {
       let runCount = 0
       let arrivedCount = 0
-      let meet = () => {}
-      const bothHaveOne = new Promise<void>((resolve) => {
-        meet = resolve
+      let markBothLocked = () => {}
+      const bothHoldFirstLock = new Promise<void>((resolve) => {
+        markBothLocked = resolve
       })
-      let endOne = () => {}
-      const oneHasEnded = new Promise<void>((resolve) => {
-        endOne = resolve
+      let markFinished = () => {}
+      const firstFinished = new Promise<void>((resolve) => {
+        markFinished = resolve
       })
       const failures: unknown[] = []
-      const lockBoth = async (by: TikvClient, first: string, second: string) => {
-        await by.txn(
+      const lockBoth = async (runner: TikvClient, first: string, second: string) => {
+        await runner.txn(
           async (txn) => {
             // Otherwise the aborted transaction could reacquire its first lock before the other one gets it, causing
             // another deadlock.
-            if (++runCount > 2) await oneHasEnded
+            if (++runCount > 2) await firstFinished
             await txn.lock([first])
-            if (++arrivedCount === 2) meet()
-            await bothHaveOne
+            if (++arrivedCount === 2) markBothLocked()
+            await bothHoldFirstLock
             const values = txn.lock([second], { lockWaitTimeoutMs: 30_000 })
             values.catch((error) => failures.push(error))
             txn.put('seen', `${textOf(await txn.getForUpdate('seen')) ?? ''}${(await values).length}`)
           },
           { mode },
         )
-        endOne()
+        markFinished()
       }
-      const ends = await Promise.allSettled([lockBoth(client, 'a', 'b'), lockBoth(other, 'b', 'a')])
-      expect(ends.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled'])
+      const outcomes = await Promise.allSettled([lockBoth(client, 'a', 'b'), lockBoth(other, 'b', 'a')])
+      expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled'])
       expect(textOf(await (await client.snapshot()).get('seen'))).toBe('11')
       expect(failures.length).toBe(1)
       expect(failures[0]).toBeInstanceOf(DeadlockError)
@@ -369,14 +369,14 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         const txn = await client.begin({ mode })
         if (locksFirst) await txn.lock(['a'])
         txn.put('k', `${textOf(await txn.get('k'))}+1`)
-        await other.txn((writing) => writing.put('k', '2'))
-        expect(await failure(txn.commit())).toBeInstanceOf(WriteConflictError)
+        await other.txn((writer) => writer.put('k', '2'))
+        expect(await rejectionOf(txn.commit())).toBeInstanceOf(WriteConflictError)
         expect(txn.state).toBe('rolled-back')
         // Nothing stays locked.
         await other.txn((next) => next.lock(['a', 'k'], { lockWaitTimeoutMs: 5000 }), { mode })
       }
-      const increment = (by: TikvClient) =>
-        by.txn(async (txn) => txn.put('count', String(Number(textOf(await txn.get('count')) ?? 0) + 1)), { mode })
+      const increment = (runner: TikvClient) =>
+        runner.txn(async (txn) => txn.put('count', String(Number(textOf(await txn.get('count')) ?? 0) + 1)), { mode })
       await Promise.all(Array.from({ length: 10 }, (_, index) => increment(index % 2 === 0 ? client : other)))
       expect(textOf(await (await client.snapshot()).get('count'))).toBe('10')
     })
@@ -384,7 +384,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     test('insert only keys that do not exist', async (client) => {
       await client.txn((txn) => txn.put('k', 'v'))
       const insert = (lockedBefore: string[], lockedAfter: string[], isDeletedAgain = false) =>
-        failure(
+        rejectionOf(
           client.txn(
             async (txn) => {
               await txn.lock(lockedBefore)
@@ -428,15 +428,15 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       await using holder = await client.begin({ mode })
       await holder.lock(['k'])
       const waiting = await other.begin({ mode })
-      const running = failure(waiting.lock(['a', 'k']))
+      const running = rejectionOf(waiting.lock(['a', 'k']))
       await waiting.rollback()
       expect(await running).toBeInstanceOf(CallAbortedError)
-      expect(await failure(waiting.lock(['a']))).toBeInstanceOf(TransactionFinishedError)
-      await using impatient = await other.begin({ mode })
+      expect(await rejectionOf(waiting.lock(['a']))).toBeInstanceOf(TransactionFinishedError)
+      await using cancelled = await other.begin({ mode })
       const signal = AbortSignal.abort(new Error('not any more'))
-      expect(await failure(impatient.getForUpdate('k', { signal }))).toBeInstanceOf(CallAbortedError)
-      impatient.put('a', 'v')
-      await impatient.commit()
+      expect(await rejectionOf(cancelled.getForUpdate('k', { signal }))).toBeInstanceOf(CallAbortedError)
+      cancelled.put('a', 'v')
+      await cancelled.commit()
     })
   })
 
@@ -500,19 +500,19 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       const snapshot = await client.snapshot()
       for (const options of [{ pageSize: 0 }, { pageSize: 1.5 }, { limit: -1 }]) {
         const scan = async () => snapshot.scan({}, options)
-        expect(await failure(scan())).toBeInstanceOf(InvalidArgumentError)
+        expect(await rejectionOf(scan())).toBeInstanceOf(InvalidArgumentError)
       }
     })
   })
 
   describe('transactions: the client', () => {
     test('aborts when the signal is aborted', async (client) => {
-      const given = AbortSignal.abort(new Error('not any more'))
-      expect(await failure(client.begin({ signal: given }))).toBeInstanceOf(CallAbortedError)
+      const abortedSignal = AbortSignal.abort(new Error('not any more'))
+      expect(await rejectionOf(client.begin({ signal: abortedSignal }))).toBeInstanceOf(CallAbortedError)
       const txn = await client.begin()
       txn.put('k', 'v')
-      expect(await failure(txn.get('other', { signal: given }))).toBeInstanceOf(CallAbortedError)
-      expect(await failure(txn.commit({ signal: given }))).toBeInstanceOf(CallAbortedError)
+      expect(await rejectionOf(txn.get('other', { signal: abortedSignal }))).toBeInstanceOf(CallAbortedError)
+      expect(await rejectionOf(txn.commit({ signal: abortedSignal }))).toBeInstanceOf(CallAbortedError)
       expect(txn.state).toBe('rolled-back')
       expect(await (await client.snapshot()).get('k')).toBe(undefined)
     })
@@ -527,7 +527,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       const snapshot = await client.snapshot()
       await client.close()
       for (const call of [client.begin(), client.timestamp(), snapshot.get('k'), client.txn(() => {})]) {
-        expect(await failure(call)).toBeInstanceOf(ClosedError)
+        expect(await rejectionOf(call)).toBeInstanceOf(ClosedError)
       }
     })
   })
@@ -547,7 +547,7 @@ async function collect(pairs: AsyncIterable<KeyValue>): Promise<KeyValue[]> {
   return found
 }
 
-async function failure(call: Promise<unknown>): Promise<unknown> {
+async function rejectionOf(call: Promise<unknown>): Promise<unknown> {
   try {
     await call
   } catch (error) {

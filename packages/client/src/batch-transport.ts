@@ -81,7 +81,7 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
   const connections = new Map<string, BatchConnection>()
   let isClosed = false
 
-  function connectionOf(address: string): BatchConnection {
+  function getConnection(address: string): BatchConnection {
     let connection = connections.get(address)
     if (connection === undefined) {
       connection = new BatchConnection({ ...deps, direct, batchRequests }, options, address)
@@ -102,7 +102,7 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
     ): MaybePromise<Res> {
       if (isClosed) throw new ClosedError('client')
       if (command.batchName === undefined) return direct.send(address, command, request, signal)
-      return connectionOf(address).send(
+      return getConnection(address).send(
         command as TransportCommand<unknown, unknown>,
         request,
         signal,
@@ -144,7 +144,7 @@ class BatchConnection {
   /** True while the transport's buffer is full. */
   #isBlocked = false
   #isFlushing = false
-  #waiting: Entry[] = []
+  #queue: Entry[] = []
   readonly #inFlight = new Map<number, Entry>()
   #nextId = 1
   #timer: Timer | undefined
@@ -163,31 +163,31 @@ class BatchConnection {
   ): MaybePromise<unknown> {
     const now = this.#deps.clock.now()
     const hasNoStream = this.#stream === undefined && now < this.#reopenAt
-    if (hasNoStream || this.#waiting.length >= this.#options.maxQueueSize) {
+    if (hasNoStream || this.#queue.length >= this.#options.maxQueueSize) {
       return this.#deps.direct.send(this.#address, command, request, signal)
     }
     return new Promise((resolve, reject) => {
       const deadline = now + command.timeoutMs
       const entry: Entry = { command, request, signal, deadline, resolve, reject, onAbort: undefined, id: 0 }
-      if (signal !== undefined) this.#watch(entry, signal)
-      this.#waiting.push(entry)
+      if (signal !== undefined) this.#addAbortListener(entry, signal)
+      this.#queue.push(entry)
       this.#armTimer(deadline, now)
       this.#scheduleFlush()
     })
   }
 
   close(): void {
-    const [sent, waiting] = [[...this.#inFlight.values()], this.#waiting]
+    const [sent, queue] = [[...this.#inFlight.values()], this.#queue]
     this.#inFlight.clear()
-    this.#waiting = []
+    this.#queue = []
     this.#stopTimer()
     this.#stream?.cancel()
     this.#stream = undefined
     for (const entry of sent) this.#fail(entry, new RpcStatusError(rpcStatus.cancelled, 'the client was closed'))
-    for (const entry of waiting) this.#fail(entry, new ClosedError('client'))
+    for (const entry of queue) this.#fail(entry, new ClosedError('client'))
   }
 
-  #watch(entry: Entry, signal: AbortSignal): void {
+  #addAbortListener(entry: Entry, signal: AbortSignal): void {
     entry.onAbort = () => {
       this.#abandon(entry)
       if (this.#isIdle()) this.#stopTimer()
@@ -199,7 +199,7 @@ class BatchConnection {
   #abandon(entry: Entry, status: 'cancelled' | 'deadlineExceeded' = 'cancelled'): void {
     const error = new RpcStatusError(rpcStatus[status], `no response from ${this.#address}`)
     if (entry.id === 0) {
-      this.#waiting.splice(this.#waiting.indexOf(entry), 1)
+      this.#queue.splice(this.#queue.indexOf(entry), 1)
       this.#fail(entry, new NotSentError(error))
     } else {
       // A late response is ignored.
@@ -215,7 +215,7 @@ class BatchConnection {
    * share a message. With 64 concurrent callers, this batching gives five times as many gets per CPU second.
    */
   #scheduleFlush(): void {
-    if (this.#isFlushing || this.#waiting.length === 0) return
+    if (this.#isFlushing || this.#queue.length === 0) return
     this.#isFlushing = true
     const schedule = this.#inFlight.size === 0 ? queueMicrotask : afterPendingEvents
     schedule(() => {
@@ -225,14 +225,14 @@ class BatchConnection {
   }
 
   #flush(): void {
-    while (this.#waiting.length > 0 && !this.#isBlocked) {
+    while (this.#queue.length > 0 && !this.#isBlocked) {
       const capacity = this.#options.maxInFlight - this.#inFlight.size
-      const count = Math.min(capacity, this.#waiting.length, this.#options.maxBatchSize)
+      const count = Math.min(capacity, this.#queue.length, this.#options.maxBatchSize)
       if (count <= 0) return
       const stream = this.#stream ?? this.#open()
       if (stream === undefined) return
-      const entries = this.#waiting.length === count ? this.#waiting : this.#waiting.slice(0, count)
-      this.#waiting = this.#waiting.length === count ? [] : this.#waiting.slice(count)
+      const entries = this.#queue.length === count ? this.#queue : this.#queue.slice(0, count)
+      this.#queue = this.#queue.length === count ? [] : this.#queue.slice(count)
       this.#write(stream, entries)
     }
   }
@@ -258,8 +258,8 @@ class BatchConnection {
     try {
       stream = this.#deps.rpc.stream(this.#address, tikvMethods.batchCommands)
     } catch (error) {
-      const entries = this.#waiting
-      this.#waiting = []
+      const entries = this.#queue
+      this.#queue = []
       for (const entry of entries) this.#fail(entry, error as Error)
       this.#stopTimer()
       return undefined
@@ -294,7 +294,7 @@ class BatchConnection {
   }
 
   #complete(entry: Entry, { cmd }: BatchCommandsResponse_Response): void {
-    this.#unwatch(entry)
+    this.#removeAbortListener(entry)
     if (cmd?.case === entry.command.batchName) entry.resolve(cmd!.value)
     // A server that does not know the command sends an empty response.
     else
@@ -314,9 +314,9 @@ class BatchConnection {
     this.#isBlocked = false
     this.#reopenAt = clock.now() + Math.min(maxReconnectDelayMs, minReconnectDelayMs * 2 ** this.#failureCount)
     this.#failureCount++
-    const [sent, waiting] = [[...this.#inFlight.values()], this.#waiting]
+    const [sent, queue] = [[...this.#inFlight.values()], this.#queue]
     this.#inFlight.clear()
-    this.#waiting = []
+    this.#queue = []
     this.#stopTimer()
     const reason = cause === undefined ? 'the server ended it' : cause.message
     for (const entry of sent) {
@@ -328,11 +328,11 @@ class BatchConnection {
           new RpcStatusError(rpcStatus.unavailable, `the stream to ${this.#address} ended: ${reason}`, { cause }),
         )
     }
-    for (const entry of waiting) this.#sendDirectly(entry)
+    for (const entry of queue) this.#sendDirectly(entry)
   }
 
   #sendDirectly(entry: Entry): void {
-    this.#unwatch(entry)
+    this.#removeAbortListener(entry)
     try {
       entry.resolve(this.#deps.direct.send(this.#address, entry.command, entry.request, entry.signal))
     } catch (error) {
@@ -341,16 +341,16 @@ class BatchConnection {
   }
 
   #fail(entry: Entry, error: Error): void {
-    this.#unwatch(entry)
+    this.#removeAbortListener(entry)
     entry.reject(error)
   }
 
-  #unwatch(entry: Entry): void {
+  #removeAbortListener(entry: Entry): void {
     if (entry.onAbort !== undefined) entry.signal?.removeEventListener('abort', entry.onAbort)
   }
 
   #isIdle(): boolean {
-    return this.#inFlight.size === 0 && this.#waiting.length === 0
+    return this.#inFlight.size === 0 && this.#queue.length === 0
   }
 
   /** All commands share one timer, which fires no later than the earliest deadline. */
@@ -371,7 +371,7 @@ class BatchConnection {
     this.#stopTimer()
     const now = this.#deps.clock.now()
     let earliest = Number.POSITIVE_INFINITY
-    for (const entry of [...this.#inFlight.values(), ...this.#waiting]) {
+    for (const entry of [...this.#inFlight.values(), ...this.#queue]) {
       if (entry.deadline <= now) this.#abandon(entry, 'deadlineExceeded')
       else earliest = Math.min(earliest, entry.deadline)
     }

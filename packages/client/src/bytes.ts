@@ -17,15 +17,18 @@ const byteArray = is.satisfying(
   (value) => ArrayBuffer.isView(value) && is.bytes(value) === undefined,
 )
 // UTF-8 encodes every lone surrogate as U+FFFD, so different strings would be the same key.
-const loneSurrogate = {
+const loneSurrogateViolation = {
   path: '',
   reason: 'contains a lone surrogate, which UTF-8 cannot encode; pass binary data as a Uint8Array',
 }
-const detached = { path: '', reason: 'is a view of a detached ArrayBuffer; copy the bytes before transferring it' }
+const detachedViolation = {
+  path: '',
+  reason: 'is a view of a detached ArrayBuffer; copy the bytes before transferring it',
+}
 
 export const validBytes: Check = (value) => {
-  if (typeof value === 'string') return value.isWellFormed() ? undefined : loneSurrogate
-  return byteArray(value) ?? (isDetached(value as Uint8Array) ? detached : undefined)
+  if (typeof value === 'string') return value.isWellFormed() ? undefined : loneSurrogateViolation
+  return byteArray(value) ?? (isDetached(value as Uint8Array) ? detachedViolation : undefined)
 }
 
 const validKeys = is.arrayOf(validBytes)
@@ -87,9 +90,9 @@ export class ByteSlab {
   #copyString(text: string): Uint8Array {
     if (text === '') return emptyBytes
     // UTF-8 needs at most three bytes per UTF-16 code unit.
-    const longest = text.length * 3
-    if (longest >= minUnpooledBytes) return this.#encoder.encode(text)
-    const start = this.#reserve(longest)
+    const maxLength = text.length * 3
+    if (maxLength >= minUnpooledBytes) return this.#encoder.encode(text)
+    const start = this.#reserve(maxLength)
     const { written } = this.#encoder.encodeInto(text, this.#slab.subarray(start))
     this.#used = start + written
     return this.#slab.subarray(start, start + written)

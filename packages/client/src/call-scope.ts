@@ -76,7 +76,7 @@ export class CallScopes {
 }
 
 /** The backoffs of one call so far. Created lazily, because most calls never back off. */
-interface Waits {
+interface BackoffState {
   usedMs: number
   readonly counts: Map<BackoffKind, number>
   readonly history: BackoffStep[]
@@ -88,20 +88,20 @@ class Call implements CallScope {
   readonly #scopes: CallScopes
   readonly #maxBackoffMs: number
   readonly #parent: Call | undefined
-  #waits: Waits | undefined
+  #state: BackoffState | undefined
 
   constructor(
     scopes: CallScopes,
     maxBackoffMs: number,
     signal: AbortSignal | undefined,
     parent: Call | undefined,
-    waits: Waits | undefined,
+    state: BackoffState | undefined,
   ) {
     this.#scopes = scopes
     this.#parent = parent
     this.#maxBackoffMs = maxBackoffMs
     this.signal = signal
-    this.#waits = waits
+    this.#state = state
   }
 
   get telemetry(): Telemetry {
@@ -118,28 +118,28 @@ class Call implements CallScope {
   }
 
   fork(): CallScope {
-    const waits = this.#waits
-    const copy = waits && { usedMs: waits.usedMs, counts: new Map(waits.counts), history: [...waits.history] }
+    const state = this.#state
+    const copy = state && { usedMs: state.usedMs, counts: new Map(state.counts), history: [...state.history] }
     return new Call(this.#scopes, this.#maxBackoffMs, this.signal, this, copy)
   }
 
   withinBudget<T>(response: Promise<T>): Promise<T> {
     const { clock } = this.#scopes.deps
     const { signal } = this
-    const waits = this.#openWaits()
+    const state = this.#getBackoffState()
     const startedAt = clock.now()
     return new Promise((resolve, reject) => {
       const cleanUp = () => {
         timer.cancel()
         signal?.removeEventListener('abort', abort)
-        waits.usedMs += clock.now() - startedAt
+        state.usedMs += clock.now() - startedAt
       }
       const fail = (error: unknown) => {
         cleanUp()
         reject(error)
       }
       const abort = () => fail(new CallAbortedError(signal?.reason))
-      const timer = clock.after(Math.max(0, this.#maxBackoffMs - waits.usedMs), () => fail(new CallTimeoutError()))
+      const timer = clock.after(Math.max(0, this.#maxBackoffMs - state.usedMs), () => fail(new CallTimeoutError()))
       signal?.addEventListener('abort', abort)
       if (signal?.aborted) abort()
       response.then((value) => {
@@ -151,28 +151,28 @@ class Call implements CallScope {
 
   async backoff(kind: BackoffKind, cause: Error, retryAfterMs = 0): Promise<void> {
     this.throwIfAborted()
-    const waits = this.#openWaits()
-    const leftMs = this.#maxBackoffMs - waits.usedMs
-    if (leftMs <= 0 || leftMs < retryAfterMs) {
-      throw new BackoffExhaustedError(this.#maxBackoffMs, waits.counts, waits.history, cause, retryAfterMs)
+    const state = this.#getBackoffState()
+    const remainingMs = this.#maxBackoffMs - state.usedMs
+    if (remainingMs <= 0 || remainingMs < retryAfterMs) {
+      throw new BackoffExhaustedError(this.#maxBackoffMs, state.counts, state.history, cause, retryAfterMs)
     }
-    const count = waits.counts.get(kind) ?? 0
+    const count = state.counts.get(kind) ?? 0
     const { random } = this.#scopes.deps
-    const wantedMs =
+    const desiredMs =
       retryAfterMs > 0 ? requestedBackoffMs(retryAfterMs, random) : backoffMs(backoffCurves[kind], count, random)
-    const waitMs = Math.min(leftMs, wantedMs)
-    waits.usedMs += waitMs
-    waits.counts.set(kind, count + 1)
-    waits.history.push({ kind, waitMs, cause })
-    if (waits.history.length > maxHistory) waits.history.shift()
+    const waitMs = Math.min(remainingMs, desiredMs)
+    state.usedMs += waitMs
+    state.counts.set(kind, count + 1)
+    state.history.push({ kind, waitMs, cause })
+    if (state.history.length > maxHistory) state.history.shift()
     this.#scopes.backoffSeconds.observe(waitMs / 1000, kind)
     await this.#wait(waitMs)
     this.throwIfAborted()
   }
 
-  #openWaits(): Waits {
-    this.#waits ??= { usedMs: 0, counts: new Map(), history: [] }
-    return this.#waits
+  #getBackoffState(): BackoffState {
+    this.#state ??= { usedMs: 0, counts: new Map(), history: [] }
+    return this.#state
   }
 
   /** Resolves after `waitMs`, or as soon as the signal is aborted. */

@@ -1,7 +1,7 @@
 import {
   type Clock,
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   is,
   type KeyspaceInfo,
   type PlacementDriver,
@@ -15,6 +15,7 @@ import {
 import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
 import type { Bytes, KeyRangeInput } from './bytes.ts'
+import { CallRunner } from './call-runner.ts'
 import { CallScopes } from './call-scope.ts'
 import type { Changes, ChangesOptions } from './changes/change.ts'
 import { ChangesClient } from './changes/changes-client.ts'
@@ -28,7 +29,7 @@ import { defaultRegionCacheOptions, type RegionCacheOptions } from './region-cac
 import { RegionDispatcher } from './region-dispatcher.ts'
 import type { ContextDefaults } from './region-route.ts'
 import type { KeyVersions } from './txn/key-versions.ts'
-import type { ResolveLocksOptions, ResolveLocksResult } from './txn/lock-sweep.ts'
+import type { ResolveLocksOptions, ResolveLocksResult } from './txn/scan-and-resolve-locks.ts'
 import type { Snapshot } from './txn/snapshot.ts'
 import {
   validResolveLocksOptions,
@@ -46,7 +47,6 @@ import {
   type TxnClientOptions,
 } from './txn/txn-client.ts'
 import { type TxnCallOptions, validCallOptions } from './txn/txn-env.ts'
-import { UserCalls } from './user-calls.ts'
 
 export interface ClientDeps {
   /** Carries the calls to stores. Owned by the caller: closing the client leaves it open. */
@@ -170,10 +170,10 @@ export interface TikvClient extends AsyncDisposable {
 }
 
 /** Creates a client. It does not connect or send any request until the first call. @throws InvalidArgumentError */
-export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...surplus: []): TikvClient {
+export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...extraArgs: []): TikvClient {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
-  checkNoSurplus(2, surplus)
+  checkNoExtraArguments(2, extraArgs)
   const { rpc, telemetry } = deps
   const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
@@ -183,10 +183,10 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
     { ...deps, transport },
     {
       cache: withDefaults(defaultRegionCacheOptions, options.regionCache),
-      context: contextOf(options),
+      context: contextDefaults(options),
     },
   )
-  const calls = new UserCalls(
+  const calls = new CallRunner(
     { ...deps, scopes },
     { name: 'tikv_client_rawkv_cmd_seconds', help: 'End-to-end latency of raw API calls.' },
   )
@@ -211,40 +211,40 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
   }
   return {
     raw: new RawClient({ requests: regionsFor('raw'), calls, telemetry, sharesMessages }, options.raw),
-    async txn(work, options, ...surplus) {
+    async txn(work, options, ...extraArgs) {
       checkArgument('work', work, validWork)
       checkArgument('options', options, validRunOptions)
-      checkNoSurplus(2, surplus)
+      checkNoExtraArguments(2, extraArgs)
       return await txn.run(work, { ...options })
     },
-    async begin(options, ...surplus) {
+    async begin(options, ...extraArgs) {
       checkArgument('options', options, validRunOptions)
-      checkNoSurplus(1, surplus)
+      checkNoExtraArguments(1, extraArgs)
       return await txn.begin(options)
     },
-    async snapshot(options, ...surplus) {
+    async snapshot(options, ...extraArgs) {
       checkArgument('options', options, validSnapshotOptions)
-      checkNoSurplus(1, surplus)
+      checkNoExtraArguments(1, extraArgs)
       return await txn.snapshot(options)
     },
-    async versions(key, options, ...surplus) {
+    async versions(key, options, ...extraArgs) {
       checkArgument('options', options, validCallOptions)
-      checkNoSurplus(2, surplus)
+      checkNoExtraArguments(2, extraArgs)
       return await txn.versions(key, options)
     },
-    changes(options, ...surplus) {
-      checkNoSurplus(1, surplus)
+    changes(options, ...extraArgs) {
+      checkNoExtraArguments(1, extraArgs)
       return changes.changes(options)
     },
-    async timestamp(options, ...surplus) {
+    async timestamp(options, ...extraArgs) {
       checkArgument('options', options, validCallOptions)
-      checkNoSurplus(1, surplus)
+      checkNoExtraArguments(1, extraArgs)
       return await txn.timestamp(options)
     },
-    async resolveLocksBefore(safePoint, range, options, ...surplus) {
+    async resolveLocksBefore(safePoint, range, options, ...extraArgs) {
       checkArgument('safePoint', safePoint, is.uint64)
       checkArgument('options', options, validResolveLocksOptions)
-      checkNoSurplus(3, surplus)
+      checkNoExtraArguments(3, extraArgs)
       return await txn.resolveLocksBefore(safePoint, range, { ...options })
     },
     close,
@@ -252,7 +252,7 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...s
   }
 }
 
-function contextOf({ requestSource = '', keyspace }: ClientOptions): ContextDefaults {
+function contextDefaults({ requestSource = '', keyspace }: ClientOptions): ContextDefaults {
   if (keyspace === undefined) return { requestSource }
   return {
     requestSource,

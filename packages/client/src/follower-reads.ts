@@ -17,7 +17,7 @@ export type ReadFrom = 'leader' | 'follower'
 export const validReadFrom = is.oneOf('leader', 'follower')
 
 /** Returns the request context for a raw read, or `undefined` for the defaults. */
-export function contextFor(readFrom: ReadFrom | undefined): Context | undefined {
+export function rawReadContext(readFrom: ReadFrom | undefined): Context | undefined {
   return readFrom === 'follower' ? Context.create({ replicaRead: true }) : undefined
 }
 
@@ -43,7 +43,7 @@ export class FollowerReads {
    * Sends the read to one random follower. Returns `undefined` if the region has no follower or the chosen follower
    * cannot serve the read.
    */
-  async try<Req extends RegionRequest, Res extends RegionResponse>(
+  async tryRead<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
@@ -74,7 +74,7 @@ export class FollowerReads {
 }
 
 /** True for a read that a follower should serve. */
-export function isForFollower({ context }: RegionRequest): boolean {
+export function isFollowerRead({ context }: RegionRequest): boolean {
   return context !== undefined && (context.replicaRead || context.staleRead)
 }
 

@@ -8,7 +8,7 @@
  */
 import {
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   InvalidArgumentError,
   is,
   type KeyspaceInfo,
@@ -48,9 +48,9 @@ const validOptions = is.options<ConnectOptions>({
  * connection), KeyspaceNotFoundError,
  * KeyspaceNotEnabledError. No connection is left open on failure.
  */
-export async function connect(options: ConnectOptions, ...surplus: []): Promise<TikvClient> {
+export async function connect(options: ConnectOptions, ...extraArgs: []): Promise<TikvClient> {
   checkArgument('options', options, validOptions)
-  checkNoSurplus(1, surplus)
+  checkNoExtraArguments(1, extraArgs)
   checkArgument('options.pd', options?.pd, validEndpoints)
   const { pd, grpc, keyspace: keyspaceName, telemetry = noTelemetry(), ...clientOptions } = options
   checkEndpoints(pd, grpc?.security !== undefined)

@@ -10,7 +10,7 @@ const maxPageBytes = 16 * 1024 * 1024
  * Factor by which a rejected page shrinks before it is retried. It is large because a store reads the whole page before
  * rejecting it, so going from thousands of pairs to one must take only a few retries.
  */
-const divisor = 8
+const shrinkFactor = 8
 
 /**
  * Adapts the number of pairs that a scan requests per page. Requests are limited by pair count but responses by bytes,
@@ -43,7 +43,7 @@ export class PageSize {
    */
   shrinkOnError(error: unknown, requestedCount: number): boolean {
     if (requestedCount <= 1 || !mayBeTooLarge(error)) return false
-    this.#count = Math.ceil(requestedCount / divisor)
+    this.#count = Math.ceil(requestedCount / shrinkFactor)
     return true
   }
 }
@@ -52,9 +52,9 @@ export class PageSize {
  * Splits a request whose response may have been too large. Returns `undefined` if the error has another cause or the
  * request has only one key.
  */
-export function smallerRequests<T>(error: unknown, keys: readonly T[]): readonly (readonly T[])[] | undefined {
+export function splitOversizedRequest<T>(error: unknown, keys: readonly T[]): readonly (readonly T[])[] | undefined {
   if (keys.length <= 1 || !mayBeTooLarge(error)) return undefined
-  const count = Math.ceil(keys.length / divisor)
+  const count = Math.ceil(keys.length / shrinkFactor)
   return Array.from({ length: Math.ceil(keys.length / count) }, (_, part) =>
     keys.slice(part * count, (part + 1) * count),
   )

@@ -19,7 +19,7 @@ const pageSize = is.integer(1, maxScanPageSize)
 const call = { signal: is.abortSignal, columnFamily: is.string }
 const read = { ...call, readFrom: validReadFrom }
 const write = { ...call, atomic: is.boolean }
-const scan = { ...read, pageSize: pageSize, keyOnly: is.boolean }
+const scan = { ...read, pageSize, keyOnly: is.boolean }
 
 /** Checks for the options of raw calls. */
 export const validOptions = {

@@ -2,7 +2,7 @@ import {
   type Check,
   chain,
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   equalBytes,
   type Histogram,
   type KeyRange,
@@ -14,10 +14,11 @@ import {
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { ByteSlab, type Bytes, type KeyRangeInput, toByteRange, validKeyRange } from './bytes.ts'
+import type { CallKind, CallRunner } from './call-runner.ts'
 import type { CallScope } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
-import { contextFor } from './follower-reads.ts'
-import { PageSize, smallerRequests } from './page-size.ts'
+import { rawReadContext } from './follower-reads.ts'
+import { PageSize, splitOversizedRequest } from './page-size.ts'
 import { rangeToDelete, validCount, validOptions, validPairs, validRanges, validSwap } from './raw-arguments.ts'
 import { type RawChunk, runBounded, splitIntoChunks } from './raw-batches.ts'
 import {
@@ -38,11 +39,10 @@ import {
 import { RawRanges, type RawScan } from './raw-ranges.ts'
 import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
-import type { CallKind, UserCalls } from './user-calls.ts'
 
 export interface RawClientDeps {
   readonly requests: RegionRequests
-  readonly calls: UserCalls
+  readonly calls: CallRunner
   readonly telemetry: Telemetry
   /** True if the server is in this process and its messages reference its own buffers, so results must be copied. */
   readonly sharesMessages: boolean
@@ -73,9 +73,9 @@ const kinds = {
 /** The default for `options`. Most calls pass none, which lets them skip validation. */
 const noOptions = {}
 
-function checkOptions(kind: RawCallKind, options: unknown, surplus: []): void {
+function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void {
   if (options !== noOptions) checkArgument('options', options, kind.options)
-  checkNoSurplus(kind.arity, surplus)
+  checkNoExtraArguments(kind.arity, extraArgs)
 }
 
 /**
@@ -133,10 +133,10 @@ export class RawClient {
   }
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  get(key: Bytes, options: RawReadOptions = noOptions, ...surplus: []): Promise<Uint8Array | undefined> {
-    return this.#run(kinds.get, options, surplus, (scope) => {
+  get(key: Bytes, options: RawReadOptions = noOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
+    return this.#run(kinds.get, options, extraArgs, (scope) => {
       const keyBytes = this.#callBytes.copyArgument('key', key)
-      const request = { context: contextFor(options.readFrom), key: keyBytes, cf: this.#cf(options) }
+      const request = { context: rawReadContext(options.readFrom), key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#get, keyBytes, request), (response) => {
         throwIfServerError(kinds.get, response)
         return response.notFound ? undefined : this.#toOwned(response.value)
@@ -145,8 +145,8 @@ export class RawClient {
   }
 
   /** Sets `key` to `value`, optionally with a TTL. */
-  put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...surplus: []): Promise<void> {
-    return this.#run(kinds.put, options, surplus, (scope) => {
+  put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...extraArgs: []): Promise<void> {
+    return this.#run(kinds.put, options, extraArgs, (scope) => {
       const keyBytes = this.#writtenBytes.copyArgument('key', key)
       const valueBytes = this.#writtenBytes.copyArgument('value', value)
       this.#keyValueBytes.observe(keyBytes.length, 'key')
@@ -166,8 +166,8 @@ export class RawClient {
   }
 
   /** Deletes `key`. A missing key is not an error. */
-  delete(key: Bytes, options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
-    return this.#run(kinds.delete, options, surplus, (scope) => {
+  delete(key: Bytes, options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
+    return this.#run(kinds.delete, options, extraArgs, (scope) => {
       const keyBytes = this.#writtenBytes.copyArgument('key', key)
       const request: kvrpcpb.RawDeleteRequest = {
         context: undefined,
@@ -188,29 +188,29 @@ export class RawClient {
   batchGet(
     keys: readonly Bytes[],
     options: RawReadOptions = noOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<(Uint8Array | undefined)[]> {
-    return this.#run(kinds.batchGet, options, surplus, async (scope) => {
+    return this.#run(kinds.batchGet, options, extraArgs, async (scope) => {
       const keyBytes = this.#callBytes.copyKeys(keys)
       const found = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
       const { readFrom } = options
-      const read = async (part: CallScope, { region, indexes }: RawChunk): Promise<unknown> => {
-        const context = contextFor(readFrom)
+      const read = async (childScope: CallScope, { region, indexes }: RawChunk): Promise<unknown> => {
+        const context = rawReadContext(readFrom)
         const request = { context, keys: indexes.map((index) => keyBytes[index]!), cf }
         try {
-          const response = await this.#deps.requests.callRegion(part, this.#batchGet, region, request)
-          if (response === 'moved') return 'moved'
+          const response = await this.#deps.requests.callRegion(childScope, this.#batchGet, region, request)
+          if (response === 'stale-route') return 'stale-route'
           const pairs = toOwnedPairs(kinds.batchGet, response.pairs, (bytes) => this.#toOwned(bytes))
           placePairs(pairs, keyBytes, indexes, found)
         } catch (error) {
-          const smaller = smallerRequests(error, indexes)
+          const smaller = splitOversizedRequest(error, indexes)
           if (smaller === undefined) throw error
-          for (const subset of smaller) await this.#inChunks(part, keyBytes, keyCountOnly, read, subset)
+          for (const subset of smaller) await this.#sendInChunks(childScope, keyBytes, keyCountOnly, read, subset)
         }
         return undefined
       }
-      await this.#inChunks(scope, keyBytes, keyCountOnly, read)
+      await this.#sendInChunks(scope, keyBytes, keyCountOnly, read)
       return found
     })
   }
@@ -219,8 +219,8 @@ export class RawClient {
    * Writes all pairs. Large batches and pairs in different regions are sent as several requests; each request is
    * atomic, but the call as a whole is not. If a key appears twice, either value may win.
    */
-  batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
-    return this.#run(kinds.batchPut, options, surplus, async (scope) => {
+  batchPut(pairs: readonly RawPair[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
+    return this.#run(kinds.batchPut, options, extraArgs, async (scope) => {
       checkArgument('pairs', pairs, validPairs)
       const copies = pairs.map(({ key, value }) => {
         const copy = kvrpcpb.KvPair.create({ key: this.#writtenBytes.copy(key), value: this.#writtenBytes.copy(value) })
@@ -232,7 +232,7 @@ export class RawClient {
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
       const keys = copies.map(({ key }) => key)
       const bytesOf = (index: number) => copies[index]!.key.length + copies[index]!.value.length
-      await this.#inChunks(scope, keys, bytesOf, async (part, { region, indexes }) => {
+      await this.#sendInChunks(scope, keys, bytesOf, async (childScope, { region, indexes }) => {
         const request: kvrpcpb.RawBatchPutRequest = {
           context: undefined,
           pairs: indexes.map((index) => copies[index]!),
@@ -243,22 +243,22 @@ export class RawClient {
           cf,
           forCas,
         }
-        const response = await this.#deps.requests.callRegion(part, this.#batchPut, region, request)
-        if (response !== 'moved') throwIfServerError(kinds.batchPut, response)
+        const response = await this.#deps.requests.callRegion(childScope, this.#batchPut, region, request)
+        if (response !== 'stale-route') throwIfServerError(kinds.batchPut, response)
         return response
       })
     })
   }
 
   /** Deletes all keys. Like `batchPut`, it may use several requests and is not atomic. */
-  batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...surplus: []): Promise<void> {
-    return this.#run(kinds.batchDelete, options, surplus, async (scope) => {
+  batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
+    return this.#run(kinds.batchDelete, options, extraArgs, async (scope) => {
       const keyBytes = this.#writtenBytes.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
-      await this.#inChunks(scope, keyBytes, keyCountOnly, async (part, { region, indexes }) => {
+      await this.#sendInChunks(scope, keyBytes, keyCountOnly, async (childScope, { region, indexes }) => {
         const request = { context: undefined, keys: indexes.map((index) => keyBytes[index]!), cf, forCas }
-        const response = await this.#deps.requests.callRegion(part, this.#batchDelete, region, request)
-        if (response !== 'moved') throwIfServerError(kinds.batchDelete, response)
+        const response = await this.#deps.requests.callRegion(childScope, this.#batchDelete, region, request)
+        if (response !== 'stale-route') throwIfServerError(kinds.batchDelete, response)
         return response
       })
     })
@@ -268,21 +268,21 @@ export class RawClient {
    * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
    * scan. Not a snapshot: it sees new writes to keys that it has not reached yet. Each page has its own backoff budget.
    */
-  scan(range: KeyRangeInput, options: RawScanOptions = noOptions, ...surplus: []): AsyncIterableIterator<KeyValue> {
+  scan(range: KeyRangeInput, options: RawScanOptions = noOptions, ...extraArgs: []): AsyncIterableIterator<KeyValue> {
     const bytes = toByteRange(this.#callBytes, range)
-    checkOptions(kinds.scan, options, surplus)
-    return this.#walk(kinds.scan, bytes, { ...options }, false)
+    checkOptions(kinds.scan, options, extraArgs)
+    return this.#scanPages(kinds.scan, bytes, { ...options }, false)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
   reverseScan(
     range: KeyRangeInput,
     options: RawScanOptions = noOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): AsyncIterableIterator<KeyValue> {
     const bytes = toByteRange(this.#callBytes, range)
-    checkOptions(kinds.reverseScan, options, surplus)
-    return this.#walk(kinds.reverseScan, bytes, { ...options }, true)
+    checkOptions(kinds.reverseScan, options, extraArgs)
+    return this.#scanPages(kinds.reverseScan, bytes, { ...options }, true)
   }
 
   /** Returns the first `limit` pairs of each range, in ascending key order. */
@@ -290,16 +290,16 @@ export class RawClient {
     ranges: readonly KeyRangeInput[],
     limit: number,
     options: Omit<RawScanOptions, 'limit'> = noOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<KeyValue[][]> {
-    return this.#run(kinds.batchScan, options, surplus, async (scope) => {
+    return this.#run(kinds.batchScan, options, extraArgs, async (scope) => {
       checkArgument('ranges', ranges, validRanges)
       checkArgument('limit', limit, validCount)
       const scanOptions = { ...options }
       const results: KeyValue[][] = ranges.map(() => [])
       const byteRanges = ranges.map((range, index) => toByteRange(this.#callBytes, range, `ranges[${index}]`))
       await runBounded([...byteRanges.entries()], this.#options.maxConcurrentRequests, async ([index, range]) => {
-        const scan = this.#scanOf(kinds.batchScan, scanOptions, false)
+        const scan = this.#createScan(kinds.batchScan, scanOptions, false)
         results[index] = await this.#ranges.scanUpTo(scope.fork(), range, scan, limit)
       })
       return results
@@ -312,10 +312,10 @@ export class RawClient {
    * @throws InvalidArgumentError if the range covers all keys and `allowAll` is not set, if `start` or `end` is present
    * but `undefined`, or if `start` is greater than `end`
    */
-  async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...surplus: []): Promise<void> {
+  async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...extraArgs: []): Promise<void> {
     // Checked before the options, so that the error for `deleteRange(start, end)` names the range.
     checkArgument('range', range, validKeyRange)
-    return this.#run(kinds.deleteRange, options, surplus, (scope) =>
+    return this.#run(kinds.deleteRange, options, extraArgs, (scope) =>
       this.#ranges.deleteRange(
         scope,
         kinds.deleteRange,
@@ -329,9 +329,9 @@ export class RawClient {
   checksum(
     range: KeyRangeInput,
     options: Omit<RawCallOptions, 'columnFamily'> = noOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<RawChecksum> {
-    return this.#run(kinds.checksum, options, surplus, (scope) =>
+    return this.#run(kinds.checksum, options, extraArgs, (scope) =>
       this.#ranges.checksum(scope, kinds.checksum, toByteRange(this.#callBytes, range)),
     )
   }
@@ -347,9 +347,9 @@ export class RawClient {
     key: Bytes,
     swap: CompareAndSwap,
     options: RawPutOptions = noOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<CompareAndSwapResult> {
-    return this.#run(kinds.compareAndSwap, options, surplus, (scope) => {
+    return this.#run(kinds.compareAndSwap, options, extraArgs, (scope) => {
       const keyBytes = this.#writtenBytes.copyArgument('key', key)
       checkArgument('swap', swap, validSwap)
       const request = kvrpcpb.RawCASRequest.create({
@@ -372,8 +372,8 @@ export class RawClient {
   }
 
   /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
-  getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...surplus: []): Promise<number | undefined> {
-    return this.#run(kinds.getKeyTtl, options, surplus, (scope) => {
+  getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...extraArgs: []): Promise<number | undefined> {
+    return this.#run(kinds.getKeyTtl, options, extraArgs, (scope) => {
       const keyBytes = this.#callBytes.copyArgument('key', key)
       const request = { context: undefined, key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
@@ -386,38 +386,38 @@ export class RawClient {
   #run<T>(
     kind: RawCallKind,
     options: RawCallOptions,
-    surplus: [],
+    extraArgs: [],
     body: (scope: CallScope) => MaybePromise<T>,
   ): Promise<T> {
     try {
-      checkOptions(kind, options, surplus)
+      checkOptions(kind, options, extraArgs)
     } catch (error) {
       return Promise.reject(error)
     }
     return this.#deps.calls.run(kind, this.#options.maxBackoffMs, options.signal, body)
   }
 
-  async *#walk(
+  async *#scanPages(
     kind: CallKind,
     range: KeyRange,
     options: RawScanOptions,
     reverse: boolean,
   ): AsyncGenerator<KeyValue, undefined> {
-    const scan = this.#scanOf(kind, options, reverse)
+    const scan = this.#createScan(kind, options, reverse)
     let rest = range
-    let leftCount = options.limit ?? Number.POSITIVE_INFINITY
-    while (leftCount > 0) {
+    let remainingCount = options.limit ?? Number.POSITIVE_INFINITY
+    while (remainingCount > 0) {
       const page = await this.#deps.calls.run(kind, this.#options.maxBackoffMs, options.signal, (scope) =>
-        this.#ranges.page(scope, rest, scan, leftCount),
+        this.#ranges.readPage(scope, rest, scan, remainingCount),
       )
-      leftCount -= page.pairs.length
+      remainingCount -= page.pairs.length
       yield* page.pairs
       if (page.rest === undefined) return
       rest = page.rest
     }
   }
 
-  #scanOf(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
+  #createScan(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
     const pageSize = new PageSize(options.pageSize ?? this.#options.scanPageSize)
     const { keyOnly = false, readFrom } = options
     return { kind, cf: this.#cf(options), keyOnly, readFrom, reverse, pageSize }
@@ -427,7 +427,7 @@ export class RawClient {
    * Groups keys by region and sends the requests for each region. Keys whose region has changed in the meantime are
    * regrouped.
    */
-  async #inChunks(
+  async #sendInChunks(
     scope: CallScope,
     keys: readonly Uint8Array[],
     bytesOf: (index: number) => number,
@@ -442,9 +442,9 @@ export class RawClient {
     const groups = grouped.map(({ region, indexes }) => ({ region, indexes: indexes.map((at) => positions[at]!) }))
     const chunks = splitIntoChunks(groups, { maxCount: maxBatchKeys, maxBytes: maxBatchBytes }, bytesOf)
     await runBounded(chunks, maxConcurrentRequests, async (chunk) => {
-      const part = chunks.length === 1 ? scope : scope.fork()
-      const outcome = await send(part, chunk)
-      if (outcome === 'moved') await this.#inChunks(part, keys, bytesOf, send, chunk.indexes)
+      const childScope = chunks.length === 1 ? scope : scope.fork()
+      const outcome = await send(childScope, chunk)
+      if (outcome === 'stale-route') await this.#sendInChunks(childScope, keys, bytesOf, send, chunk.indexes)
     })
   }
 

@@ -2,13 +2,13 @@ import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { keyAfter } from './bytes.ts'
+import type { CallKind } from './call-runner.ts'
 import type { CallScope } from './call-scope.ts'
-import { contextFor, type ReadFrom } from './follower-reads.ts'
+import { type ReadFrom, rawReadContext } from './follower-reads.ts'
 import type { PageSize } from './page-size.ts'
 import type { KeyValue, RawChecksum, RawClientOptions } from './raw-options.ts'
 import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
-import type { CallKind } from './user-calls.ts'
 
 export interface RawRangesDeps {
   readonly requests: RegionRequests
@@ -51,16 +51,21 @@ export class RawRanges {
   }
 
   /** Reads one page: at most `maxCount` pairs from the beginning of `range` (from its end, in reverse), all in one region. */
-  async page(scope: CallScope, range: KeyRange, scan: RawScan, maxCount = Number.POSITIVE_INFINITY): Promise<RawPage> {
+  async readPage(
+    scope: CallScope,
+    range: KeyRange,
+    scan: RawScan,
+    maxCount = Number.POSITIVE_INFINITY,
+  ): Promise<RawPage> {
     if (isEmpty(range)) return { pairs: [], rest: undefined }
     for (;;) {
       const region = await (scan.reverse
         ? this.#deps.requests.locateBefore(scope, range.end)
         : this.#deps.requests.locate(scope, range.start))
-      const { start, end } = within(region, range)
+      const { start, end } = clipToRegion(region, range)
       const limit = Math.min(scan.pageSize.count, maxCount)
       const request = kvrpcpb.RawScanRequest.create({
-        context: contextFor(scan.readFrom),
+        context: rawReadContext(scan.readFrom),
         // In a reverse scan the protocol's start is the upper bound.
         startKey: scan.reverse ? end : start,
         endKey: scan.reverse ? start : end,
@@ -71,10 +76,10 @@ export class RawRanges {
       })
       try {
         const response = await this.#deps.requests.callRegion(scope, this.#scan, region, request)
-        if (response === 'moved') continue
+        if (response === 'stale-route') continue
         const pairs = toOwnedPairs(scan.kind, response.kvs, this.#deps.toOwned)
         scan.pageSize.observe(pairs)
-        return { pairs, rest: restAfter(region, range, pairs, limit, scan.reverse) }
+        return { pairs, rest: remainingRange(region, range, pairs, limit, scan.reverse) }
       } catch (error) {
         if (!scan.pageSize.shrinkOnError(error, limit)) throw error
       }
@@ -86,7 +91,7 @@ export class RawRanges {
     const found: KeyValue[] = []
     let rest: KeyRange | undefined = range
     while (rest !== undefined && found.length < limit) {
-      const page: RawPage = await this.page(scope, rest, scan, limit - found.length)
+      const page: RawPage = await this.readPage(scope, rest, scan, limit - found.length)
       found.push(...page.pairs)
       rest = page.rest
     }
@@ -94,10 +99,10 @@ export class RawRanges {
   }
 
   async deleteRange(scope: CallScope, kind: CallKind, range: KeyRange, cf: string): Promise<void> {
-    await this.#walk(scope, range, async (region, { start: startKey, end: endKey }) => {
+    await this.#forEachRegion(scope, range, async (region, { start: startKey, end: endKey }) => {
       const request = kvrpcpb.RawDeleteRangeRequest.create({ startKey, endKey, cf })
       const response = await this.#deps.requests.callRegion(scope, this.#deleteRange, region, request)
-      if (response === 'moved') return 'moved'
+      if (response === 'stale-route') return 'stale-route'
       throwIfServerError(kind, response)
       return 'done'
     })
@@ -105,10 +110,10 @@ export class RawRanges {
 
   async checksum(scope: CallScope, kind: CallKind, range: KeyRange): Promise<RawChecksum> {
     let sum: RawChecksum = { crc64Xor: 0n, pairCount: 0, totalBytes: 0 }
-    await this.#walk(scope, range, async (region, { start: startKey, end: endKey }) => {
+    await this.#forEachRegion(scope, range, async (region, { start: startKey, end: endKey }) => {
       const request = kvrpcpb.RawChecksumRequest.create({ ranges: [{ startKey, endKey }] })
       const response = await this.#deps.requests.callRegion(scope, this.#checksum, region, request)
-      if (response === 'moved') return 'moved'
+      if (response === 'stale-route') return 'stale-route'
       throwIfServerError(kind, response)
       sum = {
         crc64Xor: sum.crc64Xor ^ response.checksum,
@@ -124,15 +129,15 @@ export class RawRanges {
    * Visits the regions of a range in order, each with its part of the range. A region whose route is stale is looked up
    * again.
    */
-  async #walk(
+  async #forEachRegion(
     scope: CallScope,
     range: KeyRange,
-    visit: (region: Region, part: KeyRange) => Promise<'done' | 'moved'>,
+    visit: (region: Region, part: KeyRange) => Promise<'done' | 'stale-route'>,
   ): Promise<void> {
     let rest: KeyRange | undefined = isEmpty(range) ? undefined : range
     while (rest !== undefined) {
       const region = await this.#deps.requests.locateWithPrefetch(scope, rest.start, rest.end)
-      if ((await visit(region, within(region, rest))) === 'done') rest = rangeAfter(region, rest)
+      if ((await visit(region, clipToRegion(region, rest))) === 'done') rest = rangeAfter(region, rest)
     }
   }
 }
@@ -143,7 +148,7 @@ function isEmpty({ start, end }: KeyRange): boolean {
 }
 
 /** Clips a range to the region. */
-function within(region: Region, { start, end }: KeyRange): KeyRange {
+function clipToRegion(region: Region, { start, end }: KeyRange): KeyRange {
   const endsInside = end.length > 0 && (region.endKey.length === 0 || compareBytes(end, region.endKey) <= 0)
   return {
     start: compareBytes(start, region.startKey) >= 0 ? start : region.startKey,
@@ -162,7 +167,7 @@ function rangeBefore(region: Region, range: KeyRange): KeyRange | undefined {
   return { start: range.start, end: region.startKey }
 }
 
-function restAfter(
+function remainingRange(
   region: Region,
   range: KeyRange,
   pairs: readonly KeyValue[],

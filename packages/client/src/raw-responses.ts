@@ -1,7 +1,7 @@
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import type { CallKind } from './call-runner.ts'
 import { serverError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
-import type { CallKind } from './user-calls.ts'
 
 /** @throws ServerError if the response contains an error message */
 export function throwIfServerError(kind: CallKind, response: { readonly error: string }): void {

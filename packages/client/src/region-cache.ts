@@ -111,7 +111,7 @@ export class RegionCache {
       scope.throwIfAborted()
       const cached = this.peek(key)
       if (cached !== undefined) return cached
-      const running = this.#loads.find((load) => this.#inOneGap(load.key, key))
+      const running = this.#loads.find((load) => this.#inSameGap(load.key, key))
       try {
         const route = await scope.withinBudget(running?.done ?? this.#fetch(key))
         // A region whose epoch is older than that of an overlapping cached region is not cached. This call can still
@@ -148,8 +148,8 @@ export class RegionCache {
   /** Caches a region unless a newer one is known. Returns the cached entry, or `route` itself if it was not cached. */
   insert(route: RegionRoute): RegionRoute {
     const known = this.#byId.get(route.id)
-    if (known !== undefined && isOlder(route, known)) return route
-    if (known !== undefined && isSame(route, known)) {
+    if (known !== undefined && hasOlderEpoch(route, known)) return route
+    if (known !== undefined && hasSameEpoch(route, known)) {
       // Keep the cached entry: its leader may come from a store's response, which is more current than PD's view.
       known.expiresAt = this.#expiry(this.#deps.clock.now())
       return known
@@ -217,7 +217,7 @@ export class RegionCache {
   }
 
   /** For two uncached keys: true if no cached region is between them, so that they may be in the same region. */
-  #inOneGap(left: Uint8Array, right: Uint8Array): boolean {
+  #inSameGap(left: Uint8Array, right: Uint8Array): boolean {
     return this.#indexAt(left) === this.#indexAt(right)
   }
 
@@ -255,10 +255,10 @@ function contains(region: Region, key: Uint8Array): boolean {
   return compareBytes(region.startKey, key) <= 0 && endsAfter(region, key)
 }
 
-function isSame(left: Region, right: Region): boolean {
+function hasSameEpoch(left: Region, right: Region): boolean {
   return left.epoch.version === right.epoch.version && left.epoch.confVer === right.epoch.confVer
 }
 
-function isOlder(region: Region, than: Region): boolean {
+function hasOlderEpoch(region: Region, than: Region): boolean {
   return region.epoch.version < than.epoch.version || region.epoch.confVer < than.epoch.confVer
 }

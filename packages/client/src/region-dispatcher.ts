@@ -18,17 +18,17 @@ import type * as errorpb from '@stratakv/proto/errorpb'
 import type { CallScope } from './call-scope.ts'
 import { type CommandTransport, NotSentError } from './command-transport.ts'
 import { CallRejectedError, markUndetermined, RouteUnknownError } from './errors.ts'
-import { FollowerReads, isForFollower, toLeaderRead } from './follower-reads.ts'
+import { FollowerReads, isFollowerRead, toLeaderRead } from './follower-reads.ts'
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts'
 import { classifyRegionError, toRegionRejectedError, toRetryableRegionError } from './region-error-policy.ts'
 import { RegionLookup } from './region-lookup.ts'
 import type {
   RegionCommand,
   RegionGroup,
-  RegionMoved,
   RegionRequest,
   RegionRequests,
   RegionResponse,
+  StaleRoute,
 } from './region-requests.ts'
 import { type ContextDefaults, RegionRoute } from './region-route.ts'
 import { StoreCache, type StoreEntry } from './store-cache.ts'
@@ -63,11 +63,11 @@ export const nonRetryableStatuses: ReadonlySet<RpcStatusCode> = new Set([
  */
 type Outcome<Res> = { readonly store: StoreEntry } & ({ readonly response: Res } | { readonly error: unknown })
 
-/** Where a request is retried: in the same region (`again`), or in the region that now holds its key (`moved`). */
-type Next = 'again' | 'moved'
+/** Where a request is retried: in the same region (`retry`), or in the region that now holds its key (`stale-route`). */
+type RetryTarget = 'retry' | 'stale-route'
 
 /** State of one request over all its attempts. */
-interface Attempts {
+interface RetryState {
   attemptCount: number
   /**
    * Number of NotLeader errors so far. Only the first is retried without backoff, because two peers may point at each
@@ -128,10 +128,10 @@ export class RegionDispatcher implements RegionRequests {
     request: Req,
   ): MaybePromise<Res> {
     scope.throwIfAborted()
-    if (isForFollower(request)) return this.#callKeyAtFollower(scope, command, key, request)
+    if (isFollowerRead(request)) return this.#callKeyOnFollower(scope, command, key, request)
     const route = this.#cache.peek(key)
     if (route?.store.address === undefined) return this.#callKeyWithRetry(scope, command, key, request, route)
-    return this.#try(scope, command, route, request, (outcome) =>
+    return this.#sendOnce(scope, command, route, request, (outcome) =>
       this.#callKeyWithRetry(scope, command, key, request, route, outcome),
     )
   }
@@ -141,14 +141,14 @@ export class RegionDispatcher implements RegionRequests {
     command: RegionCommand<Req, Res>,
     region: Region,
     request: Req,
-  ): MaybePromise<Res | RegionMoved> {
+  ): MaybePromise<Res | StaleRoute> {
     scope.throwIfAborted()
     assert(region instanceof RegionRoute, 'the region must come from locate or groupByRegion')
-    if (!region.isCurrent) return 'moved'
-    if (isForFollower(request)) return this.#callRegionAtFollower(scope, command, region, request)
-    const attempts = newAttempts()
+    if (!region.isCurrent) return 'stale-route'
+    if (isFollowerRead(request)) return this.#callRegionOnFollower(scope, command, region, request)
+    const attempts = newRetryState()
     if (region.store.address === undefined) return this.#callOneRegion(scope, command, region, request, attempts)
-    return this.#try<Req, Res, Res | RegionMoved>(scope, command, region, request, (outcome) =>
+    return this.#sendOnce<Req, Res, Res | StaleRoute>(scope, command, region, request, (outcome) =>
       this.#callOneRegion(scope, command, region, request, attempts, outcome),
     )
   }
@@ -169,28 +169,28 @@ export class RegionDispatcher implements RegionRequests {
     return this.#lookup.groupByRegion(scope, keys)
   }
 
-  async #callKeyAtFollower<Req extends RegionRequest, Res extends RegionResponse>(
+  async #callKeyOnFollower<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     key: Uint8Array,
     request: Req,
   ): Promise<Res> {
-    const found = await this.#followers.try(scope, command, await this.locate(scope, key), request)
+    const found = await this.#followers.tryRead(scope, command, await this.locate(scope, key), request)
     return found ?? this.callKey(scope, command, key, toLeaderRead(request))
   }
 
-  async #callRegionAtFollower<Req extends RegionRequest, Res extends RegionResponse>(
+  async #callRegionOnFollower<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
     request: Req,
-  ): Promise<Res | RegionMoved> {
-    const found = await this.#followers.try(scope, command, route, request)
+  ): Promise<Res | StaleRoute> {
+    const found = await this.#followers.tryRead(scope, command, route, request)
     return found ?? this.callRegion(scope, command, route, toLeaderRead(request))
   }
 
   /** Makes one attempt. A successful response is returned directly, and any other outcome is passed to `recover`. */
-  #try<Req extends RegionRequest, Res extends RegionResponse, End>(
+  #sendOnce<Req extends RegionRequest, Res extends RegionResponse, End>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
@@ -222,7 +222,7 @@ export class RegionDispatcher implements RegionRequests {
     firstRoute: RegionRoute | undefined,
     firstOutcome?: Outcome<Res>,
   ): Promise<Res> {
-    const attempts = newAttempts()
+    const attempts = newRetryState()
     let outcome = firstOutcome
     let route = firstRoute
     for (;;) {
@@ -237,7 +237,7 @@ export class RegionDispatcher implements RegionRequests {
         attempts.failedPeerCount = 0
       }
       const result = await this.#callOneRegion(scope, command, route, request, attempts, outcome)
-      if (result !== 'moved') return result
+      if (result !== 'stale-route') return result
       outcome = undefined
       route = undefined
     }
@@ -252,9 +252,9 @@ export class RegionDispatcher implements RegionRequests {
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
     request: Req,
-    attempts: Attempts,
+    attempts: RetryState,
     outcome?: Outcome<Res>,
-  ): Promise<Res | RegionMoved> {
+  ): Promise<Res | StaleRoute> {
     try {
       let last = outcome
       for (;;) {
@@ -265,13 +265,13 @@ export class RegionDispatcher implements RegionRequests {
             'response' in last
               ? await this.#onRegionError(scope, route, last.store, last.response.regionError!, attempts)
               : await this.#onSendError(scope, command, route, last.store, last.error, attempts)
-          if (next === 'moved' || !route.isCurrent) return 'moved'
+          if (next === 'stale-route' || !route.isCurrent) return 'stale-route'
         }
         const address = route.store.address ?? (await this.#stores.load(scope, route.store))
         if (address === undefined) {
           this.#cache.invalidate(route)
           await scope.backoff('region-miss', new RouteUnknownError(`address of store ${route.store.id}`))
-          return 'moved'
+          return 'stale-route'
         }
         scope.throwIfAborted()
         last = await this.#retry(scope, command, route, address, request, attempts)
@@ -288,7 +288,7 @@ export class RegionDispatcher implements RegionRequests {
     route: RegionRoute,
     address: string,
     request: Req,
-    attempts: Attempts,
+    attempts: RetryState,
   ): Promise<Outcome<Res>> {
     // Copy the context, because an earlier attempt may still be in flight and a sent message must not be modified.
     const context = route.buildContext(request.context, command.timeoutMs)
@@ -309,8 +309,8 @@ export class RegionDispatcher implements RegionRequests {
     route: RegionRoute,
     store: StoreEntry,
     error: errorpb.Error,
-    attempts: Attempts,
-  ): Promise<Next> {
+    attempts: RetryState,
+  ): Promise<RetryTarget> {
     const policy = classifyRegionError(error)
     this.#regionErrors.add(1, policy.label)
     if (policy.isUndetermined) this.#recordUndetermined(scope, attempts)
@@ -322,7 +322,7 @@ export class RegionDispatcher implements RegionRequests {
         if (!route.switchLeader(leaderOf(error))) {
           this.#cache.invalidate(route)
         } else if (attempts.notLeaderCount++ === 0) {
-          return 'again'
+          return 'retry'
         }
         break
       case 'next-peer':
@@ -330,18 +330,18 @@ export class RegionDispatcher implements RegionRequests {
         break
       case 'update-cache':
         return this.#onEpochNotMatch(scope, route, store, error.epochNotMatch!, cause)
-      case 'relocate-store':
+      case 'reload-store':
         this.#stores.invalidate(store)
         this.#cache.invalidate(route)
         break
-      case 'relocate':
+      case 'reload-region':
         this.#cache.invalidate(route)
         break
-      case 'again':
+      case 'retry':
         break
     }
     await scope.backoff(policy.backoff, cause, cause.retryAfterMs)
-    return route.isCurrent ? 'again' : 'moved'
+    return route.isCurrent ? 'retry' : 'stale-route'
   }
 
   /** Replaces the stale region with the current regions reported by the store. */
@@ -351,7 +351,7 @@ export class RegionDispatcher implements RegionRequests {
     store: StoreEntry,
     error: errorpb.EpochNotMatch,
     cause: Error,
-  ): Promise<Next> {
+  ): Promise<RetryTarget> {
     const regions = error.currentRegions.map(regionFromMessage)
     const isBehind = regions.some(
       ({ id, epoch }) =>
@@ -369,7 +369,7 @@ export class RegionDispatcher implements RegionRequests {
       }
     }
     await scope.backoff('region-miss', cause)
-    return route.isCurrent ? 'again' : 'moved'
+    return route.isCurrent ? 'retry' : 'stale-route'
   }
 
   async #onSendError<Req extends RegionRequest, Res extends RegionResponse>(
@@ -378,13 +378,13 @@ export class RegionDispatcher implements RegionRequests {
     route: RegionRoute,
     store: StoreEntry,
     error: unknown,
-    attempts: Attempts,
-  ): Promise<Next> {
+    attempts: RetryState,
+  ): Promise<RetryTarget> {
     if (error instanceof NotSentError) {
       this.#rpcErrors.add(1, 'notSent')
       scope.throwIfAborted()
       await scope.backoff('tikv-rpc', error)
-      return route.isCurrent ? 'again' : 'moved'
+      return route.isCurrent ? 'retry' : 'stale-route'
     }
     if (!(error instanceof RpcStatusError)) throw error
     this.#rpcErrors.add(1, statusName(error.status))
@@ -400,26 +400,26 @@ export class RegionDispatcher implements RegionRequests {
     // Another peer may be the leader by now.
     this.#onPeerFailed(route, store, attempts)
     await scope.backoff('tikv-rpc', error)
-    return route.isCurrent ? 'again' : 'moved'
+    return route.isCurrent ? 'retry' : 'stale-route'
   }
 
   /**
    * Switches to the next peer, or invalidates the region once all peers have failed. If another call has already
    * switched the shared route to a different store, the route is left unchanged.
    */
-  #onPeerFailed(route: RegionRoute, store: StoreEntry, attempts: Attempts): void {
+  #onPeerFailed(route: RegionRoute, store: StoreEntry, attempts: RetryState): void {
     attempts.failedPeerCount++
     if (attempts.failedPeerCount >= route.candidateCount) this.#cache.invalidate(route)
     else if (route.store === store) route.tryNextPeer()
   }
 
-  #recordUndetermined(scope: CallScope, attempts: Attempts): void {
+  #recordUndetermined(scope: CallScope, attempts: RetryState): void {
     attempts.isUndetermined = true
     scope.recordUndetermined()
   }
 }
 
-function newAttempts(): Attempts {
+function newRetryState(): RetryState {
   return { attemptCount: 0, notLeaderCount: 0, failedPeerCount: 0, isUndetermined: false, hadNoResponse: false }
 }
 

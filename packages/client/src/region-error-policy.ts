@@ -11,21 +11,21 @@ import {
 
 /**
  * How to handle a region error:
- * - `again`: retry on the same peer after a backoff.
+ * - `retry`: retry on the same peer after a backoff.
  * - `follow-leader`: retry on the leader named in the error.
  * - `next-peer`: try another peer, which may be the leader.
  * - `update-cache`: cache the current regions listed in the error.
- * - `relocate`: the region has left this store, so reload it from PD.
- * - `relocate-store`: like `relocate`, and also reload the store's address.
+ * - `reload-region`: the region has left this store, so reload it from PD.
+ * - `reload-store`: like `reload-region`, and also reload the store's address.
  * - `fail`: the error is not retryable.
  */
 export type RegionAction =
-  | 'again'
+  | 'retry'
   | 'follow-leader'
   | 'next-peer'
   | 'update-cache'
-  | 'relocate'
-  | 'relocate-store'
+  | 'reload-region'
+  | 'reload-store'
   | 'fail'
 
 export interface RegionErrorPolicy {
@@ -44,41 +44,41 @@ function policy(label: string, action: RegionAction, backoff: BackoffKind, isUnd
 
 const notLeader = policy('not_leader', 'follow-leader', 'region-scheduling')
 const noLeader = policy('not_leader', 'next-peer', 'region-scheduling')
-const deadlineExceeded = policy('deadline_exceeded', 'again', 'tikv-rpc')
-const unknown = policy('unknown', 'relocate', 'region-miss')
+const deadlineExceeded = policy('deadline_exceeded', 'retry', 'tikv-rpc')
+const unknown = policy('unknown', 'reload-region', 'region-miss')
 
 /**
  * Policies by the field that is set in errorpb.Error. The first match wins (client-go
  * `internal/locate/region_request.go`).
  */
-const byField: readonly (readonly [Exclude<keyof errorpb.Error, 'message'>, RegionErrorPolicy])[] = [
-  ['regionNotFound', policy('region_not_found', 'relocate', 'region-miss')],
-  ['keyNotInRegion', policy('key_not_in_region', 'relocate', 'region-miss')],
+const policiesByField: readonly (readonly [Exclude<keyof errorpb.Error, 'message'>, RegionErrorPolicy])[] = [
+  ['regionNotFound', policy('region_not_found', 'reload-region', 'region-miss')],
+  ['keyNotInRegion', policy('key_not_in_region', 'reload-region', 'region-miss')],
   ['epochNotMatch', policy('epoch_not_match', 'update-cache', 'region-miss')],
-  ['serverIsBusy', policy('server_is_busy', 'again', 'server-busy')],
+  ['serverIsBusy', policy('server_is_busy', 'retry', 'server-busy')],
   // The leader's term has ended, and the next leader may or may not have kept the entry.
-  ['staleCommand', policy('stale_command', 'again', 'stale-command', true)],
-  ['storeNotMatch', policy('store_not_match', 'relocate-store', 'region-miss')],
+  ['staleCommand', policy('stale_command', 'retry', 'stale-command', true)],
+  ['storeNotMatch', policy('store_not_match', 'reload-store', 'region-miss')],
   ['raftEntryTooLarge', policy('raft_entry_too_large', 'fail', 'region-miss')],
-  ['maxTimestampNotSynced', policy('max_timestamp_not_synced', 'again', 'max-ts-not-synced')],
-  ['readIndexNotReady', policy('read_index_not_ready', 'again', 'region-scheduling')],
-  ['proposalInMergingMode', policy('proposal_in_merging_mode', 'again', 'region-scheduling')],
-  ['dataIsNotReady', policy('data_is_not_ready', 'again', 'region-scheduling')],
-  ['regionNotInitialized', policy('region_not_initialized', 'again', 'region-not-initialized')],
-  ['diskFull', policy('disk_full', 'again', 'disk-full')],
-  ['recoveryInProgress', policy('recovery_in_progress', 'relocate', 'region-recovery')],
+  ['maxTimestampNotSynced', policy('max_timestamp_not_synced', 'retry', 'max-ts-not-synced')],
+  ['readIndexNotReady', policy('read_index_not_ready', 'retry', 'region-scheduling')],
+  ['proposalInMergingMode', policy('proposal_in_merging_mode', 'retry', 'region-scheduling')],
+  ['dataIsNotReady', policy('data_is_not_ready', 'retry', 'region-scheduling')],
+  ['regionNotInitialized', policy('region_not_initialized', 'retry', 'region-not-initialized')],
+  ['diskFull', policy('disk_full', 'retry', 'disk-full')],
+  ['recoveryInProgress', policy('recovery_in_progress', 'reload-region', 'region-recovery')],
   ['flashbackInProgress', policy('flashback_in_progress', 'fail', 'region-miss')],
   ['flashbackNotPrepared', policy('flashback_not_prepared', 'fail', 'region-miss')],
-  ['isWitness', policy('peer_is_witness', 'relocate', 'is-witness')],
-  ['mismatchPeerId', policy('mismatch_peer_id', 'relocate', 'region-miss')],
-  ['bucketVersionNotMatch', policy('bucket_version_not_match', 'relocate', 'region-miss')],
-  ['undeterminedResult', policy('undetermined_result', 'again', 'tikv-rpc', true)],
+  ['isWitness', policy('peer_is_witness', 'reload-region', 'is-witness')],
+  ['mismatchPeerId', policy('mismatch_peer_id', 'reload-region', 'region-miss')],
+  ['bucketVersionNotMatch', policy('bucket_version_not_match', 'reload-region', 'region-miss')],
+  ['undeterminedResult', policy('undetermined_result', 'retry', 'tikv-rpc', true)],
 ]
 
 /** Errors that TiKV reports only as text: the protocol has no fields for them. */
-const byText: readonly (readonly [RegExp, RegionErrorPolicy])[] = [
+const policiesByMessage: readonly (readonly [RegExp, RegionErrorPolicy])[] = [
   [/Deadline is exceeded/, deadlineExceeded],
-  [/mismatch peer id/, policy('mismatch_peer_id', 'relocate', 'region-miss')],
+  [/mismatch peer id/, policy('mismatch_peer_id', 'reload-region', 'region-miss')],
   // The store is shutting down, and transfers its leaders away if it can.
   [/TiKV is Closing/i, policy('tikv_is_closing', 'next-peer', 'tikv-rpc')],
   [/invalid max_ts update/, policy('invalid_max_ts_update', 'fail', 'region-miss')],
@@ -87,13 +87,13 @@ const byText: readonly (readonly [RegExp, RegionErrorPolicy])[] = [
 /** Returns the retry policy for a region error. */
 export function classifyRegionError(error: errorpb.Error): RegionErrorPolicy {
   if (error.notLeader !== undefined) return error.notLeader.leader === undefined ? noLeader : notLeader
-  for (const [field, found] of byField) {
+  for (const [field, found] of policiesByField) {
     if (error[field] === undefined) continue
     if (field === 'serverIsBusy' && /deadline is exceeded/.test(error.serverIsBusy?.reason ?? ''))
       return deadlineExceeded
     return found
   }
-  for (const [text, found] of byText) if (text.test(error.message)) return found
+  for (const [text, found] of policiesByMessage) if (text.test(error.message)) return found
   return unknown
 }
 

@@ -27,7 +27,7 @@ export class RegionLookup {
   async locateBefore(scope: CallScope, end: Uint8Array): Promise<RegionRoute> {
     // The greatest key before `end` is not representable in general, so start from a key just before it. In the rare
     // case that a region ends between the two, the loop advances.
-    let region = await this.locate(scope, justBefore(end))
+    let region = await this.locate(scope, keyJustBefore(end))
     while (region.endKey.length > 0 && (end.length === 0 || compareBytes(region.endKey, end) < 0)) {
       region = await this.locate(scope, region.endKey)
     }
@@ -79,7 +79,7 @@ function groupsOf(routes: readonly RegionRoute[]): readonly RegionGroup[] {
 const tailBytes = 16
 
 /** Returns a key slightly less than `end`. If `end` ends with a zero byte, the result is its immediate predecessor. */
-function justBefore(end: Uint8Array): Uint8Array {
+function keyJustBefore(end: Uint8Array): Uint8Array {
   if (end.length === 0) return new Uint8Array(tailBytes).fill(0xff)
   const lastByte = end[end.length - 1]!
   if (lastByte === 0) return end.subarray(0, end.length - 1)

@@ -25,7 +25,7 @@ export interface RegionGroup {
  * The region's route is stale (after a split, merge or peer move), so the caller must locate its keys again. The
  * backoff has already been applied.
  */
-export type RegionMoved = 'moved'
+export type StaleRoute = 'stale-route'
 
 /**
  * Sends requests to regions, like client-go's `RegionRequestSender`. It locates the region and its leader, and retries
@@ -59,7 +59,7 @@ export interface RegionRequests {
     command: RegionCommand<Req, Res>,
     region: Region,
     request: Req,
-  ): MaybePromise<Res | RegionMoved>
+  ): MaybePromise<Res | StaleRoute>
   /** Returns the region that holds a raw or encoded key, according to the cache or PD. */
   locate(scope: CallScope, key: Uint8Array): MaybePromise<Region>
   /** Like `locate`, but prefetches the following regions up to `end` in one PD request. An empty `end` is unbounded. */

@@ -11,7 +11,7 @@ import {
 import { tikvMethods } from '@stratakv/proto'
 import { RawGetRequest, type RawGetResponse } from '@stratakv/proto/kvrpcpb'
 import { type BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from '../src/batch-transport.ts'
 import { NotSentError } from '../src/command-transport.ts'
@@ -110,9 +110,9 @@ describe('batch transport', () => {
   it('batches commands from one event loop iteration, and sends a single command immediately', async () => {
     const { send, streams, clock } = start()
     const first = [send('a'), send('b'), send('c')]
-    await settled()
+    await flushPromises()
     const lone = send('d')
-    await settled()
+    await flushPromises()
     const [stream] = streams
     expect(stream!.written.map(({ requestIds }) => requestIds)).toEqual([[1, 2, 3], [4]])
     stream!.respond([4, 2])
@@ -125,15 +125,15 @@ describe('batch transport', () => {
   it('respects maxBatchSize and maxInFlight', async () => {
     const { send, streams } = start({ maxBatchSize: 3, maxInFlight: 5 })
     const all = Array.from({ length: 9 }, (_, index) => send(String(index)))
-    await settled()
+    await flushPromises()
     const [stream] = streams
     const sent = () => stream!.written.map(({ requestIds }) => requestIds.length)
     expect(sent()).toEqual([3, 2])
     stream!.respond([2])
-    await settled()
+    await flushPromises()
     expect(sent()).toEqual([3, 2, 1])
     stream!.respond([1, 3, 4, 5, 6])
-    await settled()
+    await flushPromises()
     expect(sent()).toEqual([3, 2, 1, 3])
     stream!.respond([7, 8, 9])
     expect(await Promise.all(all)).toEqual(['0', '1', '2', '3', '4', '5', '6', '7', '8'])
@@ -142,10 +142,10 @@ describe('batch transport', () => {
   it('falls back to unary calls when the queue is full', async () => {
     const { send, streams, direct } = start({ maxInFlight: 1, maxQueueSize: 2 })
     const all = ['a', 'b', 'c', 'd', 'e'].map((key) => send(key))
-    await settled()
+    await flushPromises()
     expect(direct).toEqual(['c', 'd', 'e'])
     streams[0]!.respond([1])
-    await settled()
+    await flushPromises()
     streams[0]!.respond([2])
     expect(await Promise.all(all)).toEqual(['a', 'b', 'c', 'd', 'e'])
   })
@@ -153,12 +153,12 @@ describe('batch transport', () => {
   it('stops sending while the stream buffer is full', async () => {
     const { send, streams } = start()
     const a = send('a')
-    await settled()
+    await flushPromises()
     streams[0]!.isOpenForMore = false
     const b = send('b')
-    await settled()
+    await flushPromises()
     const c = send('c')
-    await settled()
+    await flushPromises()
     expect(streams[0]!.written.length).toBe(2)
     streams[0]!.drain()
     expect(streams[0]!.written.length).toBe(3)
@@ -179,12 +179,12 @@ describe('batch transport', () => {
     const sent = failure(send('a', first.signal))
     const waiting = failure(send('b', second.signal))
     const other = send('c')
-    await settled()
+    await flushPromises()
     second.abort()
     expect(await waiting).toBeInstanceOf(NotSentError)
     first.abort()
     expect(await sent).toMatchObject({ status: rpcStatus.cancelled })
-    await settled()
+    await flushPromises()
     // The response to the cancelled command is ignored, and its slot is freed.
     streams[0]!.respond([1, 2])
     expect(await other).toBe('c')
@@ -223,7 +223,7 @@ describe('batch transport', () => {
   it('fails the commands on a broken stream, and reopens it after a backoff', async () => {
     const { send, streams, direct, clock } = start()
     const broken = failure(send('a'))
-    await settled()
+    await flushPromises()
     const cause = new RpcStatusError(rpcStatus.internal, 'RST_STREAM')
     streams[0]!.fail(cause)
     expect(await broken).toMatchObject({ status: rpcStatus.unavailable, cause })
@@ -234,7 +234,7 @@ describe('batch transport', () => {
     expect(streams.length).toBe(1)
     await clock.advance(1)
     const again = failure(send('d'))
-    await settled()
+    await flushPromises()
     expect(streams.length).toBe(2)
     // The stream failed without a response, so the next backoff is twice as long.
     streams[1]!.fail(undefined)
@@ -243,13 +243,13 @@ describe('batch transport', () => {
     expect(await send('e')).toBe('e')
     await clock.advance(1)
     const good = send('f')
-    await settled()
+    await flushPromises()
     streams[2]!.respond([3])
     expect(await good).toBe('f')
     streams[2]!.fail(undefined)
     await clock.advance(100)
     const last = send('g')
-    await settled()
+    await flushPromises()
     streams[3]!.respond([4])
     expect(await last).toBe('g')
     clock.assertIdle()
@@ -258,17 +258,17 @@ describe('batch transport', () => {
   it('reopens a stream that broke while its buffer was full', async () => {
     const { send, streams, clock } = start()
     const first = send('a')
-    await settled()
+    await flushPromises()
     streams[0]!.respond([1])
     await first
     streams[0]!.isOpenForMore = false
     const broken = failure(send('b'))
-    await settled()
+    await flushPromises()
     streams[0]!.fail(undefined)
     await broken
     await clock.advance(100)
     const next = send('c')
-    await settled()
+    await flushPromises()
     streams[1]!.respond([3])
     expect(await next).toBe('c')
   })
@@ -276,7 +276,7 @@ describe('batch transport', () => {
   it('falls back to unary calls, including for sent commands, if the server lacks BatchCommands', async () => {
     const { send, streams, direct } = start()
     const all = [send('a'), send('b')]
-    await settled()
+    await flushPromises()
     streams[0]!.fail(new RpcStatusError(rpcStatus.unimplemented, 'what?'))
     expect(await Promise.all(all)).toEqual(['a', 'b'])
     expect(direct).toEqual(['a', 'b'])
@@ -286,7 +286,7 @@ describe('batch transport', () => {
     const { transport, streams } = start()
     const command = { ...get, batchName: 'rawPut' } as const
     const call = failure(Promise.resolve(transport.send('store:1', command, RawGetRequest.create(), undefined)))
-    await settled()
+    await flushPromises()
     streams[0]!.respond([1])
     expect(await call).toMatchObject({ status: rpcStatus.unimplemented })
   })
@@ -295,7 +295,7 @@ describe('batch transport', () => {
     const { send, streams, transport, clock } = start({ maxInFlight: 1 })
     const sent = failure(send('a'))
     const waiting = failure(send('b'))
-    await settled()
+    await flushPromises()
     transport.close()
     expect(await sent).toMatchObject({ status: rpcStatus.cancelled })
     expect(await waiting).toBeInstanceOf(ClosedError)

@@ -1,5 +1,5 @@
 import { noTelemetry, seededRandom } from '@stratakv/core'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { type BackoffKind, backoffCurves, backoffMs } from '../src/backoff-curve.ts'
 import { CallScopes, retryPdRequest } from '../src/call-scope.ts'
@@ -25,7 +25,7 @@ it('allows any number of calls to share a signal without a listener leak warning
   process.on('warning', keep)
   scopes.open({ maxBackoffMs: 1, signal })
   for (let call = 0; call < 20; call++) signal.addEventListener('abort', () => call)
-  await settled()
+  await flushPromises()
   process.off('warning', keep)
   expect(warnings).toEqual([])
 })

@@ -126,7 +126,7 @@ describe('the keys of a keyspace', () => {
       [cut, boundary(6), [inner, empty]],
       [boundary(5), cut, [empty, inner]],
     ] as const) {
-      const part = keys.within({ ...region, startKey, endKey })
+      const part = keys.clipRegion({ ...region, startKey, endKey })
       expect([part.startKey, part.endKey]).toEqual(expected)
     }
   })

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { ServerError, UndeterminedError } from '../src/errors.ts'
-import { PageSize, smallerRequests } from '../src/page-size.ts'
+import { PageSize, splitOversizedRequest } from '../src/page-size.ts'
 
 const pairOf = (valueBytes: number) => ({ key: Uint8Array.of(1), value: new Uint8Array(valueBytes) })
 const rejection = new ServerError('raw_scan', 'the response is too large')
@@ -32,7 +32,7 @@ it('a rejected page is retried with an eighth of the pairs, down to one', () => 
 it('only textual server errors trigger a retry with a smaller page', () => {
   const error = new UndeterminedError('raw_scan', new Error())
   expect(new PageSize(512).shrinkOnError(error, 512)).toBe(false)
-  expect(smallerRequests(error, [1, 2])).toBeUndefined()
-  expect(smallerRequests(rejection, [1])).toBeUndefined()
-  expect(smallerRequests(rejection, [1, 2, 3, 4, 5, 6, 7, 8, 9])).toEqual([[1, 2], [3, 4], [5, 6], [7, 8], [9]])
+  expect(splitOversizedRequest(error, [1, 2])).toBeUndefined()
+  expect(splitOversizedRequest(rejection, [1])).toBeUndefined()
+  expect(splitOversizedRequest(rejection, [1, 2, 3, 4, 5, 6, 7, 8, 9])).toEqual([[1, 2], [3, 4], [5, 6], [7, 8], [9]])
 })

@@ -7,7 +7,7 @@ import {
   type Region,
   randomBelow,
 } from '@stratakv/core'
-import { forSeeds, type SeededRandom, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, forSeeds, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { CallScopes } from '../src/call-scope.ts'
 import { CallAbortedError } from '../src/errors.ts'
@@ -180,7 +180,7 @@ describe('region cache', () => {
     const { cache, open } = start(cluster, {}, silent)
     const controller = new AbortController()
     const load = cache.load(open(controller.signal), utf8('a'))
-    await settled()
+    await flushPromises()
     controller.abort()
     await expect(load).rejects.toBeInstanceOf(CallAbortedError)
   })

@@ -376,11 +376,11 @@ describe('a request to a region', () => {
     const region = await requests.locate(open(), key)
     cluster.split(Buffer.from('c'))
     const respond = Promise.resolve(requests.callRegion(open(), get, region, RawGetRequest.create({ key })))
-    expect(await clock.settle(respond, 10)).toBe('moved')
+    expect(await clock.settle(respond, 10)).toBe('stale-route')
     const next = await requests.locate(open(), key)
     expect(next.id).not.toBe(region.id)
     expect(requests.callRegion(open(), get, next, RawGetRequest.create({ key }))).toMatchObject({ notFound: true })
-    expect(requests.callRegion(open(), get, region, RawGetRequest.create({ key }))).toBe('moved')
+    expect(requests.callRegion(open(), get, region, RawGetRequest.create({ key }))).toBe('stale-route')
   })
 
   it('groups keys by region in order of first occurrence', async () => {

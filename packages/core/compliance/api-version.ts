@@ -53,7 +53,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
   const rawKey = (suffix: Uint8Array) => options.key('raw', suffix, supports.accepts.raw[0]!)
 
   /** The code of the error that `action` throws, or `none`. */
-  function codeOf(action: () => unknown): unknown {
+  function errorCodeOf(action: () => unknown): unknown {
     try {
       action()
       return 'none'
@@ -79,11 +79,11 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
           const ranges = [{ start: key(Uint8Array.of(1)), end: key(Uint8Array.of(2)) }]
           const expected = supports.accepts[kind].includes(requestVersion) ? 'none' : 'KV:Storage:ApiVersionNotMatched'
           const label = `${kind} ${requestVersion}`
-          expect([label, codeOf(() => version.checkKeys(requestVersion, kind, 'probe', keys))]).toEqual([
+          expect([label, errorCodeOf(() => version.checkKeys(requestVersion, kind, 'probe', keys))]).toEqual([
             label,
             expected,
           ])
-          expect([label, codeOf(() => version.checkRanges(requestVersion, kind, 'probe', ranges))]).toEqual([
+          expect([label, errorCodeOf(() => version.checkRanges(requestVersion, kind, 'probe', ranges))]).toEqual([
             label,
             expected,
           ])
@@ -119,7 +119,7 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       }
       for (const name of ['', 'default', 'lock', 'write', 'raft', 'Default', 'other', 'constructor']) {
         if (Object.hasOwn(supports.rawColumnFamilies, name)) continue
-        const code = codeOf(() => version.rawColumnFamily(name))
+        const code = errorCodeOf(() => version.rawColumnFamily(name))
         expect([name, code === 'KV:Storage:InvalidCF' || code === 'KV:Storage:CFDeprecated']).toEqual([name, true])
       }
     })
@@ -156,7 +156,9 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       for (const value of values) {
         const expiresAtUnixSeconds = nowUnixSeconds
         if (!supports.hasTtl) {
-          expect(codeOf(() => version.encodeRawValue(value, expiresAtUnixSeconds))).toBe('KV:Storage:TtlNotEnabled')
+          expect(errorCodeOf(() => version.encodeRawValue(value, expiresAtUnixSeconds))).toBe(
+            'KV:Storage:TtlNotEnabled',
+          )
           continue
         }
         const stored = version.encodeRawValue(value, expiresAtUnixSeconds)

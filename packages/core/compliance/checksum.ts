@@ -50,12 +50,12 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       const data = pattern(600)
       for (let length = 0; length <= data.length; length++) {
         const part = data.subarray(0, length)
-        expect([length, checksum.crc32(part)]).toEqual([length, Number(bitwise(part, 0xedb88320n, 32))])
+        expect([length, checksum.crc32(part)]).toEqual([length, Number(bitwiseCrc(part, 0xedb88320n, 32))])
       }
       for (let length = 0; length <= data.length; length += length < 80 ? 1 : 13) {
         const part = data.subarray(0, length)
-        expect([length, checksum.crc32c(part)]).toEqual([length, Number(bitwise(part, 0x82f63b78n, 32))])
-        expect([length, checksum.crc64(part)]).toEqual([length, bitwise(part, 0xc96c5795d7870f42n, 64)])
+        expect([length, checksum.crc32c(part)]).toEqual([length, Number(bitwiseCrc(part, 0x82f63b78n, 32))])
+        expect([length, checksum.crc64(part)]).toEqual([length, bitwiseCrc(part, 0xc96c5795d7870f42n, 64)])
       }
     })
 
@@ -64,9 +64,9 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       const data = pattern(300)
       const expected = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
       for (let start = 0; start < 17; start++) {
-        const surroundings = new Uint8Array(start + data.length + 40).fill(0xa5)
-        surroundings.set(data, start)
-        const view = surroundings.subarray(start, start + data.length)
+        const backing = new Uint8Array(start + data.length + 40).fill(0xa5)
+        backing.set(data, start)
+        const view = backing.subarray(start, start + data.length)
         expect([checksum.crc32(view), checksum.crc32c(view), checksum.crc64(view)]).toEqual(expected)
       }
     })
@@ -75,9 +75,9 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       const checksum = await options.create()
       const data = pattern(700)
       const whole = [checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]
-      for (const cut of [0, 1, 7, 8, 9, 15, 16, 17, 63, 64, 65, 255, 256, 257, 511, 699, 700]) {
-        const first = data.subarray(0, cut)
-        const rest = data.subarray(cut)
+      for (const splitAt of [0, 1, 7, 8, 9, 15, 16, 17, 63, 64, 65, 255, 256, 257, 511, 699, 700]) {
+        const first = data.subarray(0, splitAt)
+        const rest = data.subarray(splitAt)
         expect([
           checksum.crc32(rest, checksum.crc32(first)),
           checksum.crc32c(rest, checksum.crc32c(first)),
@@ -141,7 +141,7 @@ function inRange(value: number, end: number): boolean {
 }
 
 /** Computes a reflected CRC bit by bit, straight from its definition: slow, but easy to verify. */
-function bitwise(data: Uint8Array, polynomial: bigint, width: number): bigint {
+function bitwiseCrc(data: Uint8Array, polynomial: bigint, width: number): bigint {
   const ones = (1n << BigInt(width)) - 1n
   let register = ones
   for (const byte of data) {

@@ -7,7 +7,7 @@ export interface ClockFixture {
   /**
    * Advances `clock` by at least `ms`, and resolves once all timers due by then have fired. A real clock has to wait.
    */
-  pass(ms: number): Promise<void>
+  advance(ms: number): Promise<void>
 }
 
 export interface ClockComplianceOptions {
@@ -19,8 +19,8 @@ export interface ClockComplianceOptions {
  * Advances time until `condition` returns true. On a busy machine a timer may fire very late; if it never fires, the
  * test times out.
  */
-async function passUntil({ pass }: ClockFixture, isTrue: () => boolean): Promise<void> {
-  while (!isTrue()) await pass(1)
+async function advanceUntil({ advance }: ClockFixture, condition: () => boolean): Promise<void> {
+  while (!condition()) await advance(1)
 }
 
 /**
@@ -32,10 +32,10 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
 
   describe('clock compliance', () => {
     it('never runs backwards', async () => {
-      const { clock, pass } = await options.create()
+      const { clock, advance } = await options.create()
       let earlier = clock.now()
       for (let step = 0; step < 50; step++) {
-        if (step % 10 === 0) await pass(1)
+        if (step % 10 === 0) await advance(1)
         const now = clock.now()
         expect(now >= earlier).toBe(true)
         earlier = now
@@ -43,30 +43,30 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
     })
 
     it('reflects elapsed time', async () => {
-      const { clock, pass } = await options.create()
+      const { clock, advance } = await options.create()
       const start = clock.now()
-      await pass(5)
+      await advance(5)
       expect(clock.now() - start >= 5).toBe(true)
     })
 
     it('returns wall-clock time in integer milliseconds', async () => {
-      const { clock, pass } = await options.create()
+      const { clock, advance } = await options.create()
       for (let step = 0; step < 3; step++) {
         expect(Number.isSafeInteger(clock.unixMs())).toBe(true)
-        await pass(1.5)
+        await advance(1.5)
       }
     })
 
     it('fires a timer once, never synchronously and never early', async () => {
       const fixture = await options.create()
-      const { clock, pass } = fixture
+      const { clock, advance } = fixture
       for (const delayMs of [0, 0.5, 1, 3, 7]) {
         const start = clock.now()
         const firedAt: number[] = []
         clock.after(delayMs, () => firedAt.push(clock.now()))
         expect(firedAt).toEqual([])
-        await passUntil(fixture, () => firedAt.length > 0)
-        await pass(2)
+        await advanceUntil(fixture, () => firedAt.length > 0)
+        await advance(2)
         expect(firedAt.length).toBe(1)
         expect(firedAt[0]! - start >= delayMs).toBe(true)
       }
@@ -78,21 +78,21 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       const fired: string[] = []
       clock.after(30, () => fired.push('late'))
       for (const name of ['first', 'second', 'third']) clock.after(4, () => fired.push(name))
-      await passUntil(fixture, () => fired.length === 4)
+      await advanceUntil(fixture, () => fired.length === 4)
       expect(fired.slice(0, 3).sort()).toEqual(['first', 'second', 'third'])
       expect(fired.slice(3)).toEqual(['late'])
     })
 
     it('does not fire a cancelled timer', async () => {
       const fixture = await options.create()
-      const { clock, pass } = fixture
+      const { clock, advance } = fixture
       const fired: string[] = []
       const cancelled = clock.after(2, () => fired.push('cancelled'))
       clock.after(2, () => fired.push('kept'))
       cancelled.cancel()
       cancelled.cancel()
-      await passUntil(fixture, () => fired.length > 0)
-      await pass(2)
+      await advanceUntil(fixture, () => fired.length > 0)
+      await advance(2)
       expect(fired).toEqual(['kept'])
     })
 
@@ -101,42 +101,42 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
       const { clock } = fixture
       const fired: string[] = []
       const first = clock.after(1, () => fired.push('first'))
-      await passUntil(fixture, () => fired.length === 1)
+      await advanceUntil(fixture, () => fired.length === 1)
       clock.after(1, () => fired.push('second'))
       first.cancel()
-      await passUntil(fixture, () => fired.length === 2)
+      await advanceUntil(fixture, () => fired.length === 2)
       expect(fired).toEqual(['first', 'second'])
     })
 
     it('allows a timer callback to start and cancel other timers', async () => {
       const fixture = await options.create()
-      const { clock, pass } = fixture
+      const { clock, advance } = fixture
       const fired: string[] = []
-      const doomed = clock.after(20, () => fired.push('doomed'))
+      const toCancel = clock.after(20, () => fired.push('doomed'))
       clock.after(1, () => {
         fired.push('outer')
-        doomed.cancel()
+        toCancel.cancel()
         clock.after(1, () => fired.push('inner'))
         expect(fired).toEqual(['outer'])
       })
-      await passUntil(fixture, () => fired.length > 1)
-      await pass(25)
+      await advanceUntil(fixture, () => fired.length > 1)
+      await advance(25)
       expect(fired).toEqual(['outer', 'inner'])
     })
 
     it('supports delays that overflow a 32-bit timer', async () => {
-      const { clock, pass } = await options.create()
+      const { clock, advance } = await options.create()
       let firedCount = 0
       const timers = [2 ** 31, 2 ** 32 + 1, 1e15].map((delayMs) => clock.after(delayMs, () => firedCount++))
-      await pass(3)
+      await advance(3)
       expect(firedCount).toBe(0)
       for (const timer of timers) timer.cancel()
     })
 
     it('resolves sleep after the delay', async () => {
-      const { clock, pass } = await options.create()
+      const { clock, advance } = await options.create()
       const start = clock.now()
-      const [woken] = await Promise.all([sleep(clock, 3).then(() => clock.now()), pass(4)])
+      const [woken] = await Promise.all([sleep(clock, 3).then(() => clock.now()), advance(4)])
       expect(woken - start >= 3).toBe(true)
     })
   })

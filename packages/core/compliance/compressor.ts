@@ -88,17 +88,17 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       const data = inputs.text!(400)
       const block = compressor.compress(data)
       for (let start = 0; start < 17; start++) {
-        const surroundings = new Uint8Array(start + data.length + 40).fill(0xa5)
-        surroundings.set(data, start)
-        const before = surroundings.slice()
-        const view = surroundings.subarray(start, start + data.length)
+        const backing = new Uint8Array(start + data.length + 40).fill(0xa5)
+        backing.set(data, start)
+        const before = backing.slice()
+        const view = backing.subarray(start, start + data.length)
         expect(isEqual(compressor.compress(view), block)).toBe(true)
-        expect(isEqual(surroundings, before)).toBe(true)
-        surroundings.fill(0xa5).set(block, start)
-        const blockBefore = surroundings.slice()
-        const raw = compressor.decompress(surroundings.subarray(start, start + block.length), data.length)
+        expect(isEqual(backing, before)).toBe(true)
+        backing.fill(0xa5).set(block, start)
+        const blockBefore = backing.slice()
+        const raw = compressor.decompress(backing.subarray(start, start + block.length), data.length)
         expect(isEqual(raw, data)).toBe(true)
-        expect(isEqual(surroundings, blockBefore)).toBe(true)
+        expect(isEqual(backing, blockBefore)).toBe(true)
       }
     })
 
@@ -127,7 +127,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('decompresses blocks from other compressors', async () => {
       const compressor = await options.create()
-      for (const [block, raw] of foreign) {
+      for (const [block, raw] of externalBlocks) {
         expect([block, toHex(compressor.decompress(fromHex(block), raw.length / 2))]).toEqual([block, raw])
       }
     })
@@ -135,9 +135,9 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
     it('rejects malformed blocks', async () => {
       const compressor = await options.create()
       for (const [block, rawLength] of malformed) {
-        const error = thrownBy(() => compressor.decompress(fromHex(block), rawLength))
-        const evidence = error instanceof CompressedBlockError && [error.blockLength, error.rawLength]
-        expect([block, evidence]).toEqual([block, [block.length / 2, rawLength]])
+        const error = captureError(() => compressor.decompress(fromHex(block), rawLength))
+        const reportedLengths = error instanceof CompressedBlockError && [error.blockLength, error.rawLength]
+        expect([block, reportedLengths]).toEqual([block, [block.length / 2, rawLength]])
       }
     })
 
@@ -145,13 +145,13 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       const compressor = await options.create()
       for (const make of Object.values(inputs)) {
         const block = compressor.compress(make(700))
-        for (let cut = 0; cut < block.length; cut++) {
-          expect(thrownBy(() => compressor.decompress(block.subarray(0, cut), 700))).toBeInstanceOf(
+        for (let truncatedLength = 0; truncatedLength < block.length; truncatedLength++) {
+          expect(captureError(() => compressor.decompress(block.subarray(0, truncatedLength), 700))).toBeInstanceOf(
             CompressedBlockError,
           )
         }
         for (const rawLength of [0, 1, 699, 701, 1_000]) {
-          expect(thrownBy(() => compressor.decompress(block, rawLength))).toBeInstanceOf(CompressedBlockError)
+          expect(captureError(() => compressor.decompress(block, rawLength))).toBeInstanceOf(CompressedBlockError)
         }
       }
     })
@@ -161,7 +161,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
       const block = compressor.compress(inputs.zeros!(1_000))
       // Allocating memory for these lengths would exceed the test timeout.
       for (const rawLength of [2 ** 31 - 1, 2 ** 32 - 1, 2 ** 53 - 1]) {
-        expect(thrownBy(() => compressor.decompress(block, rawLength))).toBeInstanceOf(CompressedBlockError)
+        expect(captureError(() => compressor.decompress(block, rawLength))).toBeInstanceOf(CompressedBlockError)
       }
       expect(isEqual(compressor.decompress(block, 1_000), inputs.zeros!(1_000))).toBe(true)
     })
@@ -220,7 +220,7 @@ const inputs: Readonly<Record<string, (length: number) => Uint8Array>> = {
 }
 
 /** Hand-written blocks and their uncompressed contents, in hex. */
-const foreign: readonly (readonly [block: string, raw: string])[] = [
+const externalBlocks: readonly (readonly [block: string, raw: string])[] = [
   ['00', ''],
   ['1061', '61'],
   [`F000${'41'.repeat(15)}`, '41'.repeat(15)],
@@ -231,7 +231,7 @@ const foreign: readonly (readonly [block: string, raw: string])[] = [
   ['266162020050' + '6162616261', `${'6162'.repeat(6)}${'6162616261'}`],
   ['34616263030050' + '6162636162', `${'616263'.repeat(3)}6162${'6162636162'}`],
   ['78' + '61626364656667' + '070050' + '6162636465', `${'61626364656667'.repeat(2)}6162636465${'6162636465'}`],
-  ['9F' + '010203040506070809' + '0900' + '00' + '50' + '0102030405', foreignPeriod()],
+  ['9F' + '010203040506070809' + '0900' + '00' + '50' + '0102030405', overlappingMatchOutput()],
   // Two matches in a row: a sequence without literals.
   ['4401020304' + '0400' + '04' + '0800' + '50' + '0908070605', `${'01020304'.repeat(5)}0908070605`],
   // A match of nineteen bytes: its length needs a second byte, which is zero.
@@ -240,7 +240,7 @@ const foreign: readonly (readonly [block: string, raw: string])[] = [
   ['1FBB' + '0100' + 'FF00' + '50' + '0102030405', `${'BB'.repeat(275)}0102030405`],
 ]
 
-function foreignPeriod(): string {
+function overlappingMatchOutput(): string {
   const period = '010203040506070809'
   return `${period}${period.repeat(3).slice(0, 38)}0102030405`
 }
@@ -287,9 +287,9 @@ function findViolation(block: Uint8Array, rawLength: number): string | undefined
   let at = 0
   let produced = 0
   let lastMatchStart: number | undefined
-  const length = (half: number): number => {
-    let sum = half
-    for (let more = half === 15 ? 255 : 0; more === 255; sum += more) more = block[at++]!
+  const length = (nibble: number): number => {
+    let sum = nibble
+    for (let more = nibble === 15 ? 255 : 0; more === 255; sum += more) more = block[at++]!
     return sum
   }
   for (;;) {
@@ -321,7 +321,7 @@ function fromHex(hex: string): Uint8Array {
   return Uint8Array.from(hex.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
 }
 
-function thrownBy(run: () => unknown): unknown {
+function captureError(run: () => unknown): unknown {
   try {
     run()
   } catch (error) {

@@ -3,14 +3,14 @@ import type { StrataError } from '../src/errors.ts'
 import type { File, FileSystem } from '../src/file-system.ts'
 
 /** Defines a test that runs against an empty directory. */
-export type OnDisk = (name: string, body: (disk: TestDisk) => Promise<void>) => void
+export type DefineDiskTest = (name: string, body: (disk: TestDisk) => Promise<void>) => void
 
 export interface TestDisk {
   readonly fs: FileSystem
   readonly root: string
   /** Resolves `path` against the root. */
-  at(path: string): string
-  readonly powerCut: (() => Promise<FileSystem>) | undefined
+  pathOf(path: string): string
+  readonly simulatePowerFailure: (() => Promise<FileSystem>) | undefined
 }
 
 /** Runs `body` on an open file and closes it. */

@@ -1,7 +1,7 @@
 import { concatBytes } from '../src/byte-order.ts'
 import {
   bytesOf,
-  type OnDisk,
+  type DefineDiskTest,
   pattern,
   readAll,
   readFile,
@@ -12,50 +12,53 @@ import {
 import type { TestApi } from './test-api.ts'
 
 /** Tests for reading and writing open files. */
-export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
-  onDisk('reads back what was written, through the same handle and a new one', async ({ fs, at }) => {
+export function fileIoTests({ expect }: TestApi, diskTest: DefineDiskTest): void {
+  diskTest('reads back what was written, through the same handle and a new one', async ({ fs, pathOf }) => {
     const content = pattern(10_000)
-    await withFile(fs, at('a'), async (file) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.writeAt([content], 0)
       expect(await file.sizeBytes()).toBe(10_000)
       expect(await readAll(file)).toEqual(content)
     })
-    expect(await readFile(fs, at('a'))).toEqual(content)
+    expect(await readFile(fs, pathOf('a'))).toEqual(content)
   })
 
-  onDisk('exposes the path it was opened with', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
-      expect(file.path).toBe(at('a'))
+  diskTest('exposes the path it was opened with', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
+      expect(file.path).toBe(pathOf('a'))
     })
   })
 
-  onDisk('returns a short read only at end of file, leaving the rest of the target unchanged', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
-      await file.writeAt([pattern(100)], 0)
-      const target = new Uint8Array(50).fill(0xee)
-      expect(await file.readAt(target, 70)).toBe(30)
-      expect(target).toEqual(concatBytes(pattern(100).subarray(70), new Uint8Array(20).fill(0xee)))
-      expect(await file.readAt(target, 100)).toBe(0)
-      expect(await file.readAt(target, 5_000_000)).toBe(0)
-      expect(await file.readAt(new Uint8Array(0), 0)).toBe(0)
-      expect(await file.readAt(target, 50)).toBe(50)
-      expect(target).toEqual(pattern(100).subarray(50))
-    })
-  })
+  diskTest(
+    'returns a short read only at end of file, leaving the rest of the target unchanged',
+    async ({ fs, pathOf }) => {
+      await withFile(fs, pathOf('a'), async (file) => {
+        await file.writeAt([pattern(100)], 0)
+        const target = new Uint8Array(50).fill(0xee)
+        expect(await file.readAt(target, 70)).toBe(30)
+        expect(target).toEqual(concatBytes(pattern(100).subarray(70), new Uint8Array(20).fill(0xee)))
+        expect(await file.readAt(target, 100)).toBe(0)
+        expect(await file.readAt(target, 5_000_000)).toBe(0)
+        expect(await file.readAt(new Uint8Array(0), 0)).toBe(0)
+        expect(await file.readAt(target, 50)).toBe(50)
+        expect(target).toEqual(pattern(100).subarray(50))
+      })
+    },
+  )
 
-  onDisk('fills only the given view, at any offset in its buffer', async ({ fs, at }) => {
-    await writeFile(fs, at('a'), pattern(64))
-    const file = await fs.open(at('a'), 'read')
-    const surroundings = new Uint8Array(100).fill(0xee)
-    expect(await file.readAt(surroundings.subarray(13, 13 + 40), 8)).toBe(40)
+  diskTest('fills only the given view, at any offset in its buffer', async ({ fs, pathOf }) => {
+    await writeFile(fs, pathOf('a'), pattern(64))
+    const file = await fs.open(pathOf('a'), 'read')
+    const backing = new Uint8Array(100).fill(0xee)
+    expect(await file.readAt(backing.subarray(13, 13 + 40), 8)).toBe(40)
     await file.close()
-    expect(surroundings.subarray(0, 13)).toEqual(new Uint8Array(13).fill(0xee))
-    expect(surroundings.subarray(13, 53)).toEqual(pattern(64).subarray(8, 48))
-    expect(surroundings.subarray(53)).toEqual(new Uint8Array(47).fill(0xee))
+    expect(backing.subarray(0, 13)).toEqual(new Uint8Array(13).fill(0xee))
+    expect(backing.subarray(13, 53)).toEqual(pattern(64).subarray(8, 48))
+    expect(backing.subarray(53)).toEqual(new Uint8Array(47).fill(0xee))
   })
 
-  onDisk('overwrites in place', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('overwrites in place', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.writeAt([pattern(5_000)], 0)
       await file.writeAt([pattern(1_000, 9)], 4_000 - 500)
       const expected = pattern(5_000)
@@ -64,8 +67,8 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('reads a gap as zeros', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('reads a gap as zeros', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.writeAt([bytesOf(1, 2)], 0)
       await file.writeAt([bytesOf(3)], 20_000)
       const expected = new Uint8Array(20_001)
@@ -75,27 +78,27 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes beyond 4 GiB, where offsets exceed 32 bits', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
-      const far = 2 ** 32 + 4_097
+  diskTest('writes beyond 4 GiB, where offsets exceed 32 bits', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
+      const largeOffset = 2 ** 32 + 4_097
       // On most file systems this file is sparse and uses little space. A small disk without sparse files may run out
       // of space.
       try {
-        await file.writeAt([bytesOf(7, 8)], far)
+        await file.writeAt([bytesOf(7, 8)], largeOffset)
       } catch (error) {
         expect((error as { code?: string }).code).toBe('FS_NO_SPACE')
         return
       }
-      expect(await file.sizeBytes()).toBe(far + 2)
+      expect(await file.sizeBytes()).toBe(largeOffset + 2)
       const target = bytesOf(1, 1, 1, 1)
-      expect(await file.readAt(target, far - 2)).toBe(4)
+      expect(await file.readAt(target, largeOffset - 2)).toBe(4)
       expect(target).toEqual(bytesOf(0, 0, 7, 8))
       await file.truncate(0)
     })
   })
 
-  onDisk('writes chunks consecutively, including empty ones', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('writes chunks consecutively, including empty ones', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       const none = new Uint8Array(0)
       await file.writeAt([none, bytesOf(1), none, none, bytesOf(2, 3), none], 2)
       expect(await readAll(file)).toEqual(bytesOf(0, 0, 1, 2, 3))
@@ -106,30 +109,28 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes more chunks than one vectored system call accepts', async ({ fs, at }) => {
+  diskTest('writes more chunks than one vectored system call accepts', async ({ fs, pathOf }) => {
     const content = pattern(9_001)
     for (const chunkCount of [1_023, 1_024, 1_025, 3_000]) {
       const chunks: Uint8Array[] = []
       for (let index = 0; index < chunkCount; index++) chunks.push(content.subarray(index * 3, index * 3 + 3))
-      const path = at(`chunks-${chunkCount}`)
+      const path = pathOf(`chunks-${chunkCount}`)
       await withFile(fs, path, (file) => file.writeAt(chunks, 5))
       expect(await readFile(fs, path)).toEqual(concatBytes(new Uint8Array(5), content.subarray(0, chunkCount * 3)))
     }
   })
 
-  onDisk('writes only the given view and does not modify it', async ({ fs, at }) => {
-    const surroundings = pattern(100)
-    await withFile(fs, at('a'), (file) =>
-      file.writeAt([surroundings.subarray(10, 20), surroundings.subarray(50, 55)], 0),
-    )
-    expect(await readFile(fs, at('a'))).toEqual(
+  diskTest('writes only the given view and does not modify it', async ({ fs, pathOf }) => {
+    const backing = pattern(100)
+    await withFile(fs, pathOf('a'), (file) => file.writeAt([backing.subarray(10, 20), backing.subarray(50, 55)], 0))
+    expect(await readFile(fs, pathOf('a'))).toEqual(
       concatBytes(pattern(100).subarray(10, 20), pattern(100).subarray(50, 55)),
     )
-    expect(surroundings).toEqual(pattern(100))
+    expect(backing).toEqual(pattern(100))
   })
 
-  onDisk('does not change when the caller reuses a buffer after the write has resolved', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('does not change when the caller reuses a buffer after the write has resolved', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       const buffer = pattern(600)
       await file.writeAt([buffer], 0)
       buffer.fill(0)
@@ -141,8 +142,8 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('appends at the end and returns the offset', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('appends at the end and returns the offset', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       expect(await file.append([bytesOf(1, 2), bytesOf(3)])).toBe(0)
       expect(await file.append([bytesOf(4)])).toBe(3)
       await file.writeAt([bytesOf(9)], 9)
@@ -153,17 +154,17 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
       expect(await readAll(file)).toEqual(bytesOf(1, 2, 3, 4, 0, 5))
     })
     // A new handle starts at the end as well, and sees what another handle added.
-    const [first, second] = [await fs.open(at('a'), 'write'), await fs.open(at('a'), 'write')]
+    const [first, second] = [await fs.open(pathOf('a'), 'write'), await fs.open(pathOf('a'), 'write')]
     expect(await first.append([bytesOf(6)])).toBe(6)
     expect(await second.append([bytesOf(7)])).toBe(7)
     expect(await first.append([bytesOf(8)])).toBe(8)
     await first.close()
     await second.close()
-    expect(await readFile(fs, at('a'))).toEqual(bytesOf(1, 2, 3, 4, 0, 5, 6, 7, 8))
+    expect(await readFile(fs, pathOf('a'))).toEqual(bytesOf(1, 2, 3, 4, 0, 5, 6, 7, 8))
   })
 
-  onDisk('allows concurrent calls on disjoint byte ranges', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('allows concurrent calls on disjoint byte ranges', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       const writes: Promise<void>[] = []
       for (let index = 0; index < 32; index++) {
         const order = (index * 7) % 32
@@ -178,9 +179,9 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('shares one file among its handles', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (writer) => {
-      const reader = await fs.open(at('a'), 'read')
+  diskTest('shares one file among its handles', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (writer) => {
+      const reader = await fs.open(pathOf('a'), 'read')
       await writer.writeAt([pattern(700)], 0)
       expect(await readAll(reader)).toEqual(pattern(700))
       await writer.truncate(10)
@@ -190,8 +191,8 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('truncates, and extends with zeros', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('truncates, and extends with zeros', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.writeAt([pattern(9_000)], 0)
       await file.truncate(4_500)
       expect(await readAll(file)).toEqual(pattern(9_000).subarray(0, 4_500))
@@ -205,8 +206,8 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('supports both sync modes, from any handle', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('supports both sync modes, from any handle', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.sync('data')
       await file.writeAt([pattern(100)], 0)
       await file.sync('data')
@@ -217,8 +218,8 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('writes and syncs in one call, in both sync modes, even with nothing to write', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+  diskTest('writes and syncs in one call, in both sync modes, even with nothing to write', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.writeAt([pattern(700), pattern(300, 1)], 24, 'data')
       await file.writeAt([pattern(5_000, 2)], 1_024, 'all')
       await file.writeAt([], 0, 'data')
@@ -228,26 +229,29 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     })
   })
 
-  onDisk('allows synced writes to run concurrently with each other and with unsynced ones', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
-      await Promise.all(
-        Array.from({ length: 24 }, (_, index) =>
-          file.writeAt(
-            [pattern(1_500, index)],
-            index * 1_500,
-            index % 3 === 0 ? undefined : index % 3 === 1 ? 'data' : 'all',
+  diskTest(
+    'allows synced writes to run concurrently with each other and with unsynced ones',
+    async ({ fs, pathOf }) => {
+      await withFile(fs, pathOf('a'), async (file) => {
+        await Promise.all(
+          Array.from({ length: 24 }, (_, index) =>
+            file.writeAt(
+              [pattern(1_500, index)],
+              index * 1_500,
+              index % 3 === 0 ? undefined : index % 3 === 1 ? 'data' : 'all',
+            ),
           ),
-        ),
-      )
-      expect(await readAll(file)).toEqual(
-        concatBytes(...Array.from({ length: 24 }, (_, index) => pattern(1_500, index))),
-      )
-    })
-  })
+        )
+        expect(await readAll(file)).toEqual(
+          concatBytes(...Array.from({ length: 24 }, (_, index) => pattern(1_500, index))),
+        )
+      })
+    },
+  )
 
-  onDisk('rejects changes to a file opened for reading', async ({ fs, at }) => {
-    await writeFile(fs, at('a'), pattern(20))
-    const file = await fs.open(at('a'), 'read')
+  diskTest('rejects changes to a file opened for reading', async ({ fs, pathOf }) => {
+    await writeFile(fs, pathOf('a'), pattern(20))
+    const file = await fs.open(pathOf('a'), 'read')
     const changes: [string, () => Promise<unknown>][] = [
       ['writeAt', () => file.writeAt([bytesOf(1)], 0)],
       ['writeAt of nothing', () => file.writeAt([], 0)],
@@ -259,14 +263,14 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     ]
     for (const [name, change] of changes) {
       const { code, errno, path } = await rejectionOf(change())
-      expect({ name, code, errno, path }).toEqual({ name, code: 'FS_IO', errno: 'EBADF', path: at('a') })
+      expect({ name, code, errno, path }).toEqual({ name, code: 'FS_IO', errno: 'EBADF', path: pathOf('a') })
     }
     await file.close()
-    expect(await readFile(fs, at('a'))).toEqual(pattern(20))
+    expect(await readFile(fs, pathOf('a'))).toEqual(pattern(20))
   })
 
-  onDisk('rejects every call after close, except close', async ({ fs, at }) => {
-    const file = await fs.open(at('a'), 'create')
+  diskTest('rejects every call after close, except close', async ({ fs, pathOf }) => {
+    const file = await fs.open(pathOf('a'), 'create')
     await file.close()
     const calls: [string, () => Promise<unknown>][] = [
       ['sizeBytes', () => file.sizeBytes()],
@@ -283,11 +287,11 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
       expect([name, code]).toEqual([name, 'CORE_CLOSED'])
     }
     await file.close()
-    expect(await readFile(fs, at('a'))).toEqual(new Uint8Array(0))
+    expect(await readFile(fs, pathOf('a'))).toEqual(new Uint8Array(0))
   })
 
-  onDisk('completes in-flight calls on close', async ({ fs, at }) => {
-    const file = await fs.open(at('a'), 'create')
+  diskTest('completes in-flight calls on close', async ({ fs, pathOf }) => {
+    const file = await fs.open(pathOf('a'), 'create')
     const writes = [
       file.writeAt([pattern(3_000)], 0),
       file.writeAt([pattern(3_000, 1)], 3_000, 'data'),
@@ -299,6 +303,6 @@ export function fileIoTests({ expect }: TestApi, onDisk: OnDisk): void {
     expect((await rejectionOf(file.sync('data'))).code).toBe('CORE_CLOSED')
     await Promise.all(closes)
     await Promise.all(writes)
-    expect(await readFile(fs, at('a'))).toEqual(concatBytes(pattern(3_000), pattern(3_000, 1), pattern(3_000, 2)))
+    expect(await readFile(fs, pathOf('a'))).toEqual(concatBytes(pattern(3_000), pattern(3_000, 1), pattern(3_000, 2)))
   })
 }

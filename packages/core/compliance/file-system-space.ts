@@ -1,10 +1,10 @@
-import { type OnDisk, pattern, readAll, rejectionOf, withFile, writeFile } from './file-system-fixture.ts'
+import { type DefineDiskTest, pattern, readAll, rejectionOf, withFile, writeFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
 /** Tests for disk space and locks. */
-export function fileSpaceAndLockTests({ expect }: TestApi, onDisk: OnDisk, ownDisk: boolean): void {
-  onDisk('allocates without changing existing data', async ({ fs, at }) => {
-    await withFile(fs, at('a'), async (file) => {
+export function fileSpaceAndLockTests({ expect }: TestApi, diskTest: DefineDiskTest, exclusiveDisk: boolean): void {
+  diskTest('allocates without changing existing data', async ({ fs, pathOf }) => {
+    await withFile(fs, pathOf('a'), async (file) => {
       await file.writeAt([pattern(3_000)], 0)
       await file.allocate(1_000, 1_000)
       expect(await readAll(file)).toEqual(pattern(3_000))
@@ -21,9 +21,9 @@ export function fileSpaceAndLockTests({ expect }: TestApi, onDisk: OnDisk, ownDi
     })
   })
 
-  onDisk('never truncates a write that is concurrent with an allocate', async ({ fs, at }) => {
+  diskTest('never truncates a write that is concurrent with an allocate', async ({ fs, pathOf }) => {
     for (let round = 0; round < 20; round++) {
-      await withFile(fs, at(`a-${round}`), async (file) => {
+      await withFile(fs, pathOf(`a-${round}`), async (file) => {
         await Promise.all([
           file.allocate(0, 1_000),
           file.writeAt([pattern(500)], 4_000),
@@ -36,69 +36,72 @@ export function fileSpaceAndLockTests({ expect }: TestApi, onDisk: OnDisk, ownDi
     }
   })
 
-  onDisk('reports disk capacity and available space', async ({ fs, root, at }) => {
+  diskTest('reports disk capacity and available space', async ({ fs, root, pathOf }) => {
     const space = await fs.diskSpace(root)
     expect(Number.isSafeInteger(space.capacityBytes) && space.capacityBytes > 0).toBe(true)
     expect(Number.isSafeInteger(space.availableBytes) && space.availableBytes >= 0).toBe(true)
     expect(space.availableBytes <= space.capacityBytes).toBe(true)
-    expect((await rejectionOf(fs.diskSpace(at('missing')))).code).toBe('FS_NOT_FOUND')
+    expect((await rejectionOf(fs.diskSpace(pathOf('missing')))).code).toBe('FS_NOT_FOUND')
   })
 
-  if (ownDisk) {
-    onDisk('accounts for the space that files use, and frees it when they are removed', async ({ fs, root, at }) => {
-      const available = async () => (await fs.diskSpace(root)).availableBytes
-      const before = await available()
-      const size = 256 * 1024
-      await writeFile(fs, at('a'), pattern(size))
-      const taken = before - (await available())
-      expect(taken >= size && taken <= 2 * size).toBe(true)
-      await withFile(fs, at('a'), (file) => file.truncate(0))
-      expect(before - (await available()) < size).toBe(true)
+  if (exclusiveDisk) {
+    diskTest(
+      'accounts for the space that files use, and frees it when they are removed',
+      async ({ fs, root, pathOf }) => {
+        const available = async () => (await fs.diskSpace(root)).availableBytes
+        const before = await available()
+        const size = 256 * 1024
+        await writeFile(fs, pathOf('a'), pattern(size))
+        const usedBytes = before - (await available())
+        expect(usedBytes >= size && usedBytes <= 2 * size).toBe(true)
+        await withFile(fs, pathOf('a'), (file) => file.truncate(0))
+        expect(before - (await available()) < size).toBe(true)
 
-      await withFile(fs, at('a'), async (file) => {
-        await file.allocate(0, size)
-        const reserved = before - (await available())
-        expect(reserved >= size).toBe(fs.supports.allocate)
-        await file.writeAt([pattern(size)], 0)
-        if (fs.supports.allocate) expect(before - (await available())).toBe(reserved)
-      })
-      const open = await fs.open(at('a'), 'read')
-      await fs.remove(at('a'))
-      // The file is still open, so its bytes are still needed.
-      expect(before - (await available()) >= size).toBe(true)
-      await open.close()
-      expect(before - (await available()) < size).toBe(true)
-    })
+        await withFile(fs, pathOf('a'), async (file) => {
+          await file.allocate(0, size)
+          const reserved = before - (await available())
+          expect(reserved >= size).toBe(fs.supports.allocate)
+          await file.writeAt([pattern(size)], 0)
+          if (fs.supports.allocate) expect(before - (await available())).toBe(reserved)
+        })
+        const open = await fs.open(pathOf('a'), 'read')
+        await fs.remove(pathOf('a'))
+        // The file is still open, so its bytes are still needed.
+        expect(before - (await available()) >= size).toBe(true)
+        await open.close()
+        expect(before - (await available()) < size).toBe(true)
+      },
+    )
   }
 
-  onDisk('grants a lock to one holder at a time', async ({ fs, at }) => {
-    const lock = await fs.lock(at('LOCK'))
-    const { code, path } = await rejectionOf(fs.lock(at('LOCK')))
-    expect({ code, path }).toEqual({ code: 'FS_LOCKED', path: at('LOCK') })
-    const other = await fs.lock(at('OTHER'))
+  diskTest('grants a lock to one holder at a time', async ({ fs, pathOf }) => {
+    const lock = await fs.lock(pathOf('LOCK'))
+    const { code, path } = await rejectionOf(fs.lock(pathOf('LOCK')))
+    expect({ code, path }).toEqual({ code: 'FS_LOCKED', path: pathOf('LOCK') })
+    const other = await fs.lock(pathOf('OTHER'))
     await other.release()
     await lock.release()
-    const next = await fs.lock(at('LOCK'))
+    const next = await fs.lock(pathOf('LOCK'))
     // This lock was released before. Releasing it again must not release the new holder's lock.
     await lock.release()
-    expect((await rejectionOf(fs.lock(at('LOCK')))).code).toBe('FS_LOCKED')
+    expect((await rejectionOf(fs.lock(pathOf('LOCK')))).code).toBe('FS_LOCKED')
     await next.release()
   })
 
-  onDisk('grants a lock to exactly one of many concurrent callers', async ({ fs, at }) => {
-    const outcomes = await Promise.allSettled(Array.from({ length: 8 }, () => fs.lock(at('LOCK'))))
+  diskTest('grants a lock to exactly one of many concurrent callers', async ({ fs, pathOf }) => {
+    const outcomes = await Promise.allSettled(Array.from({ length: 8 }, () => fs.lock(pathOf('LOCK'))))
     expect(outcomes.filter((outcome) => outcome.status === 'fulfilled').length).toBe(1)
     for (const outcome of outcomes) {
       if (outcome.status === 'fulfilled') await outcome.value.release()
       else expect(outcome.reason.code).toBe('FS_LOCKED')
     }
-    await (await fs.lock(at('LOCK'))).release()
+    await (await fs.lock(pathOf('LOCK'))).release()
   })
 
-  onDisk('locks without touching the bytes of other files', async ({ fs, at }) => {
-    await writeFile(fs, at('data'), pattern(30))
-    const lock = await fs.lock(at('LOCK'))
-    await withFile(fs, at('data'), async (file) => {
+  diskTest('locks without touching the bytes of other files', async ({ fs, pathOf }) => {
+    await writeFile(fs, pathOf('data'), pattern(30))
+    const lock = await fs.lock(pathOf('LOCK'))
+    await withFile(fs, pathOf('data'), async (file) => {
       await file.append([pattern(1)])
       expect(await file.sizeBytes()).toBe(31)
     })

@@ -1,8 +1,8 @@
 import type { FileSystem } from '../src/file-system.ts'
-import type { OnDisk } from './file-system-fixture.ts'
+import type { DefineDiskTest } from './file-system-fixture.ts'
 import { fileIoTests } from './file-system-io.ts'
 import { fileNamespaceTests } from './file-system-namespace.ts'
-import { filePowerCutTests } from './file-system-power-cuts.ts'
+import { filePowerFailureTests } from './file-system-power-failure.ts'
 import { fileSpaceAndLockTests } from './file-system-space.ts'
 import type { TestApi } from './test-api.ts'
 
@@ -19,7 +19,7 @@ export interface FileSystemUnderTest {
    * Returns a copy of the disk as it might be after a power failure right now. Each call may produce a different
    * outcome, and `fs` is unaffected. If omitted, durability is not tested.
    */
-  powerCut?(): Promise<FileSystem>
+  simulatePowerFailure?(): Promise<FileSystem>
 }
 
 export interface FileSystemComplianceOptions {
@@ -29,9 +29,9 @@ export interface FileSystemComplianceOptions {
    * True if the test has the disk to itself, so that the suite can compare `diskSpace` before and after a call.
    * Default: false.
    */
-  readonly ownDisk?: boolean
+  readonly exclusiveDisk?: boolean
   /** True if the fixture provides `simulatePowerFailure`. Default: false. */
-  readonly powerCuts?: boolean
+  readonly supportsPowerFailure?: boolean
 }
 
 /**
@@ -40,19 +40,19 @@ export interface FileSystemComplianceOptions {
  */
 export function fileSystemCompliance(t: TestApi, options: FileSystemComplianceOptions): void {
   t.describe('file system compliance', () => {
-    const onDisk: OnDisk = (name, body) => {
+    const diskTest: DefineDiskTest = (name, body) => {
       t.it(name, async () => {
-        const { fs, root, dispose, powerCut } = await options.create()
+        const { fs, root, dispose, simulatePowerFailure } = await options.create()
         try {
-          await body({ fs, root, at: (path) => `${root}/${path}`, powerCut })
+          await body({ fs, root, pathOf: (path) => `${root}/${path}`, simulatePowerFailure })
         } finally {
           await dispose()
         }
       })
     }
-    fileIoTests(t, onDisk)
-    fileNamespaceTests(t, onDisk)
-    fileSpaceAndLockTests(t, onDisk, options.ownDisk ?? false)
-    if (options.powerCuts ?? false) filePowerCutTests(t, onDisk)
+    fileIoTests(t, diskTest)
+    fileNamespaceTests(t, diskTest)
+    fileSpaceAndLockTests(t, diskTest, options.exclusiveDisk ?? false)
+    if (options.supportsPowerFailure ?? false) filePowerFailureTests(t, diskTest)
   })
 }

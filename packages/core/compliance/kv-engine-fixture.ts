@@ -20,7 +20,7 @@ export interface KvEngineComplianceOptions {
 }
 
 export const text = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
-export const readable = (bytes: Uint8Array | undefined): string | undefined =>
+export const toText = (bytes: Uint8Array | undefined): string | undefined =>
   bytes === undefined ? undefined : String.fromCharCode(...bytes)
 export const put = (key: string | Uint8Array, value = 'v', cf: ColumnFamily = 'default'): KeyChange => ({
   type: 'put',
@@ -58,7 +58,7 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
     })
 
   const get = async (reader: EngineReader, key: string, cf: ColumnFamily = 'default') =>
-    readable(await reader.get(cf, text(key)))
+    toText(await reader.get(cf, text(key)))
 
   const keysIn = async (reader: EngineReader, bounds: IterateOptions = {}, cf: ColumnFamily = 'default') => {
     const iterator = reader.iterate(cf, bounds)
@@ -70,10 +70,10 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
       backward.push(toHex(iterator.key))
     iterator.close()
     expect(backward.reverse()).toEqual(forward)
-    return forward.map((hex) => readable(Uint8Array.from(hex.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16))))
+    return forward.map((hex) => toText(Uint8Array.from(hex.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16))))
   }
 
-  const at = (iterator: EngineIterator) => (iterator.valid ? readable(iterator.key) : 'invalid')
+  const at = (iterator: EngineIterator) => (iterator.valid ? toText(iterator.key) : 'invalid')
 
   const expectClosedError = async (call: () => unknown) => {
     let thrown: unknown

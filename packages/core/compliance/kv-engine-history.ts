@@ -20,7 +20,7 @@ export async function runHistory(engine: KvEngine, seed: number, operationCount:
   await history.finish()
 }
 
-interface Version {
+interface ReadView {
   readonly reader: EngineReader
   readonly reference: ReferenceEngine
 }
@@ -47,7 +47,7 @@ class History {
     else if (roll < 7) await this.#deleteRange()
     else if (roll < 9) this.#toggleSnapshot()
     else if (roll < 13) await this.#get()
-    else await this.#walk()
+    else await this.#iterate()
   }
 
   async finish(): Promise<void> {
@@ -93,16 +93,16 @@ class History {
     }
   }
 
-  #version(): Version {
+  #pickReadView(): ReadView {
     const at = this.#rng.below(this.#snapshots.length + 1)
-    const taken = this.#snapshots[at]
-    return taken === undefined
+    const chosen = this.#snapshots[at]
+    return chosen === undefined
       ? { reader: this.#engine, reference: this.#reference }
-      : { reader: taken.snapshot, reference: taken.reference }
+      : { reader: chosen.snapshot, reference: chosen.reference }
   }
 
   async #get(): Promise<void> {
-    const { reader, reference } = this.#version()
+    const { reader, reference } = this.#pickReadView()
     const cf = this.#rng.pick(columnFamilies)
     const keys = Array.from({ length: 1 + this.#rng.below(5) }, () => this.#rng.key())
     this.currentOperation = `get ${cf} ${keys.map(toHex).join(' ')}`
@@ -116,8 +116,8 @@ class History {
   }
 
   /** Moves an iterator at random, interleaved with writes that it must not see. */
-  async #walk(): Promise<void> {
-    const { reader, reference } = this.#version()
+  async #iterate(): Promise<void> {
+    const { reader, reference } = this.#pickReadView()
     const cf = this.#rng.pick(columnFamilies)
     const options = this.#rng.bounds()
     const entries = reference.range(cf, options)
@@ -146,7 +146,7 @@ class History {
           const key = this.#rng.key()
           this.currentOperation += ` seek(${toHex(key)})`
           found = await iterator.seek(key)
-          at = firstFrom(entries, key)
+          at = lowerBoundIndex(entries, key)
         } else if (roll === 17) {
           const key = this.#rng.key()
           this.currentOperation += ` seekForPrev(${toHex(key)})`
@@ -175,7 +175,7 @@ class History {
   }
 }
 
-function firstFrom(entries: readonly Entry[], key: Uint8Array): number {
+function lowerBoundIndex(entries: readonly Entry[], key: Uint8Array): number {
   const at = entries.findIndex(([present]) => compareBytes(present, key) >= 0)
   return at < 0 ? entries.length : at
 }
@@ -186,13 +186,13 @@ function describeBounds(options: { lowerBound?: Uint8Array; upperBound?: Uint8Ar
 
 function checkValue(actual: Uint8Array | undefined, expected: Uint8Array | undefined, what: string): void {
   const same = actual === undefined || expected === undefined ? actual === expected : equalBytes(actual, expected)
-  check(same, `${what}: got ${show(actual)}, expected ${show(expected)}`)
+  check(same, `${what}: got ${formatValue(actual)}, expected ${formatValue(expected)}`)
 }
 
-function show(value: Uint8Array | undefined): string {
+function formatValue(value: Uint8Array | undefined): string {
   return value === undefined ? 'nothing' : `${value.length} bytes ${toHex(value.subarray(0, 16))}`
 }
 
-function check(holds: boolean, otherwise: string): void {
-  if (!holds) throw new Error(otherwise)
+function check(condition: boolean, message: string): void {
+  if (!condition) throw new Error(message)
 }

@@ -6,9 +6,9 @@ import {
   engineTests,
   type KvEngineComplianceOptions,
   put,
-  readable,
   remove,
   text,
+  toText,
   unsynced,
 } from './kv-engine-fixture.ts'
 import type { TestApi } from './test-api.ts'
@@ -37,14 +37,14 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
     withLetters('start invalid, and are positioned by each kind of seek', async (engine) => {
       const iterator = engine.iterate('default')
       expect(iterator.valid).toBe(false)
-      const landings: [string, string, string][] = [
+      const seekCases: [string, string, string][] = [
         ['a', 'b', 'invalid'],
         ['b', 'b', 'b'],
         ['c', 'd', 'b'],
         ['h', 'h', 'h'],
         ['i', 'invalid', 'h'],
       ]
-      for (const [key, forward, backward] of landings) {
+      for (const [key, forward, backward] of seekCases) {
         expect(await iterator.seek(text(key))).toBe(forward !== 'invalid')
         expect(at(iterator)).toBe(forward)
         expect(await iterator.seekForPrev(text(key))).toBe(backward !== 'invalid')
@@ -52,7 +52,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       }
       await iterator.seekToFirst()
       expect(at(iterator)).toBe('b')
-      expect(readable(iterator.value)).toBe('value of b')
+      expect(toText(iterator.value)).toBe('value of b')
       await iterator.seekToLast()
       expect(at(iterator)).toBe('h')
       iterator.close()
@@ -145,7 +145,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
     withLetters('return empty values with keysOnly', async (engine) => {
       const iterator = engine.iterate('default', { keysOnly: true })
       expect(await iterator.seek(text('d'))).toBe(true)
-      expect(readable(iterator.key)).toBe('d')
+      expect(toText(iterator.key)).toBe('d')
       expect(iterator.value.length).toBe(0)
       expect(await iterator.prev()).toBe(true)
       expect(iterator.value.length).toBe(0)
@@ -169,18 +169,18 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
           expectedCount: versions.length,
           newestVersionBytes: 8,
         })
-        const up = new Map<string, string>()
+        const newestForward = new Map<string, string>()
         for (let found = await iterator.seekToFirst(); found; found = await iterator.next()) {
-          const version = readable(iterator.key)!
-          if (!up.has(version[0]!)) up.set(version[0]!, version)
+          const version = toText(iterator.key)!
+          if (!newestForward.has(version[0]!)) newestForward.set(version[0]!, version)
         }
-        expect([...up.values()]).toEqual(newest)
-        const down = new Map<string, string>()
+        expect([...newestForward.values()]).toEqual(newest)
+        const newestBackward = new Map<string, string>()
         for (let found = await iterator.seekToLast(); found; found = await iterator.prev()) {
-          const version = readable(iterator.key)!
-          down.set(version[0]!, version)
+          const version = toText(iterator.key)!
+          newestBackward.set(version[0]!, version)
         }
-        expect([...down.values()]).toEqual(newest.toReversed())
+        expect([...newestBackward.values()]).toEqual(newest.toReversed())
         iterator.close()
       }
       snapshot.release()
@@ -196,17 +196,14 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       await engine.write([put('b', 'overwritten!'), remove('d')], unsynced)
       iterator.close()
       const expected = letters.map((letter) => [letter, `value of ${letter}`])
-      expect(seen.map(([key, value]) => [readable(key), readable(value)])).toEqual([
-        ...expected,
-        ...expected.toReversed(),
-      ])
+      expect(seen.map(([key, value]) => [toText(key), toText(value)])).toEqual([...expected, ...expected.toReversed()])
     })
 
     withLetters('see the engine as of their creation', async (engine) => {
       const iterator = engine.iterate('default')
       await engine.write([put('c'), remove('f'), put('d', 'new')], unsynced)
       expect(await iterator.seek(text('c'))).toBe(true)
-      expect([readable(iterator.key), readable(iterator.value)]).toEqual(['d', 'value of d'])
+      expect([toText(iterator.key), toText(iterator.value)]).toEqual(['d', 'value of d'])
       await iterator.next()
       expect(at(iterator)).toBe('f')
       iterator.close()
@@ -259,11 +256,11 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
         const found: string[] = []
         for (let more = await iterator.seekToFirst(); more; more = await iterator.next()) {
           found.push(toHex(iterator.key))
-          expect(readable(iterator.value)).toBe(`${cf} ${toHex(iterator.key)}`)
+          expect(toText(iterator.value)).toBe(`${cf} ${toHex(iterator.key)}`)
         }
         expect(found).toEqual(keys)
         for (const [index, hex] of keys.entries()) {
-          expect(readable(await engine.get(cf, toBytes(hex)))).toBe(`${cf} ${hex}`)
+          expect(toText(await engine.get(cf, toBytes(hex)))).toBe(`${cf} ${hex}`)
           expect(await iterator.seek(toBytes(`${hex}00`))).toBe(index + 1 < keys.length)
           expect(await iterator.seekForPrev(toBytes(hex))).toBe(true)
           expect(toHex(iterator.key)).toBe(hex)
@@ -283,12 +280,12 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
         const iterator = engine.iterate('default', { expectedCount })
         let index = 0
         for (let more = await iterator.seekToFirst(); more; more = await iterator.next()) {
-          if (readable(iterator.key) !== key(index) || iterator.value.length !== index % 200) break
+          if (toText(iterator.key) !== key(index) || iterator.value.length !== index % 200) break
           index++
         }
         expect(index).toBe(count)
         for (let more = await iterator.seekToLast(); more; more = await iterator.prev()) {
-          if (readable(iterator.key) !== key(index - 1)) break
+          if (toText(iterator.key) !== key(index - 1)) break
           index--
         }
         expect(index).toBe(0)

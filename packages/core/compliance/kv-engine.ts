@@ -5,9 +5,9 @@ import {
   engineTests,
   type KvEngineComplianceOptions,
   put,
-  readable,
   remove,
   text,
+  toText,
   unsynced,
 } from './kv-engine-fixture.ts'
 import { runHistory } from './kv-engine-history.ts'
@@ -44,8 +44,8 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       for (const cf of columnFamilies) expect(await get(engine, 'same', cf)).toBe(cf)
       await engine.write([remove('same', 'lock')], unsynced)
       await engine.deleteRange('write', emptyBytes, emptyBytes, unsynced)
-      const left = await Promise.all(columnFamilies.map((cf) => get(engine, 'same', cf)))
-      expect(left).toEqual(['default', undefined, undefined, 'raft'])
+      const remaining = await Promise.all(columnFamilies.map((cf) => get(engine, 'same', cf)))
+      expect(remaining).toEqual(['default', undefined, undefined, 'raft'])
       for (const cf of columnFamilies)
         expect((await keysIn(engine, {}, cf)).length).toBe(cf === 'lock' || cf === 'write' ? 0 : 1)
     })
@@ -85,7 +85,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
         unsynced,
       )
       expect(await keysIn(engine)).toEqual(['key'])
-      expect(readable(await engine.get('default', page.subarray(2, 5)))).toBe('value')
+      expect(toText(await engine.get('default', page.subarray(2, 5)))).toBe('value')
     })
 
     test('accepts an empty batch, empty values and values of 1 MiB', async (engine) => {
@@ -95,9 +95,9 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       for (let index = 0; index < large.length; index++) large[index] = (index * 31 + (index >>> 8)) & 0xff
       await engine.write([put('empty', ''), { type: 'put', cf: 'default', key: text('large'), value: large }], unsynced)
       expect((await engine.get('default', text('empty')))?.length).toBe(0)
-      const back = await engine.get('default', text('large'))
-      expect(back?.length).toBe(large.length)
-      expect(back?.every((byte, index) => byte === large[index])).toBe(true)
+      const readBack = await engine.get('default', text('large'))
+      expect(readBack?.length).toBe(large.length)
+      expect(readBack?.every((byte, index) => byte === large[index])).toBe(true)
       const iterator = engine.iterate('default')
       expect(await iterator.seek(text('l'))).toBe(true)
       expect(iterator.value.every((byte, index) => byte === large[index])).toBe(true)
@@ -123,17 +123,17 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       await engine.write([put('a', 'before')], unsynced)
       const value = await engine.get('default', text('a'))
       await engine.write([put('a', 'after!')], unsynced)
-      expect(readable(value)).toBe('before')
+      expect(toText(value)).toBe('before')
     })
 
     test('returns getMany results in request order, with duplicates and missing keys', async (engine) => {
       await engine.write([put('a', '1'), put('b', '2'), put('c', '3')], unsynced)
       const keys = ['c', 'nothing', 'a', 'c', 'b', 'a'].map(text)
       const expected = ['3', undefined, '1', '3', '2', '1']
-      expect((await engine.getMany('default', keys)).map(readable)).toEqual(expected)
+      expect((await engine.getMany('default', keys)).map(toText)).toEqual(expected)
       expect(await engine.getMany('default', [])).toEqual([])
       const snapshot = engine.snapshot()
-      expect((await snapshot.getMany('default', keys)).map(readable)).toEqual(expected)
+      expect((await snapshot.getMany('default', keys)).map(toText)).toEqual(expected)
       snapshot.release()
     })
 
@@ -151,11 +151,11 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
         const snapshot = engine.snapshot()
         const iterator = engine.iterate('default')
         const many = await engine.getMany('default', cells.map(text))
-        const seen = (await snapshot.getMany('default', cells.map(text))).map(readable)
-        const walked: (string | undefined)[] = []
+        const seen = (await snapshot.getMany('default', cells.map(text))).map(toText)
+        const iterated: (string | undefined)[] = []
         for (let found = await iterator.seekToFirst(); found; found = await iterator.next())
-          walked.push(readable(iterator.value))
-        for (const one of [seen, walked, many.map(readable)]) {
+          iterated.push(toText(iterator.value))
+        for (const one of [seen, iterated, many.map(toText)]) {
           expect(one.length).toBe(cells.length)
           expect(new Set(one).size).toBe(1)
         }

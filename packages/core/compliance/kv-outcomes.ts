@@ -21,7 +21,7 @@ async function write(kv: Kv, context: KvContext, key: Uint8Array): Promise<Repor
  * Makes `step` of the write path fail, and checks that the outcome reported for each write matches the data found after
  * reopening the Kv.
  */
-export function kvOutcomes({ it, expect }: TestApi, step: string, options: KvComplianceOptions): void {
+export function writeOutcomeTests({ it, expect }: TestApi, step: string, options: KvComplianceOptions): void {
   it(`reports the true outcome of each write when this step fails: ${step}`, async () => {
     const { kv, region, faults, dispose } = await options.create()
     const context = { regionId: region.id }

@@ -10,11 +10,11 @@ import {
   StoreNotMatchError,
 } from '../src/region-errors.ts'
 import type { KvComplianceOptions, KvFixture } from './kv-fixture.ts'
-import { kvOutcomes } from './kv-outcomes.ts'
+import { writeOutcomeTests } from './kv-outcomes.ts'
 import type { TestApi } from './test-api.ts'
 
 const text = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
-const readable = (bytes: Uint8Array | undefined): string | undefined =>
+const toText = (bytes: Uint8Array | undefined): string | undefined =>
   bytes === undefined ? undefined : String.fromCharCode(...bytes)
 const put = (key: string, value: string, cf: ColumnFamily = 'default'): Modify => ({
   type: 'put',
@@ -42,13 +42,13 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       }
     })
 
-  const contents = async (kv: Kv, context: KvContext, cf: ColumnFamily = 'default'): Promise<string[]> => {
+  const scanAll = async (kv: Kv, context: KvContext, cf: ColumnFamily = 'default'): Promise<string[]> => {
     const snapshot = await kv.snapshot(context)
     const cursor = snapshot.iterate(cf)
     const found: string[] = []
     try {
       for (let more = await cursor.seekToFirst(); more; more = await cursor.next()) {
-        found.push(`${readable(cursor.key)}=${readable(cursor.value)}`)
+        found.push(`${toText(cursor.key)}=${toText(cursor.value)}`)
       }
     } finally {
       cursor.close()
@@ -58,7 +58,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
   }
 
   /** The error of a call that must fail, whether it throws or rejects. */
-  const failure = async (call: () => unknown): Promise<unknown> => {
+  const captureError = async (call: () => unknown): Promise<unknown> => {
     try {
       await call()
     } catch (error) {
@@ -73,18 +73,18 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
         context,
         columnFamilies.map((cf) => put('a', `in ${cf}`, cf)),
       )
-      for (const cf of columnFamilies) expect(await contents(kv, context, cf)).toEqual([`a=in ${cf}`])
+      for (const cf of columnFamilies) expect(await scanAll(kv, context, cf)).toEqual([`a=in ${cf}`])
     })
 
     test('isolates a snapshot from later writes', async ({ kv }, context) => {
       await kv.write(context, [put('a', '1'), put('b', '1')])
       const before = await kv.snapshot(context)
       await kv.write(context, [put('a', '2'), { type: 'delete', cf: 'default', key: text('b') }, put('c', '2')])
-      expect(readable(await before.get('default', text('a')))).toBe('1')
+      expect(toText(await before.get('default', text('a')))).toBe('1')
       const many = await before.getMany('default', [text('c'), text('b'), text('a')])
-      expect(many.map(readable)).toEqual([undefined, '1', '1'])
+      expect(many.map(toText)).toEqual([undefined, '1', '1'])
       before.release()
-      expect(await contents(kv, context)).toEqual(['a=2', 'c=2'])
+      expect(await scanAll(kv, context)).toEqual(['a=2', 'c=2'])
     })
 
     test('applies the changes of one write in order, including range deletes', async ({ kv }, context) => {
@@ -94,7 +94,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
         { type: 'delete-range', cf: 'default', start: text('a'), end: text('c') },
         put('a', '2'),
       ])
-      expect(await contents(kv, context)).toEqual(['a=2', 'c=0'])
+      expect(await scanAll(kv, context)).toEqual(['a=2', 'c=0'])
     })
 
     test('iterates logical keys within bounds, in both directions', async ({ kv }, context) => {
@@ -102,9 +102,9 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       const snapshot = await kv.snapshot(context)
       const cursor = snapshot.iterate('default', { lowerBound: text('b'), upperBound: text('d') })
       expect(await cursor.seek(text('a'))).toBe(true)
-      expect(readable(cursor.key)).toBe('b')
+      expect(toText(cursor.key)).toBe('b')
       expect(await cursor.seekForPrev(text('z'))).toBe(true)
-      expect(readable(cursor.key)).toBe('c')
+      expect(toText(cursor.key)).toBe('c')
       expect(await cursor.prev()).toBe(true)
       expect(await cursor.prev()).toBe(false)
       cursor.close()
@@ -143,7 +143,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       const snapshot = await kv.snapshot(context)
       const [a, b] = await snapshot.getMany('default', [text('a'), text('b')])
       snapshot.release()
-      expect(readable(a)).toBe(readable(b))
+      expect(toText(a)).toBe(toText(b))
     })
 
     test('rejects requests for the wrong store, peer, region or epoch, and writes nothing', async ({
@@ -159,12 +159,12 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
         [{ ...context, epoch: { ...region.epoch, version: region.epoch.version - 1 } }, EpochNotMatchError],
       ]
       for (const [bad, kind] of wrong) {
-        expect(await failure(() => kv.snapshot(bad))).toBeInstanceOf(kind)
-        expect(await failure(() => kv.write(bad, [put('a', '1')]))).toBeInstanceOf(kind)
+        expect(await captureError(() => kv.snapshot(bad))).toBeInstanceOf(kind)
+        expect(await captureError(() => kv.write(bad, [put('a', '1')]))).toBeInstanceOf(kind)
       }
-      const mismatch = await failure(() => kv.snapshot(wrong[3]![0]))
+      const mismatch = await captureError(() => kv.snapshot(wrong[3]![0]))
       expect((mismatch as EpochNotMatchError).currentRegions[0]).toEqual(region)
-      expect(await contents(kv, context)).toEqual([])
+      expect(await scanAll(kv, context)).toEqual([])
     })
 
     test('rejects a write that is two terms behind, because another peer may have been leader since', async ({
@@ -173,13 +173,13 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       const snapshot = await kv.snapshot(context)
       const { term } = snapshot
       snapshot.release()
-      expect(await failure(() => kv.write({ ...context, term: term - 2 }, [put('a', '1')]))).toBeInstanceOf(
+      expect(await captureError(() => kv.write({ ...context, term: term - 2 }, [put('a', '1')]))).toBeInstanceOf(
         StaleCommandError,
       )
-      expect(await contents(kv, context)).toEqual([])
+      expect(await scanAll(kv, context)).toEqual([])
       await kv.write({ ...context, term: term - 1 }, [put('a', '2')])
       await kv.write({ ...context, term }, [put('b', '2')])
-      expect(await contents(kv, context)).toEqual(['a=2', 'b=2'])
+      expect(await scanAll(kv, context)).toEqual(['a=2', 'b=2'])
     })
 
     test('checks only the epoch version, because membership changes do not move data', async ({
@@ -192,8 +192,8 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
 
     test('rejects a whole write that exceeds the entry size limit', async ({ kv, entryMaxBytes }, context) => {
       const large: Modify = { type: 'put', cf: 'default', key: text('a'), value: new Uint8Array(entryMaxBytes + 1) }
-      expect(await failure(() => kv.write(context, [put('b', '1'), large]))).toBeInstanceOf(RaftEntryTooLargeError)
-      expect(await contents(kv, context)).toEqual([])
+      expect(await captureError(() => kv.write(context, [put('b', '1'), large]))).toBeInstanceOf(RaftEntryTooLargeError)
+      expect(await scanAll(kv, context)).toEqual([])
     })
 
     test('distinguishes keys that contain arbitrary bytes', async ({ kv }, context) => {
@@ -207,6 +207,6 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       snapshot.release()
     })
 
-    for (const step of options.failingSteps ?? []) kvOutcomes(t, step, options)
+    for (const step of options.failingSteps ?? []) writeOutcomeTests(t, step, options)
   })
 }

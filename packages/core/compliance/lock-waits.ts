@@ -7,7 +7,7 @@ export interface LockWaitsFixture {
   readonly waits: LockWaits
   now(): Instant
   /** Advances time by `ms`, and resolves once everything due by then has run. */
-  pass(ms: number): Promise<void>
+  advance(ms: number): Promise<void>
 }
 
 export interface LockWaitsComplianceOptions {
@@ -25,7 +25,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
      * Starts waiting for the lock of transaction `lockTs`. The result is stored in `results` under the waiter's start
      * timestamp.
      */
-    begin(startTs: bigint, at: number, lockTs: bigint, wait?: Partial<LockWait>): Promise<void>
+    startWaiting(startTs: bigint, at: number, lockTs: bigint, wait?: Partial<LockWait>): Promise<void>
     readonly results: Map<bigint, LockWaitResult>
   }
 
@@ -33,7 +33,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
     it(name, async () => {
       const fixture = await options.create()
       const results = new Map<bigint, LockWaitResult>()
-      const begin: TestContext['begin'] = async (startTs, at, lockTs, wait) => {
+      const startWaiting: TestContext['startWaiting'] = async (startTs, at, lockTs, wait) => {
         const [isFirstLock, tag, deadline] = [false, new Uint8Array(0), fixture.now() + 1_000]
         results.set(
           startTs,
@@ -41,79 +41,83 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
         )
       }
       if (fixture.waits.supports.waits) {
-        await body({ ...fixture, begin, results })
+        await body({ ...fixture, startWaiting, results })
         return
       }
-      await begin(2n, 1, 1n)
+      await startWaiting(2n, 1, 1n)
       fixture.waits.release({ startTs: 1n, commitTs: 3n, keys: [key(1)] })
       expect([...results]).toEqual([[2n, { type: 'timeout' }]])
     })
 
   describe('lock waits compliance', () => {
-    test('a release wakes only the waiters for its keys', async ({ waits, begin, results, pass }) => {
-      const all = [begin(20n, 1, 10n), begin(21n, 1, 10n), begin(22n, 2, 10n)]
-      await pass(10)
+    test('a release wakes only the waiters for its keys', async ({ waits, startWaiting, results, advance }) => {
+      const all = [startWaiting(20n, 1, 10n), startWaiting(21n, 1, 10n), startWaiting(22n, 2, 10n)]
+      await advance(10)
       expect([...results]).toEqual([])
       waits.release({ startTs: 10n, commitTs: 15n, keys: [key(1), key(3)] })
       // The implementation decides when the second waiter wakes up.
-      await pass(500)
+      await advance(500)
       expect([results.get(20n), results.get(21n), results.get(22n)]).toEqual([
         { type: 'released', lockTs: 10n, commitTs: 15n },
         { type: 'released', lockTs: 10n, commitTs: 15n },
         undefined,
       ])
-      await pass(1_000)
+      await advance(1_000)
       await Promise.all(all)
       expect(results.get(22n)).toEqual({ type: 'timeout' })
     })
 
-    test('the oldest transaction wakes first', async ({ waits, begin, results, pass }) => {
-      const all = [begin(22n, 1, 10n), begin(20n, 1, 10n), begin(21n, 1, 10n)]
-      await pass(1)
+    test('the oldest transaction wakes first', async ({ waits, startWaiting, results, advance }) => {
+      const all = [startWaiting(22n, 1, 10n), startWaiting(20n, 1, 10n), startWaiting(21n, 1, 10n)]
+      await advance(1)
       waits.release({ startTs: 10n, commitTs: 0n, keys: [key(1)] })
-      await pass(500)
+      await advance(500)
       await Promise.all(all)
       expect([...results.keys()][0]).toBe(20n)
     })
 
-    test('a wait times out at its deadline, and not before', async ({ begin, results, now, pass }) => {
-      const wait = begin(20n, 1, 10n, { deadline: now() + 50 })
-      await pass(49)
+    test('a wait times out at its deadline, and not before', async ({ startWaiting, results, now, advance }) => {
+      const wait = startWaiting(20n, 1, 10n, { deadline: now() + 50 })
+      await advance(49)
       expect([...results]).toEqual([])
-      await pass(2)
+      await advance(2)
       await wait
       expect(results.get(20n)).toEqual({ type: 'timeout' })
-      const late = begin(21n, 1, 10n, { deadline: now() - 1 })
-      await pass(1)
+      const late = startWaiting(21n, 1, 10n, { deadline: now() - 1 })
+      await advance(1)
       await late
       expect(results.get(21n)).toEqual({ type: 'timeout' })
     })
 
-    test('a wait ends when its client cancels', async ({ begin, results, pass }) => {
+    test('a wait ends when its client cancels', async ({ startWaiting, results, advance }) => {
       const client = new AbortController()
-      const wait = begin(20n, 1, 10n, { signal: client.signal })
-      const gone = begin(21n, 1, 10n, { signal: AbortSignal.abort() })
-      await pass(1)
+      const wait = startWaiting(20n, 1, 10n, { signal: client.signal })
+      const alreadyCancelled = startWaiting(21n, 1, 10n, { signal: AbortSignal.abort() })
+      await advance(1)
       client.abort()
-      await pass(1)
-      await Promise.all([wait, gone])
+      await advance(1)
+      await Promise.all([wait, alreadyCancelled])
       expect([results.get(20n), results.get(21n)]).toEqual([{ type: 'timeout' }, { type: 'timeout' }])
     })
 
-    test('one of two transactions that wait for each other gets a deadlock', async ({ begin, results, pass }) => {
-      const all = [begin(20n, 1, 10n)]
-      await pass(10)
-      all.push(begin(10n, 2, 20n))
-      await pass(100)
+    test('one of two transactions that wait for each other gets a deadlock', async ({
+      startWaiting,
+      results,
+      advance,
+    }) => {
+      const all = [startWaiting(20n, 1, 10n)]
+      await advance(10)
+      all.push(startWaiting(10n, 2, 20n))
+      await advance(100)
       expect(results.has(20n)).toBe(false)
-      const end = results.get(10n)
-      if (end?.type !== 'deadlock') throw new Error(`expected a deadlock, got ${end?.type}`)
-      expect(end.chain.map(({ startTs, waitsForTs, key: waited }) => [startTs, waitsForTs, [...waited]])).toEqual([
+      const result = results.get(10n)
+      if (result?.type !== 'deadlock') throw new Error(`expected a deadlock, got ${result?.type}`)
+      expect(result.chain.map(({ startTs, waitsForTs, key: waited }) => [startTs, waitsForTs, [...waited]])).toEqual([
         [20n, 10n, [...key(1)]],
         [10n, 20n, [...key(2)]],
       ])
-      expect(end.heldKeyHash).toBe(end.chain[0]!.keyHash)
-      await pass(1_000)
+      expect(result.heldKeyHash).toBe(result.chain[0]!.keyHash)
+      await advance(1_000)
       await Promise.all(all)
     })
   })

@@ -6,7 +6,7 @@ import type { TestApi } from './test-api.ts'
 export interface MemoryLocksFixture {
   readonly locks: MemoryLocks
   /** A number of small locks that is guaranteed to exceed the memory limit. If omitted, the limit is not tested. */
-  readonly tooManyCount?: number
+  readonly overflowCount?: number
 }
 
 export interface MemoryLocksComplianceOptions {
@@ -17,7 +17,7 @@ export interface MemoryLocksComplianceOptions {
 /** Compliance suite for {@link MemoryLocks}, with or without support for holding locks. */
 export function memoryLocksCompliance(t: TestApi, options: MemoryLocksComplianceOptions): void {
   const { describe, it, expect } = t
-  const all = new Uint8Array(0)
+  const unbounded = new Uint8Array(0)
 
   const testIfSupported = (name: string, body: (fixture: MemoryLocksFixture) => void) => {
     it(name, async () => {
@@ -42,7 +42,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
     it('starts empty', async () => {
       const { locks } = await options.create()
       expect(locks.get(key(1))).toBe(undefined)
-      expect(locks.scan(all, all, 10)).toEqual([])
+      expect(locks.scan(unbounded, unbounded, 10)).toEqual([])
     })
 
     it('has nothing to remove for keys without a lock', async () => {
@@ -66,10 +66,10 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
     })
 
     testIfSupported('copies the buffers it is given', ({ locks }) => {
-      const mine = { key: key(1), lock: lock(10n) }
-      locks.acquire([mine])
-      mine.key.fill(0)
-      mine.lock.primary.fill(0)
+      const input = { key: key(1), lock: lock(10n) }
+      locks.acquire([input])
+      input.key.fill(0)
+      input.lock.primary.fill(0)
       expect(locks.get(key(1))).toEqual(lock(10n))
       expect(lockedKeys(locks)).toEqual(['6B01'])
     })
@@ -78,21 +78,21 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       locks.acquire([5, 1, 9, 3, 7].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
       const found = (start: Uint8Array, end: Uint8Array, limit: number) =>
         locks.scan(start, end, limit).map((each) => Number(each.lock.startTs))
-      expect(found(all, all, 100)).toEqual([1, 3, 5, 7, 9])
+      expect(found(unbounded, unbounded, 100)).toEqual([1, 3, 5, 7, 9])
       expect(found(key(3), key(7), 100)).toEqual([3, 5])
       expect(found(key(2), key(8), 2)).toEqual([3, 5])
-      expect(found(key(4), all, 100)).toEqual([5, 7, 9])
-      expect(found(all, key(5), 100)).toEqual([1, 3])
+      expect(found(key(4), unbounded, 100)).toEqual([5, 7, 9])
+      expect(found(unbounded, key(5), 100)).toEqual([1, 3])
       expect(found(key(6), key(7), 100)).toEqual([])
-      expect(found(all, all, 0)).toEqual([])
+      expect(found(unbounded, unbounded, 0)).toEqual([])
       expect(lockedKeys(locks)).toEqual(['6B01', '6B03', '6B05', '6B07', '6B09'])
     })
 
-    testIfSupported('acquires all locks or none', ({ locks, tooManyCount }) => {
-      if (tooManyCount === undefined) return
+    testIfSupported('acquires all locks or none', ({ locks, overflowCount }) => {
+      if (overflowCount === undefined) return
       locks.acquire([{ key: key(1), lock: lock(10n) }])
-      const many = Array.from({ length: tooManyCount }, (_, index) => ({
-        key: manyKey(index),
+      const many = Array.from({ length: overflowCount }, (_, index) => ({
+        key: numberedKey(index),
         lock: lock(BigInt(index)),
       }))
       expect(locks.acquire(many)).toBe('rejected')
@@ -100,19 +100,19 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(locks.acquire([{ key: key(2), lock: lock(11n) }])).toBe('acquired')
     })
 
-    testIfSupported('frees capacity only once a removal has finished', ({ locks, tooManyCount }) => {
-      if (tooManyCount === undefined) return
-      let takenCount = 0
-      while (takenCount < tooManyCount) {
-        if (locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }]) === 'rejected') break
-        takenCount++
+    testIfSupported('frees capacity only once a removal has finished', ({ locks, overflowCount }) => {
+      if (overflowCount === undefined) return
+      let acquiredCount = 0
+      while (acquiredCount < overflowCount) {
+        if (locks.acquire([{ key: numberedKey(acquiredCount), lock: lock(1n) }]) === 'rejected') break
+        acquiredCount++
       }
-      expect(takenCount > 0 && takenCount < tooManyCount).toBe(true)
-      const removal = expectRemoval(locks.beginRemoval([manyKey(0)]))
-      expect(locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }])).toBe('rejected')
+      expect(acquiredCount > 0 && acquiredCount < overflowCount).toBe(true)
+      const removal = expectRemoval(locks.beginRemoval([numberedKey(0)]))
+      expect(locks.acquire([{ key: numberedKey(acquiredCount), lock: lock(1n) }])).toBe('rejected')
       removal.finish()
-      expect(locks.acquire([{ key: manyKey(takenCount), lock: lock(1n) }])).toBe('acquired')
-      expect(locks.acquire([{ key: manyKey(takenCount + 1), lock: lock(1n) }])).toBe('rejected')
+      expect(locks.acquire([{ key: numberedKey(acquiredCount), lock: lock(1n) }])).toBe('acquired')
+      expect(locks.acquire([{ key: numberedKey(acquiredCount + 1), lock: lock(1n) }])).toBe('rejected')
     })
 
     testIfSupported('keeps a lock visible until its removal has finished', ({ locks }) => {
@@ -139,7 +139,7 @@ function key(at: number): Uint8Array {
   return Uint8Array.of(0x6b, at)
 }
 
-function manyKey(index: number): Uint8Array {
+function numberedKey(index: number): Uint8Array {
   return Uint8Array.of(0x6c, index >>> 16, index >>> 8, index)
 }
 
@@ -149,6 +149,6 @@ function lock(startTs: bigint): MemoryLock {
 
 /** The keys of all locks, in hex. */
 function lockedKeys(locks: MemoryLocks): string[] {
-  const all = new Uint8Array(0)
-  return locks.scan(all, all, 1_000).map((each) => toHex(each.key))
+  const unbounded = new Uint8Array(0)
+  return locks.scan(unbounded, unbounded, 1_000).map((each) => toHex(each.key))
 }

@@ -8,11 +8,11 @@ export interface PlacementDriverFixture {
    * Resolves once PD has received all region heartbeats sent so far. If omitted, PD must have received each heartbeat
    * by the time its call resolves.
    */
-  reportsArrived?(): Promise<void>
+  waitForHeartbeats?(): Promise<void>
   /** Restarts PD from its durable data. The old object is no longer used. If omitted, restarts are not tested. */
   reopen?(): Promise<PlacementDriver>
   /** Waits for in-flight operators to arrive. If omitted, they must arrive within a few microtasks. */
-  operatorsArrived?(): Promise<void>
+  waitForOperators?(): Promise<void>
   dispose(): Promise<void> | void
 }
 
@@ -66,7 +66,7 @@ export function heartbeat(region: Region, leader: Peer, term = 5) {
   }
 }
 
-export async function firstCluster(
+export async function initialStoreAndRegion(
   pd: PlacementDriver,
   address = 'first:20160',
 ): Promise<{ store: StoreMeta; region: Region }> {
@@ -81,15 +81,18 @@ export async function firstCluster(
   return { store: storeMeta(storeId, address), region }
 }
 
-export async function bootstrapped(pd: PlacementDriver): Promise<{ store: StoreMeta; region: Region }> {
-  const first = await firstCluster(pd)
+export async function bootstrapCluster(pd: PlacementDriver): Promise<{ store: StoreMeta; region: Region }> {
+  const first = await initialStoreAndRegion(pd)
   await pd.bootstrap(first.store, first.region)
   return first
 }
 
 /** Splits the first region at `i` and `p`, and reports all three regions. */
-export async function threeRegions({ pd, reportsArrived }: PlacementDriverFixture): Promise<[Region, Region, Region]> {
-  const { region, store } = await bootstrapped(pd)
+export async function splitIntoThreeRegions({
+  pd,
+  waitForHeartbeats,
+}: PlacementDriverFixture): Promise<[Region, Region, Region]> {
+  const { region, store } = await bootstrapCluster(pd)
   const firstId = await pd.allocateIds(4)
   const part = (index: number, startKey: Uint8Array, endKey: Uint8Array): Region => ({
     id: firstId + index,
@@ -102,6 +105,6 @@ export async function threeRegions({ pd, reportsArrived }: PlacementDriverFixtur
   const middle = part(0, key('i'), key('p'))
   const right = part(1, key('p'), key(''))
   for (const each of [left, middle, right]) await pd.regionHeartbeat(heartbeat(each, each.peers[0]!))
-  await reportsArrived?.()
+  await waitForHeartbeats?.()
   return [left, middle, right]
 }

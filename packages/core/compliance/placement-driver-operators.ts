@@ -1,7 +1,7 @@
 import type { Region } from '../src/region.ts'
 import type { RegionOperator } from '../src/region-operator.ts'
 import {
-  bootstrapped,
+  bootstrapCluster,
   heartbeat,
   key,
   type PlacementDriverFixture,
@@ -14,26 +14,26 @@ import type { TestApi } from './test-api.ts'
 const maxAttempts = 300
 
 /** Tests for the operators that a store receives for its regions, and for `askSplit`. */
-export function placementDriverOperators(
+export function operatorTests(
   { describe, it, expect }: TestApi,
-  using: (body: (subject: PlacementDriverFixture) => Promise<void>) => Promise<void>,
+  withFixture: (body: (fixture: PlacementDriverFixture) => Promise<void>) => Promise<void>,
   rejects: (call: Promise<unknown>) => Promise<boolean>,
 ): void {
-  async function operatorsArrived(subject: PlacementDriverFixture): Promise<void> {
-    await subject.reportsArrived?.()
-    if (subject.operatorsArrived !== undefined) await subject.operatorsArrived()
+  async function waitForOperators(fixture: PlacementDriverFixture): Promise<void> {
+    await fixture.waitForHeartbeats?.()
+    if (fixture.waitForOperators !== undefined) await fixture.waitForOperators()
     else for (let microtask = 0; microtask < 50; microtask++) await Promise.resolve()
   }
 
   describe('heartbeat streams', () => {
     it('deliver heartbeats until they are closed', () =>
-      using(async (subject) => {
-        const { pd } = subject
-        const { store, region } = await bootstrapped(pd)
+      withFixture(async (fixture) => {
+        const { pd } = fixture
+        const { store, region } = await bootstrapCluster(pd)
         const leader = region.peers[0]!
         const heartbeats = pd.openRegionHeartbeats(store.id, () => {})
         await heartbeats.report(heartbeat(region, leader))
-        await subject.reportsArrived?.()
+        await fixture.waitForHeartbeats?.()
         expect(await pd.regionById(region.id)).toEqual({ region, leader })
         heartbeats.close()
         heartbeats.close()
@@ -41,9 +41,9 @@ export function placementDriverOperators(
       }))
 
     it('add a replica on another store to an under-replicated region, and resend the step until it is done', () =>
-      using(async (subject) => {
-        const { pd } = subject
-        const { store, region } = await bootstrapped(pd)
+      withFixture(async (fixture) => {
+        const { pd } = fixture
+        const { store, region } = await bootstrapCluster(pd)
         const second = storeMeta(await pd.allocateIds(1), 'second:20160')
         await pd.putStore(second)
         for (const each of [store, second]) await pd.storeHeartbeat(stats(each.id))
@@ -53,19 +53,21 @@ export function placementDriverOperators(
           expect(isInsideCall).toBe(false)
           received.push(operator)
         })
-        const report = async (of: Region) => {
+        const report = async (reported: Region) => {
           isInsideCall = true
-          const sent = heartbeats.report(heartbeat(of, of.peers[0]!))
+          const sent = heartbeats.report(heartbeat(reported, reported.peers[0]!))
           isInsideCall = false
           await sent
         }
-        const awaitOperator = async (of: Region, wanted: string) => {
+        const awaitOperator = async (reported: Region, wanted: string) => {
           const receivedBefore = received.length
           for (let attempt = 0; attempt < maxAttempts; attempt++) {
-            await report(of)
-            await operatorsArrived(subject)
+            await report(reported)
+            await waitForOperators(fixture)
             const found = received.slice(receivedBefore).find(({ epoch, step }) => {
-              return epoch.confVer === of.epoch.confVer && step.type === 'change-peer' && step.change.type === wanted
+              return (
+                epoch.confVer === reported.epoch.confVer && step.type === 'change-peer' && step.change.type === wanted
+              )
             })
             if (found !== undefined) return found
           }
@@ -89,19 +91,19 @@ export function placementDriverOperators(
         })
         heartbeats.close()
         const receivedBefore = received.length
-        await operatorsArrived(subject)
+        await waitForOperators(fixture)
         expect(received.length).toBe(receivedBefore)
       }))
   })
 
   describe('splits', () => {
     it('get new region and peer IDs, only for the current epoch', () =>
-      using(async (subject) => {
-        const { pd } = subject
-        const { region } = await bootstrapped(pd)
+      withFixture(async (fixture) => {
+        const { pd } = fixture
+        const { region } = await bootstrapCluster(pd)
         const current: Region = { ...region, epoch: { confVer: 2, version: 2 } }
         await pd.regionHeartbeat(heartbeat(current, region.peers[0]!))
-        await subject.reportsArrived?.()
+        await fixture.waitForHeartbeats?.()
         const given = await pd.askSplit(current, 3)
         expect(given.length).toBe(3)
         const ids = given.flatMap(({ regionId, peerIds }) => [regionId, ...peerIds])

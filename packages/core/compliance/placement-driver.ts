@@ -2,16 +2,16 @@ import type { PlacementDriver } from '../src/placement-driver.ts'
 import type { Region } from '../src/region.ts'
 import type { Timestamp } from '../src/timestamp.ts'
 import {
-  bootstrapped,
-  firstCluster,
+  bootstrapCluster,
   heartbeat,
+  initialStoreAndRegion,
   key,
   type PlacementDriverFixture,
+  splitIntoThreeRegions,
   stats,
   storeMeta,
-  threeRegions,
 } from './placement-driver-fixture.ts'
-import { placementDriverOperators } from './placement-driver-operators.ts'
+import { operatorTests } from './placement-driver-operators.ts'
 import type { TestApi } from './test-api.ts'
 
 /**
@@ -35,12 +35,12 @@ export interface PlacementDriverComplianceOptions {
 export function placementDriverCompliance(t: TestApi, options: PlacementDriverComplianceOptions): void {
   const { describe, it, expect } = t
 
-  async function using(body: (subject: PlacementDriverFixture) => Promise<void>): Promise<void> {
-    const subject = await options.create()
+  async function withFixture(body: (fixture: PlacementDriverFixture) => Promise<void>): Promise<void> {
+    const fixture = await options.create()
     try {
-      await body(subject)
+      await body(fixture)
     } finally {
-      await subject.dispose()
+      await fixture.dispose()
     }
   }
 
@@ -52,22 +52,22 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
   }
 
   /** Runs `prepare` and then `body`. If PD can be restarted, runs `body` again after a restart. */
-  async function durable<T>(
-    subject: PlacementDriverFixture,
+  async function checkAcrossRestart<T>(
+    fixture: PlacementDriverFixture,
     prepare: (pd: PlacementDriver) => Promise<T>,
     body: (pd: PlacementDriver, prepared: T) => Promise<void>,
   ): Promise<void> {
-    const prepared = await prepare(subject.pd)
-    await body(subject.pd, prepared)
-    if (subject.reopen !== undefined) await body(await subject.reopen(), prepared)
+    const prepared = await prepare(fixture.pd)
+    await body(fixture.pd, prepared)
+    if (fixture.reopen !== undefined) await body(await fixture.reopen(), prepared)
   }
 
   describe('PD compliance', () => {
     describe('cluster', () => {
       it('has a non-zero cluster ID that never changes', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             (pd) => pd.clusterId(),
             async (pd, clusterId) => {
               expect(clusterId > 0n).toBe(true)
@@ -77,18 +77,18 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('is bootstrapped once, permanently', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             async (pd) => {
               expect(await pd.isBootstrapped()).toBe(false)
-              const first = await firstCluster(pd)
+              const first = await initialStoreAndRegion(pd)
               expect(await pd.bootstrap(first.store, first.region)).toBe('bootstrapped')
               return first
             },
             async (pd, first) => {
               expect(await pd.isBootstrapped()).toBe(true)
-              const other = await firstCluster(pd, 'other:20160')
+              const other = await initialStoreAndRegion(pd, 'other:20160')
               expect(await pd.bootstrap(other.store, other.region)).toBe('already-bootstrapped')
               expect((await pd.stores({ includeTombstones: true })).map(({ id }) => id)).toEqual([first.store.id])
               expect((await pd.regionByKey(key('any')))?.region).toEqual(first.region)
@@ -97,9 +97,10 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('accepts exactly one of several concurrent bootstraps', () =>
-        using(async ({ pd }) => {
+        withFixture(async ({ pd }) => {
           const candidates = []
-          for (let index = 0; index < 4; index++) candidates.push(await firstCluster(pd, `store${index}:20160`))
+          for (let index = 0; index < 4; index++)
+            candidates.push(await initialStoreAndRegion(pd, `store${index}:20160`))
           const outcomes = await Promise.all(candidates.map(({ store, region }) => pd.bootstrap(store, region)))
           expect(outcomes.filter((outcome) => outcome === 'bootstrapped').length).toBe(1)
           const winner = candidates[outcomes.indexOf('bootstrapped')]!
@@ -108,8 +109,8 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
 
       it('rejects an invalid first region and stays unbootstrapped', () =>
-        using(async ({ pd }) => {
-          const { store, region } = await firstCluster(pd)
+        withFixture(async ({ pd }) => {
+          const { store, region } = await initialStoreAndRegion(pd)
           const peer = region.peers[0]!
           const wrong: Region[] = [
             { ...region, startKey: key('a') },
@@ -129,24 +130,24 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
 
     describe('ids', () => {
       it('allocates each ID once, consecutively within a call', () =>
-        using(async ({ pd }) => {
-          const taken = new Set<number>()
+        withFixture(async ({ pd }) => {
+          const allocated = new Set<number>()
           const counts = [1, 1, 7, 1500, 1, 999, 3000, 2]
-          const firsts = await Promise.all(counts.map((count) => pd.allocateIds(count)))
-          for (const [index, first] of firsts.entries()) {
+          const firstIds = await Promise.all(counts.map((count) => pd.allocateIds(count)))
+          for (const [index, first] of firstIds.entries()) {
             expect(first > 0).toBe(true)
             for (let id = first; id < first + counts[index]!; id++) {
-              expect(taken.has(id)).toBe(false)
-              taken.add(id)
+              expect(allocated.has(id)).toBe(false)
+              allocated.add(id)
             }
           }
-          expect(taken.size).toBe(counts.reduce((sum, count) => sum + count, 0))
+          expect(allocated.size).toBe(counts.reduce((sum, count) => sum + count, 0))
         }))
 
       it('never reuses an ID after a restart', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             async (pd) => (await pd.allocateIds(1234)) + 1233,
             async (pd, last) => {
               expect((await pd.allocateIds(1)) > last).toBe(true)
@@ -155,14 +156,14 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('rejects an invalid count', () =>
-        using(async ({ pd }) => {
+        withFixture(async ({ pd }) => {
           for (const count of [0, -1, 1.5, Number.NaN]) expect(await rejects(pd.allocateIds(count))).toBe(true)
         }))
     })
 
     describe('timestamps', () => {
       it('increase, and reserve the requested count', () =>
-        using(async ({ pd }) => {
+        withFixture(async ({ pd }) => {
           let previous: Timestamp = 0n
           for (const count of [1, 1, 100, 1, 10_000, 3]) {
             const last = await pd.timestamps(count)
@@ -173,10 +174,10 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
 
       it('do not overlap between concurrent callers', () =>
-        using(async ({ pd }) => {
+        withFixture(async ({ pd }) => {
           const counts = Array.from({ length: 200 }, (_, index) => 1 + (index % 17))
-          const lasts = await Promise.all(counts.map((count) => pd.timestamps(count)))
-          const ranges = lasts
+          const lastTimestamps = await Promise.all(counts.map((count) => pd.timestamps(count)))
+          const ranges = lastTimestamps
             .map((last, index) => ({ first: last - BigInt(counts[index]! - 1), last }))
             .sort((left, right) => (left.last < right.last ? -1 : 1))
           for (let index = 1; index < ranges.length; index++) {
@@ -185,16 +186,16 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
 
       it('are allocated in call order', () =>
-        using(async ({ pd }) => {
+        withFixture(async ({ pd }) => {
           const order: Timestamp[] = []
           await Promise.all(Array.from({ length: 50 }, () => pd.timestamps(2).then((last) => order.push(last))))
           expect(order).toEqual([...order].sort((left, right) => (left < right ? -1 : 1)))
         }))
 
       it('keep increasing after a restart', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             (pd) => pd.timestamps(1000),
             async (pd, last) => {
               expect((await pd.timestamps(1)) > last).toBe(true)
@@ -203,18 +204,18 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('reject an invalid count', () =>
-        using(async ({ pd }) => {
+        withFixture(async ({ pd }) => {
           for (const count of [0, -1, 1.5, Number.NaN]) expect(await rejects(pd.timestamps(count))).toBe(true)
         }))
     })
 
     describe('stores', () => {
       it('are stored as registered', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             async (pd) => {
-              await bootstrapped(pd)
+              await bootstrapCluster(pd)
               const store = storeMeta(await pd.allocateIds(1), 'second:20160')
               await pd.putStore(store)
               return store
@@ -229,14 +230,14 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('are unknown until registered', () =>
-        using(async ({ pd }) => {
-          await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          await bootstrapCluster(pd)
           expect(await pd.store(await pd.allocateIds(1))).toBe(undefined)
         }))
 
       it('may change their address, but not to that of another store', () =>
-        using(async ({ pd }) => {
-          const { store } = await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          const { store } = await bootstrapCluster(pd)
           const second = storeMeta(await pd.allocateIds(1), 'second:20160')
           expect(await rejects(pd.putStore({ ...second, address: store.address }))).toBe(true)
           expect(await pd.store(second.id)).toBe(undefined)
@@ -246,15 +247,15 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
 
       it('can send heartbeats only once registered', () =>
-        using(async ({ pd }) => {
-          const { store } = await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          const { store } = await bootstrapCluster(pd)
           await pd.storeHeartbeat(stats(store.id))
           expect(await rejects(pd.storeHeartbeat(stats(await pd.allocateIds(1))))).toBe(true)
         }))
 
       it('can report resolved timestamps only once registered', () =>
-        using(async ({ pd }) => {
-          const { store } = await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          const { store } = await bootstrapCluster(pd)
           await pd.reportResolvedTs(store.id, await pd.timestamps(1))
           expect(await rejects(pd.reportResolvedTs(await pd.allocateIds(1), 1n))).toBe(true)
         }))
@@ -262,21 +263,21 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
 
     describe('regions', () => {
       it('have no leader until it sends a heartbeat', () =>
-        using(async (subject) => {
-          const { pd } = subject
-          const { region } = await bootstrapped(pd)
+        withFixture(async (fixture) => {
+          const { pd } = fixture
+          const { region } = await bootstrapCluster(pd)
           expect((await pd.regionById(region.id))?.leader).toBe(undefined)
           const leader = region.peers[0]!
           await pd.regionHeartbeat(heartbeat(region, leader))
-          await subject.reportsArrived?.()
+          await fixture.waitForHeartbeats?.()
           expect(await pd.regionById(region.id)).toEqual({ region, leader })
           expect(await pd.regionByKey(key('k'))).toEqual({ region, leader })
         }))
 
       it('are found by key, by id and by range after a split', () =>
-        using(async (subject) => {
-          const { pd } = subject
-          const [left, middle, right] = await threeRegions(subject)
+        withFixture(async (fixture) => {
+          const { pd } = fixture
+          const [left, middle, right] = await splitIntoThreeRegions(fixture)
           const idAt = async (text: string) => (await pd.regionByKey(key(text)))?.region.id
           expect(await idAt('')).toBe(left.id)
           expect(await idAt('h~')).toBe(left.id)
@@ -300,21 +301,21 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
 
       it('replace the regions they overlap', () =>
-        using(async (subject) => {
-          const { pd } = subject
-          const [left, middle, right] = await threeRegions(subject)
+        withFixture(async (fixture) => {
+          const { pd } = fixture
+          const [left, middle, right] = await splitIntoThreeRegions(fixture)
           const merged: Region = { ...left, endKey: middle.endKey, epoch: { confVer: 1, version: 5 } }
           await pd.regionHeartbeat(heartbeat(merged, merged.peers[0]!))
-          await subject.reportsArrived?.()
+          await fixture.waitForHeartbeats?.()
           expect(await pd.regionById(middle.id)).toBe(undefined)
           const all = await pd.regionsInRange(key(''), key(''), 0)
           expect(all.map(({ region }) => region)).toEqual([merged, right])
         }))
 
       it('are not replaced by stale heartbeats', () =>
-        using(async (subject) => {
-          const { pd } = subject
-          const { region } = await bootstrapped(pd)
+        withFixture(async (fixture) => {
+          const { pd } = fixture
+          const { region } = await bootstrapCluster(pd)
           const leader = region.peers[0]!
           const current: Region = { ...region, epoch: { confVer: 3, version: 3 } }
           await pd.regionHeartbeat(heartbeat(current, leader, 7))
@@ -330,20 +331,20 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ]
           // An implementation may reject or ignore these heartbeats. Either way, its region metadata must not change.
           for (const report of older) await rejects(pd.regionHeartbeat(report))
-          await subject.reportsArrived?.()
+          await fixture.waitForHeartbeats?.()
           expect(await pd.regionsInRange(key(''), key(''), 0)).toEqual([{ region: current, leader }])
         }))
     })
 
-    placementDriverOperators(t, using, rejects)
+    operatorTests(t, withFixture, rejects)
 
     describe('GC safe point', () => {
       it('never decreases', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             async (pd) => {
-              await bootstrapped(pd)
+              await bootstrapCluster(pd)
               expect(await pd.gcSafePoint()).toBe(0n)
               const safePoint = pastTimestamp + 7n
               expect(await pd.updateGcSafePoint(safePoint)).toBe(safePoint)
@@ -358,11 +359,11 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('follows the transaction safe point, which never decreases either', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             async (pd) => {
-              await bootstrapped(pd)
+              await bootstrapCluster(pd)
               const target = pastTimestamp
               expect(await pd.advanceTxnSafePoint(target)).toBe(target)
               expect(await pd.gcSafePoint()).toBe(0n)
@@ -376,8 +377,8 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('is the maximum of concurrent updates', () =>
-        using(async ({ pd }) => {
-          await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          await bootstrapCluster(pd)
           await Promise.all([5n, 9n, 3n, 7n].map((safePoint) => pd.updateGcSafePoint(safePoint)))
           expect(await pd.gcSafePoint()).toBe(9n)
         }))
@@ -387,11 +388,11 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
       const never = Number.POSITIVE_INFINITY
 
       it('start with that of gc_worker, and the minimum applies', () =>
-        using((subject) =>
-          durable(
-            subject,
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
             async (pd) => {
-              await bootstrapped(pd)
+              await bootstrapCluster(pd)
               // The service `gc_worker` exists from the start, with the safe point 0.
               expect(await pd.updateServiceSafePoint('backup', 100n, 1000)).toEqual({
                 serviceId: 'gc_worker',
@@ -411,8 +412,8 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         ))
 
       it('cannot go below the current minimum, and can be removed', () =>
-        using(async ({ pd }) => {
-          await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          await bootstrapCluster(pd)
           await pd.updateServiceSafePoint('backup', 100n, 1000)
           await pd.updateServiceSafePoint('gc_worker', 200n, never)
           const late = await pd.updateServiceSafePoint('changefeed', 50n, 1000)
@@ -422,8 +423,8 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         }))
 
       it('reject an empty service ID and the removal of gc_worker', () =>
-        using(async ({ pd }) => {
-          await bootstrapped(pd)
+        withFixture(async ({ pd }) => {
+          await bootstrapCluster(pd)
           expect(await rejects(pd.updateServiceSafePoint('', 1n, 1000))).toBe(true)
           expect(await rejects(pd.updateServiceSafePoint('gc_worker', 1n, 0))).toBe(true)
         }))
@@ -431,10 +432,10 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
 
     describe('keyspaces', () => {
       it('include DEFAULT from the start', () =>
-        using((subject) =>
-          durable(
-            subject,
-            async (pd) => void (await bootstrapped(pd)),
+        withFixture((fixture) =>
+          checkAcrossRestart(
+            fixture,
+            async (pd) => void (await bootstrapCluster(pd)),
             async (pd) => {
               expect(await pd.keyspace('DEFAULT')).toEqual({ id: 0, name: 'DEFAULT', state: 'enabled' })
               expect(await pd.keyspace('no-such')).toBe(undefined)

@@ -29,7 +29,7 @@ const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
 const historyStepCount = 200
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0))
-const readable = (data: Uint8Array | undefined): string | undefined =>
+const toText = (data: Uint8Array | undefined): string | undefined =>
   data === undefined ? undefined : String.fromCharCode(...data)
 const append = (regionId: number, firstIndex: number, ...entries: string[]): RaftLogChange => ({
   type: 'append',
@@ -71,7 +71,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     })
 
   /** The error of a call that must fail, whether it throws or rejects. */
-  const failure = async (call: () => unknown): Promise<unknown> => {
+  const captureError = async (call: () => unknown): Promise<unknown> => {
     try {
       await call()
     } catch (error) {
@@ -83,24 +83,24 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   const log = async (engine: RaftLogEngine, regionId: number): Promise<(string | undefined)[]> => {
     const first = engine.firstIndex(regionId)
     if (first === undefined) return []
-    return (await engine.entries(regionId, first, engine.lastIndex(regionId)! + 1)).map(readable)
+    return (await engine.entries(regionId, first, engine.lastIndex(regionId)! + 1)).map(toText)
   }
   const values = async (
     engine: RaftLogEngine,
     regionId: number,
     ...range: Parameters<RaftLogEngine['values']> extends [unknown, ...infer Rest] ? Rest : never
-  ) => (await engine.values(regionId, ...range)).map(([key, value]) => `${readable(key)}=${readable(value)}`)
+  ) => (await engine.values(regionId, ...range)).map(([key, value]) => `${toText(key)}=${toText(value)}`)
 
   describe('entries', () => {
     test('are read back by index, singly and by range', async (engine) => {
       await engine.write([append(1, 5, 'five', 'six', 'seven')], unsynced)
       expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([5, 7])
-      expect(readable(await engine.entry(1, 6))).toBe('six')
+      expect(toText(await engine.entry(1, 6))).toBe('six')
       expect(await engine.entry(1, 4)).toBe(undefined)
       expect(await engine.entry(1, 8)).toBe(undefined)
       expect(await engine.entry(2, 6)).toBe(undefined)
-      expect((await engine.entries(1, 5, 8)).map(readable)).toEqual(['five', 'six', 'seven'])
-      expect((await engine.entries(1, 6, 7)).map(readable)).toEqual(['six'])
+      expect((await engine.entries(1, 5, 8)).map(toText)).toEqual(['five', 'six', 'seven'])
+      expect((await engine.entries(1, 6, 7)).map(toText)).toEqual(['six'])
       expect(await engine.entries(1, 6, 6)).toEqual([])
       expect(await engine.entries(9, 7, 3)).toEqual([])
     })
@@ -119,8 +119,8 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         synced,
       )
       for (const buffer of [key, value, entry]) buffer.fill(0)
-      expect([...(await engine.entries(1, 1, 2))].map(readable)).toEqual(['e'])
-      expect(readable(await engine.get(1, bytes('k')))).toBe('v')
+      expect([...(await engine.entries(1, 1, 2))].map(toText)).toEqual(['e'])
+      expect(toText(await engine.get(1, bytes('k')))).toBe('v')
     })
 
     test('may be empty, large, or contain any bytes', async (engine) => {
@@ -130,9 +130,9 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         [{ type: 'append', regionId: 1, firstIndex: 1, entries: [emptyBytes, all, long, emptyBytes] }],
         unsynced,
       )
-      const back = await engine.entries(1, 1, 5)
-      expect(back.map(({ length }) => length)).toEqual([0, 256, 300_000, 0])
-      expect(equalBytes(back[1]!, all) && equalBytes(back[2]!, long)).toBe(true)
+      const readBack = await engine.entries(1, 1, 5)
+      expect(readBack.map(({ length }) => length)).toEqual([0, 256, 300_000, 0])
+      expect(equalBytes(readBack[1]!, all) && equalBytes(readBack[2]!, long)).toBe(true)
     })
 
     test('are isolated between regions with large and small IDs', async (engine) => {
@@ -144,7 +144,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
 
     test('are limited by maxBytes, except for the first', async (engine) => {
       await engine.write([append(1, 1, 'aaaa', 'bb', 'cc', 'd')], unsynced)
-      const upTo = async (maxBytes: number) => (await engine.entries(1, 1, 5, { maxBytes })).map(readable)
+      const upTo = async (maxBytes: number) => (await engine.entries(1, 1, 5, { maxBytes })).map(toText)
       expect(await upTo(0)).toEqual(['aaaa'])
       expect(await upTo(5)).toEqual(['aaaa'])
       expect(await upTo(6)).toEqual(['aaaa', 'bb'])
@@ -153,12 +153,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     })
 
     test('outside the log cause an error that reports the log bounds', async (engine) => {
-      expect(await failure(() => engine.entries(1, 1, 2))).toBeInstanceOf(RaftLogUnavailableError)
+      expect(await captureError(() => engine.entries(1, 1, 2))).toBeInstanceOf(RaftLogUnavailableError)
       await engine.write([append(1, 10, 'a', 'b', 'c'), compact(1, 11)], unsynced)
-      const below = await failure(() => engine.entries(1, 10, 12))
+      const below = await captureError(() => engine.entries(1, 10, 12))
       expect(below).toBeInstanceOf(RaftLogCompactedError)
       expect((below as RaftLogCompactedError).firstIndex).toBe(11)
-      const beyond = await failure(() => engine.entries(1, 11, 14))
+      const beyond = await captureError(() => engine.entries(1, 11, 14))
       expect(beyond).toBeInstanceOf(RaftLogUnavailableError)
       expect((beyond as RaftLogUnavailableError).lastIndex).toBe(12)
     })
@@ -175,11 +175,15 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
 
     test('that would leave a gap or precede the first index fail the whole write', async (engine) => {
       await engine.write([append(1, 5, 'a', 'b'), put(1, 'k', 'v')], unsynced)
-      const gap = await failure(() => engine.write([put(1, 'k', 'w'), append(2, 1, 'x'), append(1, 8, 'c')], unsynced))
+      const gap = await captureError(() =>
+        engine.write([put(1, 'k', 'w'), append(2, 1, 'x'), append(1, 8, 'c')], unsynced),
+      )
       expect(gap).toBeInstanceOf(RaftLogGapError)
       expect((gap as RaftLogGapError).expectedIndex).toBe(7)
-      expect(await failure(() => engine.write([append(1, 4, 'c')], unsynced))).toBeInstanceOf(RaftLogCompactedError)
-      const inBatch = await failure(() => engine.write([append(3, 1, 'x'), append(3, 3, 'y')], unsynced))
+      expect(await captureError(() => engine.write([append(1, 4, 'c')], unsynced))).toBeInstanceOf(
+        RaftLogCompactedError,
+      )
+      const inBatch = await captureError(() => engine.write([append(3, 1, 'x'), append(3, 3, 'y')], unsynced))
       expect(inBatch).toBeInstanceOf(RaftLogGapError)
       expect(await describeRaftLog(engine)).toEqual(['1 from 5: [61] [62]; 6B=[76]'])
       await engine.write([append(1, 7, 'c')], unsynced)
@@ -219,9 +223,9 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
   describe('values', () => {
     test('are put, replaced and deleted per region', async (engine) => {
       await engine.write([put(1, 'k', '1'), put(2, 'k', '2'), put(1, 'l', '')], unsynced)
-      expect(readable(await engine.get(1, bytes('k')))).toBe('1')
-      expect(readable(await engine.get(2, bytes('k')))).toBe('2')
-      expect(readable(await engine.get(1, bytes('l')))).toBe('')
+      expect(toText(await engine.get(1, bytes('k')))).toBe('1')
+      expect(toText(await engine.get(2, bytes('k')))).toBe('2')
+      expect(toText(await engine.get(1, bytes('l')))).toBe('')
       expect(await engine.get(3, bytes('k'))).toBe(undefined)
       await engine.write(
         [put(1, 'k', '3'), remove(2, 'k'), remove(2, 'never'), put(1, 'm', '4'), remove(1, 'm')],
@@ -279,7 +283,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         }),
       )
       await Promise.all(writes)
-      expect(readable(await engine.get(9, bytes('last')))).toBe('199')
+      expect(toText(await engine.get(9, bytes('last')))).toBe('199')
       expect(await log(engine, 2)).toEqual(Array.from({ length: 67 }, (_, index) => `${index * 3 + 1}`))
     })
 
@@ -315,7 +319,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         const state = [
           engine.lastIndex(1)! - 1,
           engine.lastIndex(2)! - 1,
-          Number(readable(await engine.get(1, bytes('k')))),
+          Number(toText(await engine.get(1, bytes('k')))),
         ]
         if (step % 5 === 0) expect(state[0]! >= step - 2).toBe(true)
         expect(state[0]).toBe(state[1])
@@ -329,7 +333,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       const value = await engine.get(1, bytes('k'))
       await engine.write([append(1, 1, 'ONE', 'TWO'), put(1, 'k', 'V')], synced)
       await engine.purge()
-      expect([...entries.map(readable), readable(value)]).toEqual(['one', 'two', 'v'])
+      expect([...entries.map(toText), toText(value)]).toEqual(['one', 'two', 'v'])
     })
   })
 
@@ -340,10 +344,10 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       for (let round = 0; round < 30; round++) {
         const changes = rng.changes(reference)
         if (reference.write(changes)) await engine.write(changes, unsynced)
-        else await failure(() => engine.write(changes, unsynced))
+        else await captureError(() => engine.write(changes, unsynced))
         if (round % 10 !== 9) continue
-        const named = await engine.purge()
-        expect(named.every((id) => engine.regions().includes(id))).toBe(true)
+        const regionsToCompact = await engine.purge()
+        expect(regionsToCompact.every((id) => engine.regions().includes(id))).toBe(true)
         expect(await describeRaftLog(engine)).toEqual(reference.describe())
       }
       expect(engine.usedBytes() > 0).toBe(true)
@@ -377,7 +381,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         () => engine.purge(),
         () => engine.usedBytes(),
       ]
-      for (const call of calls) expect(await failure(call)).toBeInstanceOf(ClosedError)
+      for (const call of calls) expect(await captureError(call)).toBeInstanceOf(ClosedError)
     })
 
     test('waits for in-flight writes', async (engine, fixture) => {
@@ -419,7 +423,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         const rng = new RaftLogGenerator(seed)
         for (let step = 0; step < historyStepCount; step++) {
           const writes: Promise<boolean>[] = []
-          const fits: boolean[] = []
+          const expectedResults: boolean[] = []
           // Start several writes concurrently: their order must hold even if the caller does not await each one.
           for (let count = 1 + rng.below(3); count > 0; count--) {
             const changes = rng.changes(reference)
@@ -430,10 +434,10 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
                 () => false,
               ),
             )
-            fits.push(reference.write(changes))
+            expectedResults.push(reference.write(changes))
           }
           const where = `seed ${seed}, step ${step}`
-          expect([where, ...(await Promise.all(writes))]).toEqual([where, ...fits])
+          expect([where, ...(await Promise.all(writes))]).toEqual([where, ...expectedResults])
           const roll = rng.below(20)
           if (roll === 0) await engine.purge()
           if (roll < 3 || step === historyStepCount - 1) {

@@ -34,9 +34,9 @@ export class ReferenceRaftLog {
       return copies.get(id)
     }
     const region = (id: number): ReferenceRegion => {
-      const made = lookup(id) ?? { firstIndex: 0, entries: [], values: new Map() }
-      copies.set(id, made)
-      return made
+      const target = lookup(id) ?? { firstIndex: 0, entries: [], values: new Map() }
+      copies.set(id, target)
+      return target
     }
     for (const change of changes) {
       if (change.type === 'clean') copies.set(change.regionId, undefined)
@@ -158,18 +158,18 @@ export class RaftLogGenerator {
    */
   changes(reference: ReferenceRaftLog): RaftLogChange[] {
     // Track the first and next index of each region, because validity depends on the earlier changes in this write.
-    const ends = new Map<number, { first: number; next: number } | undefined>()
-    const end = (id: number) => {
-      if (!ends.has(id)) {
+    const logBounds = new Map<number, { first: number; next: number } | undefined>()
+    const encodeScanBounds = (id: number) => {
+      if (!logBounds.has(id)) {
         const log = reference.regions.get(id)
         const first = log?.firstIndex ?? 0
-        ends.set(id, log && log.entries.length > 0 ? { first, next: first + log.entries.length } : undefined)
+        logBounds.set(id, log && log.entries.length > 0 ? { first, next: first + log.entries.length } : undefined)
       }
-      return ends.get(id)
+      return logBounds.get(id)
     }
     return Array.from({ length: 1 + this.below(4) }, (): RaftLogChange => {
       const regionId = this.regionId()
-      const log = end(regionId)
+      const log = encodeScanBounds(regionId)
       const roll = this.below(24)
       if (roll < 14) {
         const entries = Array.from({ length: this.below(5) }, () => this.payload())
@@ -177,7 +177,7 @@ export class RaftLogGenerator {
         if (log !== undefined && this.below(4) === 0) firstIndex = log.first + this.below(log.next - log.first + 1)
         if (this.below(40) === 0) firstIndex += 2
         if (entries.length > 0) {
-          ends.set(regionId, {
+          logBounds.set(regionId, {
             first: Math.min(log?.first ?? firstIndex, firstIndex),
             next: firstIndex + entries.length,
           })
@@ -189,10 +189,10 @@ export class RaftLogGenerator {
       if (roll < 23) {
         const index = log === undefined ? this.below(10) : log.first + this.below(log.next - log.first + 3)
         if (log !== undefined)
-          ends.set(regionId, index < log.next ? { first: Math.max(index, log.first), next: log.next } : undefined)
+          logBounds.set(regionId, index < log.next ? { first: Math.max(index, log.first), next: log.next } : undefined)
         return { type: 'compact', regionId, index }
       }
-      ends.set(regionId, undefined)
+      logBounds.set(regionId, undefined)
       return { type: 'clean', regionId }
     })
   }

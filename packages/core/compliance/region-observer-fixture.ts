@@ -18,9 +18,9 @@ export interface RegionObserverFixture {
   /** Serves the regions that the observed store leads. */
   readonly kv: Kv
   /** Serves the regions that another store leads. */
-  readonly elsewhere: Kv
+  readonly otherStoreKv: Kv
   /** Advances time by a few milliseconds. */
-  pass(): Promise<void>
+  advance(): Promise<void>
   /** Advances time until the promise settles. */
   settle<T>(promise: Promise<T>): Promise<T>
   /**
@@ -42,7 +42,7 @@ export interface RegionObserverFixture {
    */
   restore?(regionId: RegionId, changes: readonly Modify[]): Promise<void>
   /** Reads a key from the `default` column family of the observed store's engine, as of the call. */
-  stored(key: Uint8Array): MaybePromise<Uint8Array | undefined>
+  readEngine(key: Uint8Array): MaybePromise<Uint8Array | undefined>
   dispose(): Promise<void>
 }
 
@@ -88,19 +88,19 @@ export class RegionListener implements RegionObserver {
     if (type === 'split') for (const created of change.created) this.regions.set(created.id, created)
     if (type === 'merge') this.regions.delete(change.source.id)
     const ordered = [...this.regions.values()].sort((left, right) => compareBytes(left.startKey, right.startKey))
-    const isWhole = ordered.every(
+    const isContiguous = ordered.every(
       ({ startKey }, at) => compareBytes(startKey, ordered[at - 1]?.endKey ?? startKey) === 0,
     )
-    if (!isWhole) this.gaps.push(`after ${type} ${region.id}`)
+    if (!isContiguous) this.gaps.push(`after ${type} ${region.id}`)
   }
 
   onWrite({ id: regionId }: Region, { index, term, changes }: AppliedWrite): void {
-    this.writes.push({ regionId, index, term, changes: changes.map(copyOf) })
+    this.writes.push({ regionId, index, term, changes: changes.map(cloneChange) })
   }
 }
 
 /** Deep-copies a change, because its buffers are only valid during `onWrite`. */
-function copyOf(change: Modify): Modify {
+function cloneChange(change: Modify): Modify {
   if (change.type === 'delete-range') return { ...change, start: change.start.slice(), end: change.end.slice() }
   if (change.type === 'delete') return { ...change, key: change.key.slice() }
   return { ...change, key: change.key.slice(), value: change.value.slice() }

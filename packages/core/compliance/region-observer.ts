@@ -10,16 +10,16 @@ export interface RegionObserverComplianceOptions {
 }
 
 /** Maximum number of times the suite advances time while waiting for a condition. */
-const maxPassCount = 5_000
+const maxAdvanceCount = 5_000
 
 const text = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
-const readable = (bytes: Uint8Array | undefined): string | undefined =>
+const toText = (bytes: Uint8Array | undefined): string | undefined =>
   bytes === undefined ? undefined : String.fromCharCode(...bytes)
 const put = (key: string, value: string): Modify => ({ type: 'put', cf: 'default', key: text(key), value: text(value) })
 
 function formatChange(change: Modify): string {
-  if (change.type === 'delete-range') return `${readable(change.start)}..${readable(change.end)}`
-  return change.type === 'put' ? `${readable(change.key)}=${readable(change.value)}` : `-${readable(change.key)}`
+  if (change.type === 'delete-range') return `${toText(change.start)}..${toText(change.end)}`
+  return change.type === 'put' ? `${toText(change.key)}=${toText(change.value)}` : `-${toText(change.key)}`
 }
 
 /** Compliance suite for stores that notify a `RegionObserver`: which events it receives, and when. */
@@ -39,26 +39,26 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const fixture = await options.create()
       const listener = new RegionListener(fixture.region)
       fixture.observe(listener)
-      const { pass, settle } = fixture
+      const { advance, settle } = fixture
 
       const firstSnapshot = async (kv: Kv, regionId: RegionId): Promise<KvSnapshot> => {
-        for (let count = 0; count < maxPassCount; count++) {
+        for (let count = 0; count < maxAdvanceCount; count++) {
           try {
             return await settle(Promise.resolve(kv.snapshot({ regionId })))
           } catch {
-            await pass()
+            await advance()
           }
         }
         throw new Error(`region ${regionId} is not served`)
       }
       const until = async (condition: () => boolean) => {
-        for (let count = 0; count < maxPassCount && !condition(); count++) await pass()
+        for (let count = 0; count < maxAdvanceCount && !condition(); count++) await advance()
         expect(condition()).toBe(true)
       }
       const read = async (kv: Kv, regionId: RegionId, key: string) => {
         const snapshot = await firstSnapshot(kv, regionId)
         try {
-          return readable(await snapshot.get('default', text(key)))
+          return toText(await snapshot.get('default', text(key)))
         } finally {
           snapshot.release()
         }
@@ -107,35 +107,35 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
 
   describe('before a handover', () => {
     test('writes of an observer are visible in the first snapshot of the next leader', async (ctx) => {
-      const { region, observe, elsewhere, settle, transferAway, read } = ctx
+      const { region, observe, otherStoreKv, settle, transferAway, read } = ctx
       observe({ beforeHandover: (_, write) => write([put('kept', '1')]) })
       observe({ beforeHandover: (_, write) => write([put('also', '2')]) })
-      const moved = transferAway(region.id)
-      expect(await read(elsewhere, region.id, 'kept')).toBe('1')
-      expect(await read(elsewhere, region.id, 'also')).toBe('2')
-      await settle(moved)
+      const transfer = transferAway(region.id)
+      expect(await read(otherStoreKv, region.id, 'kept')).toBe('1')
+      expect(await read(otherStoreKv, region.id, 'also')).toBe('2')
+      await settle(transfer)
     })
 
     test('writes of an observer are ordered after in-flight writes', async (ctx) => {
-      const { region, observe, kv, elsewhere, settle, transferAway, read } = ctx
-      const begun: Promise<void>[] = []
+      const { region, observe, kv, otherStoreKv, settle, transferAway, read } = ctx
+      const inFlightWrites: Promise<void>[] = []
       observe({
         beforeHandover(_, write) {
-          begun.push(kv.write({ regionId: region.id }, [put('a', 'begun')]))
+          inFlightWrites.push(kv.write({ regionId: region.id }, [put('a', 'begun')]))
           return write([put('a', 'kept')])
         },
       })
-      const moved = transferAway(region.id)
-      expect(await read(elsewhere, region.id, 'a')).toBe('kept')
-      await settle(Promise.all([moved, ...begun]))
+      const transfer = transferAway(region.id)
+      expect(await read(otherStoreKv, region.id, 'a')).toBe('kept')
+      await settle(Promise.all([transfer, ...inFlightWrites]))
     })
 
     test('an observer may delay it while the region serves reads and writes', async (ctx) => {
-      const { region, observe, kv, pass, settle, listener, transferAway, read } = ctx
-      let go = () => {}
+      const { region, observe, kv, advance, settle, listener, transferAway, read } = ctx
+      let resume = () => {}
       let observerWrite: WriteBeforeHandover | undefined
       const ready = new Promise<void>((resolve) => {
-        go = resolve
+        resume = resolve
       })
       observe({
         beforeHandover(_, write) {
@@ -143,15 +143,15 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
           return ready
         },
       })
-      const moved = transferAway(region.id)
-      for (let count = 0; count < 100; count++) await pass()
+      const transfer = transferAway(region.id)
+      for (let count = 0; count < 100; count++) await advance()
       await settle(kv.write({ regionId: region.id }, [put('a', '1')]))
       expect(await read(kv, region.id, 'a')).toBe('1')
       await settle(observerWrite!([put('a', '2')]))
       expect(await read(kv, region.id, 'a')).toBe('2')
       expect(listener.received).toEqual([`begin ${region.id}`, `before ${region.id}`])
-      go()
-      await settle(moved)
+      resume()
+      await settle(transfer)
       expect(listener.received.at(-1)).toBe(`end ${region.id}`)
     })
 
@@ -186,15 +186,15 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
 
   describe('the writes of a region', () => {
     test('are reported once each, in order, after they are applied', async (ctx) => {
-      const { region, observe, kv, stored, settle, listener, until } = ctx
+      const { region, observe, kv, readEngine, settle, listener, until } = ctx
       const context = { regionId: region.id, epoch: region.epoch }
       const seen: Promise<readonly [string, string | undefined]>[] = []
       observe({
         onWrite(_, { changes }) {
           for (const change of changes) {
             if (change.type !== 'put') continue
-            const [key, value] = [change.key.slice(), readable(change.value)!]
-            seen.push(Promise.resolve(stored(key)).then((found) => [value, readable(found)]))
+            const [key, value] = [change.key.slice(), toText(change.value)!]
+            seen.push(Promise.resolve(readEngine(key)).then((found) => [value, toText(found)]))
           }
         },
       })
@@ -224,11 +224,11 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     })
 
     test('are also reported on a follower', async (ctx) => {
-      const { region, elsewhere, settle, listener, transferAway, firstSnapshot, until } = ctx
+      const { region, otherStoreKv, settle, listener, transferAway, firstSnapshot, until } = ctx
       await settle(transferAway(region.id))
-      const snapshot = await firstSnapshot(elsewhere, region.id)
+      const snapshot = await firstSnapshot(otherStoreKv, region.id)
       snapshot.release()
-      await settle(elsewhere.write({ regionId: region.id }, [put('a', '1')]))
+      await settle(otherStoreKv.write({ regionId: region.id }, [put('a', '1')]))
       await until(() => listener.writes.length > 0)
       expect(listener.writes).toMatchObject([{ regionId: region.id, term: snapshot.term }])
       expect(listener.writes[0]!.changes.map(formatChange)).toEqual(['a=1'])
@@ -275,12 +275,12 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     })
 
     test('by a Raft snapshot is reported once the engine has the data', async (ctx) => {
-      const { region, observe, stored, settle, listener, transferAway, restore, elsewhere, until } = ctx
+      const { region, observe, readEngine, settle, listener, transferAway, restore, otherStoreKv, until } = ctx
       if (restore === undefined) return
       const seen: Promise<string | undefined>[] = []
       observe({
         onRegionChange({ type }) {
-          if (type === 'snapshot') seen.push(Promise.resolve(stored(text('missed'))).then(readable))
+          if (type === 'snapshot') seen.push(Promise.resolve(readEngine(text('missed'))).then(toText))
         },
       })
       await settle(transferAway(region.id))
@@ -289,7 +289,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       expect(await settle(seen[0]!)).toBe('1')
       expect(listener.received.at(-1)).toBe(`snapshot ${region.id}`)
       expect(listener.writes.flatMap(({ changes }) => changes.map(formatChange)).includes('missed=1')).toBe(false)
-      await settle(elsewhere.write({ regionId: region.id }, [put('later', '2')]))
+      await settle(otherStoreKv.write({ regionId: region.id }, [put('later', '2')]))
       await until(() => listener.writes.some(({ changes }) => formatChange(changes[0]!) === 'later=2'))
     })
   })

@@ -38,7 +38,7 @@ export function rawMethod(name: string, kind: MethodKind): MethodDefinition<Uint
 export const echo = textMethod('Echo', 'unary')
 
 /** Runs `body` while a server serves the methods. */
-export async function serving(
+export async function withServer(
   options: RpcComplianceOptions,
   methods: readonly MethodBinding[],
   body: (fixture: RpcFixture) => Promise<void>,
@@ -52,7 +52,7 @@ export async function serving(
 }
 
 /** Returns the error that a call throws or rejects with, or `undefined` if it succeeds. */
-export async function failureOf(call: () => MaybePromise<unknown>): Promise<unknown> {
+export async function captureError(call: () => MaybePromise<unknown>): Promise<unknown> {
   try {
     await call()
   } catch (error) {
@@ -76,7 +76,7 @@ export function deferred<T>(): Deferred<T> {
 }
 
 /** Resolves when `signal` is aborted. */
-export function aborted(signal: AbortSignal): Promise<void> {
+export function waitForAbort(signal: AbortSignal): Promise<void> {
   if (signal.aborted) return Promise.resolve()
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
 }
@@ -114,7 +114,7 @@ interface Writer<T> {
 /** Writes `count` messages. Whenever `write` returns false, it waits for `onDrain`. */
 export function pump<T>(writer: Writer<T>, count: number, message: (index: number) => T, done: () => void) {
   let written = 0
-  const go = () => {
+  const writeMore = () => {
     while (written < count) {
       if (!writer.write(message(written++))) break
     }
@@ -123,7 +123,7 @@ export function pump<T>(writer: Writer<T>, count: number, message: (index: numbe
       done()
     }
   }
-  writer.onDrain(go)
-  go()
+  writer.onDrain(writeMore)
+  writeMore()
   return { written: () => Math.min(written, count) }
 }

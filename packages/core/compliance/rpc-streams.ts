@@ -1,16 +1,16 @@
 import { ClosedError } from '../src/errors.ts'
 import { RpcStatusError, rpcStatus, streaming, unary } from '../src/rpc-service.ts'
 import {
-  aborted,
+  captureError,
   deferred,
   echo,
-  failureOf,
   listen,
   pump,
   type RpcComplianceOptions,
   rawMethod,
-  serving,
   textMethod,
+  waitForAbort,
+  withServer,
 } from './rpc-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
@@ -18,7 +18,7 @@ import type { TestApi } from './test-api.ts'
 export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): void {
   const { describe, it, expect } = t
   const chat = textMethod('Chat', 'bidi')
-  const echoes = streaming(chat, (stream) => {
+  const echoHandler = streaming(chat, (stream) => {
     stream.onMessage((message) => stream.write(message))
     stream.onHalfClose(() => stream.end())
   })
@@ -26,7 +26,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
 
   describe('streams', () => {
     it('carry messages in order in both directions, and end after the last', () =>
-      serving(options, [echoes], async ({ rpc, address }) => {
+      withServer(options, [echoHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         const received = listen(stream)
         pump(
@@ -48,7 +48,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       }))
 
     it('are isolated from each other and from unary calls', () =>
-      serving(options, [echoes, unary(echo, (request) => request)], async ({ rpc, address }) => {
+      withServer(options, [echoHandler, unary(echo, (request) => request)], async ({ rpc, address }) => {
         const streams = texts(20).map((name) => {
           const stream = rpc.stream(address, chat)
           const received = listen(stream)
@@ -69,25 +69,25 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       }))
 
     it('never invoke callbacks synchronously', () =>
-      serving(options, [echoes], async ({ rpc, address }) => {
+      withServer(options, [echoHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         let isInside = true
         let calledInside = false
-        const notice = () => {
+        const recordCallback = () => {
           calledInside ||= isInside
         }
         const end = deferred<void>()
         stream.onMessage(() => {
-          notice()
+          recordCallback()
           isInside = true
           stream.halfClose()
           isInside = false
         })
         stream.onEnd(() => {
-          notice()
+          recordCallback()
           end.resolve()
         })
-        stream.onDrain(notice)
+        stream.onDrain(recordCallback)
         stream.write('a')
         isInside = false
         await end.promise
@@ -105,7 +105,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           stream.end()
         })
       })
-      return serving(options, [countdown], async ({ rpc, address }) => {
+      return withServer(options, [countdown], async ({ rpc, address }) => {
         const stream = rpc.stream(address, textMethod('Countdown', 'bidi'))
         const received = listen(stream)
         stream.write('a')
@@ -124,7 +124,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           stream.end()
         })
       })
-      return serving(options, [one], async ({ rpc, address }) => {
+      return withServer(options, [one], async ({ rpc, address }) => {
         const stream = rpc.stream(address, first)
         const received = listen(stream)
         for (const message of texts(5)) stream.write(message)
@@ -135,13 +135,13 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
 
     it('return many responses to one request', () => {
       const count = textMethod('Count', 'server-stream')
-      const counts = streaming(count, (stream) => {
+      const countHandler = streaming(count, (stream) => {
         stream.onMessage((message) => {
           for (const each of texts(Number(message))) stream.write(each)
           stream.end()
         })
       })
-      return serving(options, [counts], async ({ rpc, address }) => {
+      return withServer(options, [countHandler], async ({ rpc, address }) => {
         for (const wanted of [0, 1, 200]) {
           const stream = rpc.stream(address, count)
           const received = listen(stream)
@@ -155,7 +155,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
 
     it('return one response to many requests, or INTERNAL if the handler sends none', () => {
       const join = textMethod('Join', 'client-stream')
-      const joins = streaming(join, (stream) => {
+      const joinHandler = streaming(join, (stream) => {
         const parts: string[] = []
         stream.onMessage((part) => parts.push(part))
         stream.onHalfClose(() => {
@@ -163,7 +163,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           stream.end()
         })
       })
-      return serving(options, [joins], async ({ rpc, address }) => {
+      return withServer(options, [joinHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, join)
         const received = listen(stream)
         for (const part of ['a', 'b', 'c']) stream.write(part)
@@ -179,14 +179,14 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     })
 
     it('fail with the status from the server, after delivering earlier messages', () => {
-      const fails = streaming(chat, (stream) => {
+      const failingHandler = streaming(chat, (stream) => {
         stream.onMessage((message) => {
           stream.write(message)
           if (message === 'fail') stream.fail(new RpcStatusError(rpcStatus.failedPrecondition, 'not bootstrapped'))
           stream.write('dropped')
         })
       })
-      return serving(options, [fails], async ({ rpc, address }) => {
+      return withServer(options, [failingHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         const received = listen(stream)
         stream.write('fail')
@@ -211,7 +211,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           })
         }),
       ]
-      return serving(options, methods, async ({ rpc, address }) => {
+      return withServer(options, methods, async ({ rpc, address }) => {
         const first = listen(rpc.stream(address, broken))
         expect(await first.end).toMatchObject({ status: rpcStatus.internal, message: 'boom' })
         const stream = rpc.stream(address, chat)
@@ -224,7 +224,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     })
 
     it('fail with UNIMPLEMENTED and UNAVAILABLE as unary calls do', () =>
-      serving(options, [echoes], async ({ rpc, address, deadAddress }) => {
+      withServer(options, [echoHandler], async ({ rpc, address, deadAddress }) => {
         const missing = listen(rpc.stream(address, textMethod('Missing', 'bidi')))
         expect(await missing.end).toMatchObject({ status: rpcStatus.unimplemented })
         const dead = rpc.stream(deadAddress, chat)
@@ -239,7 +239,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         stream.write(`${stream.metadata('who')}`)
         stream.end()
       })
-      return serving(options, [responses], async ({ rpc, address }) => {
+      return withServer(options, [responses], async ({ rpc, address }) => {
         const received = listen(rpc.stream(address, chat, { metadata: { who: 'me' } }))
         expect(await received.end).toBe(undefined)
         expect(received.messages).toEqual(['me'])
@@ -249,18 +249,18 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     it('are terminated by cancel, abort and deadline, notify the handler, and deliver nothing afterwards', () => {
       const notifiedOf: string[] = []
       let notified = deferred<void>()
-      const holds = streaming(chat, (stream) => {
+      const holdingHandler = streaming(chat, (stream) => {
         stream.onMessage((message) => {
-          aborted(stream.signal).then(() => {
+          waitForAbort(stream.signal).then(() => {
             notifiedOf.push(message)
             notified.resolve()
           })
           stream.write(message)
         })
       })
-      return serving(options, [holds], async ({ rpc, address }) => {
+      return withServer(options, [holdingHandler], async ({ rpc, address }) => {
         const abort = new AbortController()
-        const ways = [
+        const cases = [
           {
             name: 'cancel',
             options: {},
@@ -275,29 +275,29 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           },
           { name: 'deadline', options: { timeoutMs: 200 }, cancel: () => {}, status: rpcStatus.deadlineExceeded },
         ]
-        for (const way of ways) {
+        for (const testCase of cases) {
           notified = deferred<void>()
-          const stream = rpc.stream(address, chat, way.options)
-          const received = listen(stream, () => way.cancel(stream))
-          stream.write(way.name)
+          const stream = rpc.stream(address, chat, testCase.options)
+          const received = listen(stream, () => testCase.cancel(stream))
+          stream.write(testCase.name)
           const error = await received.end
           expect(error instanceof RpcStatusError).toBe(true)
-          expect(error).toMatchObject({ status: way.status })
+          expect(error).toMatchObject({ status: testCase.status })
           await notified.promise
-          expect(received.messages).toEqual([way.name])
+          expect(received.messages).toEqual([testCase.name])
           expect(received.endCount()).toBe(1)
         }
-        expect(notifiedOf).toEqual(ways.map(({ name }) => name))
+        expect(notifiedOf).toEqual(cases.map(({ name }) => name))
       })
     })
 
     it('are not started if the signal is already aborted', () => {
       let callCount = 0
-      const counts = streaming(chat, (stream) => {
+      const countHandler = streaming(chat, (stream) => {
         callCount++
         stream.onHalfClose(() => stream.end())
       })
-      return serving(options, [counts], async ({ rpc, address }) => {
+      return withServer(options, [countHandler], async ({ rpc, address }) => {
         const gone = listen(rpc.stream(address, chat, { signal: AbortSignal.abort() }))
         expect(await gone.end).toMatchObject({ status: rpcStatus.cancelled })
         const stream = rpc.stream(address, chat)
@@ -327,10 +327,10 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           stream.onHalfClose(() => stream.end())
         }),
       ]
-      return serving(options, methods, async ({ rpc, address }) => {
+      return withServer(options, methods, async ({ rpc, address }) => {
         const stream = rpc.stream(address, bulk)
         const call = listen(stream)
-        const progress = pump(stream, messageCount, numbered, () => stream.halfClose())
+        const progress = pump(stream, messageCount, numberedMessage, () => stream.halfClose())
         // These round trips give the stream time to transfer all the messages it can.
         for (let trip = 0; trip < 50; trip++) await rpc.unary(address, echo, '-')
         expect(received.length).toBe(0)
@@ -349,11 +349,11 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         unary(echo, (request) => request),
         streaming(bulk, (stream) => {
           stream.onMessage(() => {
-            written = pump(stream, messageCount, numbered, () => stream.end()).written
+            written = pump(stream, messageCount, numberedMessage, () => stream.end()).written
           })
         }),
       ]
-      return serving(options, methods, async ({ rpc, address }) => {
+      return withServer(options, methods, async ({ rpc, address }) => {
         const stream = rpc.stream(address, bulk)
         const received = listen(stream)
         stream.pause()
@@ -371,11 +371,11 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
 
     it('fail with UNAVAILABLE when the server stops, and notify their handlers', () => {
       const notified = deferred<void>()
-      const holds = streaming(chat, (stream) => {
-        aborted(stream.signal).then(notified.resolve)
+      const holdingHandler = streaming(chat, (stream) => {
+        waitForAbort(stream.signal).then(notified.resolve)
         stream.onMessage((message) => stream.write(message))
       })
-      return serving(options, [holds], async (fixture) => {
+      return withServer(options, [holdingHandler], async (fixture) => {
         const stream = fixture.rpc.stream(fixture.address, chat)
         const arrived = deferred<void>()
         const received = listen(stream, () => arrived.resolve())
@@ -389,7 +389,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     })
 
     it('end with CANCELLED on close, after which no stream can be started', () =>
-      serving(options, [echoes], async ({ rpc, address }) => {
+      withServer(options, [echoHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         const arrived = deferred<void>()
         const received = listen(stream, () => arrived.resolve())
@@ -397,14 +397,14 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         await arrived.promise
         await rpc.close()
         expect(await received.end).toMatchObject({ status: rpcStatus.cancelled })
-        expect((await failureOf(async () => void rpc.stream(address, chat))) instanceof ClosedError).toBe(true)
+        expect((await captureError(async () => void rpc.stream(address, chat))) instanceof ClosedError).toBe(true)
       }))
   })
 }
 
 const bulkBytes = 8 * 1024
 
-function numbered(index: number): Uint8Array {
+function numberedMessage(index: number): Uint8Array {
   const message = new Uint8Array(bulkBytes)
   new DataView(message.buffer).setUint32(0, index)
   return message

@@ -3,14 +3,14 @@ import { ClosedError } from '../src/errors.ts'
 import { RpcStatusError, rpcStatus, unary } from '../src/rpc-service.ts'
 import { systemClock } from '../src/system-clock.ts'
 import {
-  aborted,
+  captureError,
   deferred,
   echo,
-  failureOf,
   type RpcComplianceOptions,
   rawMethod,
-  serving,
   textMethod,
+  waitForAbort,
+  withServer,
 } from './rpc-fixture.ts'
 import { rpcStreamCompliance } from './rpc-streams.ts'
 import type { TestApi } from './test-api.ts'
@@ -21,15 +21,15 @@ const maxReconnectPolls = 1500
 /** Compliance suite for `Rpc`. The suite provides its own methods and handlers. */
 export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
   const { describe, it, expect } = t
-  const echoes = unary(echo, (request) => request)
+  const echoHandler = unary(echo, (request) => request)
 
   describe('rpc compliance', () => {
     describe('unary calls', () => {
       it('each get their own response, from synchronous and asynchronous handlers', () => {
         const later = textMethod('Later', 'unary')
-        return serving(
+        return withServer(
           options,
-          [echoes, unary(later, async (request) => `later ${request}`)],
+          [echoHandler, unary(later, async (request) => `later ${request}`)],
           async ({ rpc, address }) => {
             expect(await rpc.unary(address, echo, 'a')).toBe('a')
             const responses = await Promise.all(
@@ -45,7 +45,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
       it('carry metadata to the handler, and nothing that was not sent', () => {
         const whoAmI = textMethod('WhoAmI', 'unary')
         const response = unary(whoAmI, (_request, call) => `${call.metadata('who')} ${call.metadata('constructor')}`)
-        return serving(options, [response], async ({ rpc, address }) => {
+        return withServer(options, [response], async ({ rpc, address }) => {
           expect(await rpc.unary(address, whoAmI, '-', { metadata: { who: 'me' } })).toBe('me undefined')
           expect(await rpc.unary(address, whoAmI, '-')).toBe('undefined undefined')
         })
@@ -63,11 +63,11 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
             throw new RpcStatusError(rpcStatus.resourceExhausted, text)
           }),
         ]
-        return serving(options, methods, async ({ rpc, address }) => {
-          const first = await failureOf(() => rpc.unary(address, reject, '-'))
+        return withServer(options, methods, async ({ rpc, address }) => {
+          const first = await captureError(() => rpc.unary(address, reject, '-'))
           expect(first instanceof RpcStatusError).toBe(true)
           expect(first).toMatchObject({ status: rpcStatus.failedPrecondition, message: text })
-          const second = await failureOf(() => rpc.unary(address, rejectLater, '-'))
+          const second = await captureError(() => rpc.unary(address, rejectLater, '-'))
           expect(second instanceof RpcStatusError).toBe(true)
           expect(second).toMatchObject({ status: rpcStatus.resourceExhausted, message: text })
         })
@@ -82,21 +82,21 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           }),
           unary(bugLater, () => Promise.reject(new TypeError('boom later'))),
         ]
-        return serving(options, methods, async ({ rpc, address }) => {
-          const first = await failureOf(() => rpc.unary(address, bug, '-'))
+        return withServer(options, methods, async ({ rpc, address }) => {
+          const first = await captureError(() => rpc.unary(address, bug, '-'))
           expect(first instanceof RpcStatusError).toBe(true)
           expect(first).toMatchObject({ status: rpcStatus.internal, message: 'boom' })
-          const second = await failureOf(() => rpc.unary(address, bugLater, '-'))
+          const second = await captureError(() => rpc.unary(address, bugLater, '-'))
           expect(second).toMatchObject({ status: rpcStatus.internal, message: 'boom later' })
         })
       })
 
       it('fail with UNIMPLEMENTED for an unknown method, and UNAVAILABLE for an address without a server', () =>
-        serving(options, [echoes], async ({ rpc, address, deadAddress }) => {
+        withServer(options, [echoHandler], async ({ rpc, address, deadAddress }) => {
           const missing = textMethod('Missing', 'unary')
-          const first = await failureOf(() => rpc.unary(address, missing, '-'))
+          const first = await captureError(() => rpc.unary(address, missing, '-'))
           expect(first).toMatchObject({ status: rpcStatus.unimplemented })
-          const second = await failureOf(() => rpc.unary(deadAddress, echo, '-'))
+          const second = await captureError(() => rpc.unary(deadAddress, echo, '-'))
           expect(second instanceof RpcStatusError).toBe(true)
           expect(second).toMatchObject({ status: rpcStatus.unavailable })
           expect(await rpc.unary(address, echo, 'still there')).toBe('still there')
@@ -106,19 +106,19 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         const never = textMethod('Never', 'unary')
         const notified = deferred<void>()
         const methods = [
-          echoes,
+          echoHandler,
           unary(never, (_request, call) => {
-            aborted(call.signal).then(notified.resolve)
+            waitForAbort(call.signal).then(notified.resolve)
             return new Promise<string>(() => {})
           }),
         ]
-        return serving(options, methods, async ({ rpc, address }) => {
+        return withServer(options, methods, async ({ rpc, address }) => {
           // This call opens the connection, so that the next one reaches the handler before its deadline.
           await rpc.unary(address, echo, '-')
-          const error = await failureOf(() => rpc.unary(address, never, '-', { timeoutMs: 100 }))
+          const error = await captureError(() => rpc.unary(address, never, '-', { timeoutMs: 100 }))
           expect(error).toMatchObject({ status: rpcStatus.deadlineExceeded })
           await notified.promise
-          const passed = await failureOf(() => rpc.unary(address, echo, '-', { timeoutMs: 0 }))
+          const passed = await captureError(() => rpc.unary(address, echo, '-', { timeoutMs: 0 }))
           expect(passed).toMatchObject({ status: rpcStatus.deadlineExceeded })
           expect(await rpc.unary(address, echo, 'in time', { timeoutMs: 60_000 })).toBe('in time')
         })
@@ -130,14 +130,14 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         const notified = deferred<void>()
         const methods = [
           unary(never, (_request, call) => {
-            aborted(call.signal).then(notified.resolve)
+            waitForAbort(call.signal).then(notified.resolve)
             arrived.resolve()
             return new Promise<string>(() => {})
           }),
         ]
-        return serving(options, methods, async ({ rpc, address }) => {
+        return withServer(options, methods, async ({ rpc, address }) => {
           const abort = new AbortController()
-          const call = failureOf(() => rpc.unary(address, never, '-', { signal: abort.signal }))
+          const call = captureError(() => rpc.unary(address, never, '-', { signal: abort.signal }))
           await arrived.promise
           abort.abort()
           expect(await call).toMatchObject({ status: rpcStatus.cancelled })
@@ -147,15 +147,15 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('are not sent if already aborted, and ignore an abort after completion', () => {
         let callCount = 0
-        const counts = unary(echo, (request) => {
+        const countHandler = unary(echo, (request) => {
           callCount++
           return request
         })
-        return serving(options, [counts], async ({ rpc, address }) => {
+        return withServer(options, [countHandler], async ({ rpc, address }) => {
           const abort = new AbortController()
           expect(await rpc.unary(address, echo, 'before', { signal: abort.signal })).toBe('before')
           abort.abort()
-          const error = await failureOf(() => rpc.unary(address, echo, 'after', { signal: abort.signal }))
+          const error = await captureError(() => rpc.unary(address, echo, 'after', { signal: abort.signal }))
           expect(error).toMatchObject({ status: rpcStatus.cancelled })
           expect(await rpc.unary(address, echo, 'another')).toBe('another')
           expect(callCount).toBe(2)
@@ -164,7 +164,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('carry empty and 8 MiB messages unchanged in both directions', () => {
         const mirror = rawMethod('Mirror', 'unary')
-        return serving(options, [unary(mirror, (bytes) => bytes.slice())], async ({ rpc, address }) => {
+        return withServer(options, [unary(mirror, (bytes) => bytes.slice())], async ({ rpc, address }) => {
           expect((await rpc.unary(address, mirror, new Uint8Array(0))).length).toBe(0)
           const message = Uint8Array.from({ length: 8 * 1024 ** 2 - 64 }, (_, index) => (index * 31) % 251)
           const response = await rpc.unary(address, mirror, message.slice())
@@ -179,22 +179,22 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         const never = textMethod('Never', 'unary')
         const arrived = deferred<void>()
         const methods = [
-          echoes,
+          echoHandler,
           unary(never, () => {
             arrived.resolve()
             return new Promise<string>(() => {})
           }),
         ]
-        return serving(options, methods, async (fixture) => {
+        return withServer(options, methods, async (fixture) => {
           const { rpc, address } = fixture
-          const running = failureOf(() => rpc.unary(address, never, '-'))
+          const running = captureError(() => rpc.unary(address, never, '-'))
           await arrived.promise
           await fixture.stopServer()
           const error = await running
           expect(error instanceof RpcStatusError).toBe(true)
           expect(error).toMatchObject({ status: rpcStatus.unavailable })
           for (let attempt = 0; attempt < 3; attempt++) {
-            const rejected = await failureOf(() => rpc.unary(address, echo, '-'))
+            const rejected = await captureError(() => rpc.unary(address, echo, '-'))
             expect(rejected).toMatchObject({ status: rpcStatus.unavailable })
           }
           await fixture.startServer()
@@ -202,7 +202,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           const clock = systemClock()
           let last: unknown
           for (let poll = 0; poll < maxReconnectPolls; poll++) {
-            last = await failureOf(() => rpc.unary(address, echo, '-'))
+            last = await captureError(() => rpc.unary(address, echo, '-'))
             if (last === undefined) break
             expect(last).toMatchObject({ status: rpcStatus.unavailable })
             await sleep(clock, reconnectPollMs)
@@ -219,20 +219,20 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         const arrived = deferred<void>()
         const notified = deferred<void>()
         const methods = [
-          echoes,
+          echoHandler,
           unary(never, (_request, call) => {
-            aborted(call.signal).then(notified.resolve)
+            waitForAbort(call.signal).then(notified.resolve)
             arrived.resolve()
             return new Promise<string>(() => {})
           }),
         ]
-        return serving(options, methods, async ({ rpc, address }) => {
-          const running = failureOf(() => rpc.unary(address, never, '-'))
+        return withServer(options, methods, async ({ rpc, address }) => {
+          const running = captureError(() => rpc.unary(address, never, '-'))
           await arrived.promise
           await rpc.close()
           expect(await running).toMatchObject({ status: rpcStatus.cancelled })
           await notified.promise
-          expect((await failureOf(() => rpc.unary(address, echo, '-'))) instanceof ClosedError).toBe(true)
+          expect((await captureError(() => rpc.unary(address, echo, '-'))) instanceof ClosedError).toBe(true)
           await rpc.close()
         })
       })

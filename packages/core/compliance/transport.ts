@@ -14,7 +14,7 @@ export interface TransportFixture {
   /** Resolves once all in-flight messages have arrived or been lost. */
   settle(): Promise<void>
   /** Advances the transports' clock. */
-  pass(ms: number): Promise<void>
+  advance(ms: number): Promise<void>
   dispose(): Promise<void>
 }
 
@@ -35,18 +35,18 @@ class Listener implements TransportReceiver {
   readonly unreachable: number[] = []
 
   onMessage(from: number, message: Uint8Array): void {
-    this.messages.push(`${from} ${readable(message)}`)
+    this.messages.push(`${from} ${toText(message)}`)
   }
 
   async onSnapshot(from: number, header: Uint8Array, chunks: AsyncIterable<Uint8Array>) {
     let content = ''
     try {
-      for await (const chunk of chunks) content += readable(chunk)
+      for await (const chunk of chunks) content += toText(chunk)
     } catch (error) {
       this.interruptions.push(error)
       throw error
     }
-    this.snapshots.push(`${from} ${readable(header)} ${content}`)
+    this.snapshots.push(`${from} ${toText(header)} ${content}`)
   }
 
   onUnreachable(storeId: number): void {
@@ -55,7 +55,7 @@ class Listener implements TransportReceiver {
 }
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0))
-const readable = (data: Uint8Array): string => Array.from(data, (byte) => String.fromCharCode(byte)).join('')
+const toText = (data: Uint8Array): string => Array.from(data, (byte) => String.fromCharCode(byte)).join('')
 const chunksOf = (...parts: string[]): SnapshotChunks => ({
   async *open() {
     for (const part of parts) yield bytes(part)
@@ -131,7 +131,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       one.send(2, 2 ** 53 - 1, all)
       one.send(2, 1, new Uint8Array(0))
       await fixture.settle()
-      expect([...receivedByTwo.messages].sort()).toEqual(['1 ', `1 ${readable(all)}`])
+      expect([...receivedByTwo.messages].sort()).toEqual(['1 ', `1 ${toText(all)}`])
     })
 
     test('are dropped and counted when the queue is full', async ({ one, receivedByTwo, fixture }) => {
@@ -154,7 +154,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       }
       expect(receivedByOne.unreachable).toEqual([9])
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 3 })
-      await fixture.pass(unreachableIntervalMs)
+      await fixture.advance(unreachableIntervalMs)
       one.send(9, 7, bytes('later attempt'))
       await fixture.settle()
       expect(receivedByOne.unreachable).toEqual([9, 9])
@@ -164,7 +164,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       await two.close()
       one.send(2, 7, bytes('lost'))
       await fixture.settle()
-      await fixture.pass(unreachableIntervalMs)
+      await fixture.advance(unreachableIntervalMs)
       const again = await fixture.connect(2)
       const received = new Listener()
       again.start(received)

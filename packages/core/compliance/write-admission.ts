@@ -22,7 +22,7 @@ export interface WriteAdmissionFixture {
   readonly admission: WriteAdmission
   now(): Instant
   /** Advances time by `ms`, and resolves once everything due by then has run. */
-  pass(ms: number): Promise<void>
+  advance(ms: number): Promise<void>
   /** Omit if the implementation never throttles writes. */
   readonly pressure?: AdmissionPressure
 }
@@ -36,28 +36,28 @@ export interface WriteAdmissionComplianceOptions {
 export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComplianceOptions): void {
   const { describe, it, expect } = t
 
-  function expectRetryTime(result: 'go' | ChargeResult | undefined): void {
+  function expectRetryTime(result: 'admitted' | ChargeResult | undefined): void {
     if (typeof result !== 'object') return
     const { retryAfterMs } = result
     expect(Number.isFinite(retryAfterMs) && retryAfterMs >= 0).toBe(true)
   }
 
   /** Tracks a `charge` call without awaiting it. `result` is set once the call completes. */
-  function begin(charge: ReturnType<WriteAdmission['charge']>): { result: ChargeResult | undefined } {
-    const begun: { result: ChargeResult | undefined } = { result: undefined }
+  function trackResult(charge: ReturnType<WriteAdmission['charge']>): { result: ChargeResult | undefined } {
+    const state: { result: ChargeResult | undefined } = { result: undefined }
     Promise.resolve(charge).then((result) => {
-      begun.result = result
+      state.result = result
     })
-    return begun
+    return state
   }
 
   describe('write admission compliance', () => {
     it('admits writes while the engine has no backlog', async () => {
-      const { admission, now, pass } = await options.create()
+      const { admission, now, advance } = await options.create()
       for (const writeBytes of [0, 1, 4_096, 100_000]) {
-        expect(admission.admit()).toBe('go')
+        expect(admission.admit()).toBe('admitted')
         const result = admission.charge(writeBytes, now() + 10_000, 'normal')
-        await pass(0)
+        await advance(0)
         expect(await result).toBe('charged')
       }
     })
@@ -69,98 +69,98 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
         admission.refund(10_000)
       }
       admission.refund(0)
-      expect(admission.admit()).toBe('go')
+      expect(admission.admit()).toBe('admitted')
     })
 
     it('charges concurrent writes immediately, in call order', async () => {
-      const { admission, now, pass } = await options.create()
+      const { admission, now, advance } = await options.create()
       const order: number[] = []
       const charges = Array.from({ length: 20 }, async (_, index) => {
         const result = await admission.charge(100, now() + 10_000, 'normal')
         order.push(index)
         return result
       })
-      await pass(10)
+      await advance(10)
       expect(new Set(await Promise.all(charges))).toEqual(new Set(['charged']))
       expect(order).toEqual(Array.from({ length: 20 }, (_, index) => index))
     })
 
     it('delays a charge until the backlog has cleared', async () => {
-      const { admission, now, pass, pressure } = await options.create()
+      const { admission, now, advance, pressure } = await options.create()
       if (pressure === undefined) return
       await pressure.raise()
-      const charge = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
-      await pass(5)
+      const charge = trackResult(admission.charge(4_096, now() + 3_600_000, 'normal'))
+      await advance(5)
       expect(charge.result).toBe(undefined)
       await pressure.relieve()
-      await pass(60_000)
+      await advance(60_000)
       expect(charge.result).toBe('charged')
     })
 
     it('charges nothing when the wait reaches the deadline', async () => {
-      const { admission, now, pass, pressure } = await options.create()
+      const { admission, now, advance, pressure } = await options.create()
       if (pressure === undefined) return
       await pressure.raise()
       const deadline = now() + 40
-      const charge = begin(admission.charge(4_096, deadline, 'normal'))
-      await pass(39)
+      const charge = trackResult(admission.charge(4_096, deadline, 'normal'))
+      await advance(39)
       // Returning earlier is allowed only if the implementation knows that the wait would be too long.
       expect(charge.result === 'charged').toBe(false)
-      await pass(2)
+      await advance(2)
       expect(charge.result === 'charged').toBe(false)
       expect(charge.result === undefined).toBe(false)
       expect((await admission.charge(4_096, now() - 1, 'normal')) === 'charged').toBe(false)
       // Nothing was charged, so there is nothing to refund, and the next write proceeds once the backlog has cleared.
       await pressure.relieve()
-      await pass(60_000)
+      await advance(60_000)
       const later = admission.charge(4_096, now() + 3_600_000, 'normal')
-      await pass(60_000)
+      await advance(60_000)
       expect(await later).toBe('charged')
     })
 
     it('lets a write that releases locks bypass waiting writes, regardless of the backlog', async () => {
-      const { admission, now, pass, pressure } = await options.create()
+      const { admission, now, advance, pressure } = await options.create()
       await pressure?.raise()
-      const waiting = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
-      const release = begin(admission.charge(4_096, now() + 10_000, 'release'))
-      await pass(0)
+      const waiting = trackResult(admission.charge(4_096, now() + 3_600_000, 'normal'))
+      const release = trackResult(admission.charge(4_096, now() + 10_000, 'release'))
+      await advance(0)
       expect(release.result).toBe('charged')
       if (pressure !== undefined) expect(waiting.result).toBe(undefined)
       await pressure?.overload?.()
-      const another = begin(admission.charge(4_096, now() + 10_000, 'release'))
-      await pass(0)
+      const another = trackResult(admission.charge(4_096, now() + 10_000, 'release'))
+      await advance(0)
       expect(another.result).toBe('charged')
     })
 
     it('does not hold latches for long, even if the backlog persists', async () => {
-      const { admission, now, pass, pressure } = await options.create()
+      const { admission, now, advance, pressure } = await options.create()
       if (pressure === undefined) return
       await pressure.raise()
       await pressure.overload?.()
-      const charges = Array.from({ length: 3 }, () => begin(admission.charge(4_096, now() + 3_600_000, 'normal')))
-      await pass(maxChargeWaitMs)
+      const charges = Array.from({ length: 3 }, () => trackResult(admission.charge(4_096, now() + 3_600_000, 'normal')))
+      await advance(maxChargeWaitMs)
       for (const { result } of charges) {
         expect(result === undefined).toBe(false)
         expect(result === 'deadline').toBe(false)
         expectRetryTime(result)
       }
       await pressure.relieve()
-      await pass(60_000)
-      const later = begin(admission.charge(4_096, now() + 3_600_000, 'normal'))
-      await pass(maxChargeWaitMs)
+      await advance(60_000)
+      const later = trackResult(admission.charge(4_096, now() + 3_600_000, 'normal'))
+      await advance(maxChargeWaitMs)
       expect(later.result).toBe('charged')
     })
 
     it('rejects commands under overload, and admits them again afterwards', async () => {
-      const { admission, pass, pressure } = await options.create()
+      const { admission, advance, pressure } = await options.create()
       if (pressure?.overload === undefined) return
       await pressure.overload()
       const result = admission.admit()
-      expect(result === 'go').toBe(false)
+      expect(result === 'admitted').toBe(false)
       expectRetryTime(result)
       await pressure.relieve()
-      await pass(60_000)
-      expect(admission.admit()).toBe('go')
+      await advance(60_000)
+      expect(admission.admit()).toBe('admitted')
     })
   })
 }

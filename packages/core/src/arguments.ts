@@ -41,9 +41,9 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
  * `...extraArgs: []`, which leaves the function's type unchanged.
  * @throws InvalidArgumentError
  */
-export function checkNoSurplus(count: number, surplus: readonly unknown[]): void {
-  for (let index = 0; index < surplus.length; index++) {
-    if (surplus[index] === undefined) continue
+export function checkNoExtraArguments(count: number, extraArgs: readonly unknown[]): void {
+  for (let index = 0; index < extraArgs.length; index++) {
+    if (extraArgs[index] === undefined) continue
     const reason = `is not supported: this function takes ${count} argument${count === 1 ? '' : 's'}`
     throw new InvalidArgumentError(`arguments[${count + index}]`, reason)
   }
@@ -81,7 +81,7 @@ const mismatch = (expected: string, value: unknown): Violation => ({
   reason: `must be ${expected}, got ${describe(value)}`,
 })
 
-const within = (step: string, { path, reason }: Violation): Violation => ({ path: step + path, reason })
+const prependPath = (step: string, { path, reason }: Violation): Violation => ({ path: step + path, reason })
 
 function satisfying(expected: string, test: (value: unknown) => boolean): Check {
   return (value) => (test(value) ? undefined : mismatch(expected, value))
@@ -113,7 +113,7 @@ function arrayOf(check: Check): Check {
     if (!Array.isArray(value)) return mismatch('an array', value)
     for (let index = 0; index < value.length; index++) {
       const violation = check(value[index])
-      if (violation !== undefined) return within(`[${index}]`, violation)
+      if (violation !== undefined) return prependPath(`[${index}]`, violation)
     }
     return undefined
   }
@@ -125,7 +125,7 @@ function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
     if (typeof value !== 'object' || value === null) return mismatch('an object', value)
     for (const { name, check } of checks) {
       const violation = check((value as Record<string, unknown>)[name])
-      if (violation !== undefined) return within(`.${name}`, violation)
+      if (violation !== undefined) return prependPath(`.${name}`, violation)
     }
     return undefined
   }

@@ -10,8 +10,8 @@ export const emptyBytes: Uint8Array = new Uint8Array(0)
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   checkBytes('left', left)
   checkBytes('right', right)
-  const shared = Math.min(left.length, right.length)
-  for (let index = 0; index < shared; index++) {
+  const commonLength = Math.min(left.length, right.length)
+  for (let index = 0; index < commonLength; index++) {
     const difference = left[index]! - right[index]!
     if (difference !== 0) return difference
   }

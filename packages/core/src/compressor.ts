@@ -38,12 +38,12 @@ export interface Compressor {
  * - `short`: it decompresses to fewer than `rawLength` bytes.
  * - `unknown`: the implementation does not report the reason.
  */
-export type CompressedBlockFault = 'truncated' | 'distance' | 'overlong' | 'short' | 'unknown'
+export type CompressedBlockErrorReason = 'truncated' | 'distance' | 'overlong' | 'short' | 'unknown'
 
 /** The input is not a valid LZ4 block with the expected uncompressed length. */
 export class CompressedBlockError extends StrataError {
   readonly code = 'CORE_COMPRESSED_BLOCK_MALFORMED'
-  readonly reason: CompressedBlockFault
+  readonly reason: CompressedBlockErrorReason
   /**
    * Offset of the error in the block: that of the overlong sequence or of the two distance bytes, or the block's length
    * if it is truncated. Undefined if the implementation does not report it.
@@ -53,7 +53,7 @@ export class CompressedBlockError extends StrataError {
   /** The expected uncompressed length. */
   readonly rawLength: number
 
-  constructor(reason: CompressedBlockFault, offset: number | undefined, blockLength: number, rawLength: number) {
+  constructor(reason: CompressedBlockErrorReason, offset: number | undefined, blockLength: number, rawLength: number) {
     super(
       `malformed LZ4 block (${blockLength} bytes, expected to decompress to ${rawLength}): ${reason}${offset === undefined ? '' : ` at offset ${offset}`}`,
     )

@@ -38,7 +38,7 @@ export function toEscapedText(bytes: Uint8Array): string {
     // The decoder substitutes replacement characters for invalid UTF-8, so the bytes are valid if they survive a round
     // trip.
     const decoded = length === 0 ? '' : decoder.decode(bytes.subarray(at, at + length))
-    const isText = length === 1 || (length > 1 && isSame(encoder.encode(decoded), bytes, at, length))
+    const isText = length === 1 || (length > 1 && equalsAt(encoder.encode(decoded), bytes, at, length))
     text += isText ? decoded.replace(needsEscape, escapeCharacter) : escapeByte(byte)
     at += isText ? length : 1
   }
@@ -68,7 +68,7 @@ function sequenceLength(first: number): number {
   return first < 0xf5 ? 4 : 0
 }
 
-function isSame(encoded: Uint8Array, bytes: Uint8Array, at: number, length: number): boolean {
+function equalsAt(encoded: Uint8Array, bytes: Uint8Array, at: number, length: number): boolean {
   return encoded.length === length && encoded.every((byte, index) => byte === bytes[at + index])
 }
 

@@ -9,7 +9,7 @@ import {
   InProcessStream,
   metadataOf,
   type StreamHost,
-  statusOf,
+  toStatusError,
 } from './in-process-stream.ts'
 import { isPromise, type MaybePromise } from './maybe-promise.ts'
 import type { Rpc, RpcCallOptions, RpcCallStream, RpcSupports } from './rpc.ts'
@@ -65,11 +65,11 @@ class Server implements InProcessServer {
   close(): void {
     this.isClosed = true
     this.#unregister(this)
-    this.terminateCalls(() => serverClosed(this.address))
+    this.terminateCalls(() => serverClosedError(this.address))
   }
 
-  terminateCalls(error: () => RpcStatusError, of?: Rpc): void {
-    for (const [call, rpc] of [...this.calls]) if (of === undefined || rpc === of) call.terminate(error())
+  terminateCalls(error: () => RpcStatusError, caller?: Rpc): void {
+    for (const [call, rpc] of [...this.calls]) if (caller === undefined || rpc === caller) call.terminate(error())
   }
 }
 
@@ -89,15 +89,15 @@ export class InProcessServers {
     checkArgument('address', address, is.string)
     checkArgument('methods', methods, methodsCheck)
     if (this.#servers.has(address)) throw new InProcessAddressInUseError(address)
-    const server = new Server(address, methods, (leaving) => {
-      if (this.#servers.get(address) === leaving) this.#servers.delete(address)
+    const server = new Server(address, methods, (closed) => {
+      if (this.#servers.get(address) === closed) this.#servers.delete(address)
     })
     this.#servers.set(address, server)
     return server
   }
 
   /** @internal */
-  at(address: string): Server | undefined {
+  find(address: string): Server | undefined {
     return this.#servers.get(address)
   }
 
@@ -142,19 +142,21 @@ class InProcessRpc implements Rpc {
   ): MaybePromise<Res> {
     if (this.#isClosed) throw new ClosedError('in-process rpc')
     if (options !== undefined) throwIfAbortedOrExpired(options)
-    const server = this.#servers.at(address)
-    if (server === undefined) throw noServerAt(address)
+    const server = this.#servers.find(address)
+    if (server === undefined) throw noServerError(address)
     const binding = server.bindings.get(method.path)
-    if (binding === undefined) throw unimplemented(method.path)
+    if (binding === undefined) throw unimplementedError(method.path)
     assert(binding.style === 'unary', 'a streaming method must be called with stream()')
     const call = new UnaryCall(options)
     let response: MaybePromise<unknown>
     try {
       response = binding.handle(request, call)
     } catch (error) {
-      throw statusOf(error)
+      throw toStatusError(error)
     }
-    return (isPromise(response) ? call.outcome(response, this.#clock, server, this) : response) as MaybePromise<Res>
+    return (
+      isPromise(response) ? call.awaitResponse(response, this.#clock, server, this) : response
+    ) as MaybePromise<Res>
   }
 
   stream<Req, Res>(
@@ -163,12 +165,12 @@ class InProcessRpc implements Rpc {
     options?: RpcCallOptions,
   ): RpcCallStream<Req, Res> {
     if (this.#isClosed) throw new ClosedError('in-process rpc')
-    const server = this.#servers.at(address)
+    const server = this.#servers.find(address)
     const host: StreamHost = { clock: this.#clock, onEnded: (call) => server?.calls.delete(call) }
     const stream = new InProcessStream(host, options)
     const binding = server?.bindings.get(method.path)
-    if (server === undefined) stream.terminate(noServerAt(address))
-    else if (binding === undefined) stream.terminate(unimplemented(method.path))
+    if (server === undefined) stream.terminate(noServerError(address))
+    else if (binding === undefined) stream.terminate(unimplementedError(method.path))
     else {
       assert(binding.style === 'stream', 'a unary method must be called with unary()')
       // Register the call before the handler runs, because the handler may end it or close the server.
@@ -204,7 +206,7 @@ class UnaryCall extends CallSignal implements RpcCall, RunningCall {
     return metadataOf(this.#options, name)
   }
 
-  outcome(response: Promise<unknown>, clock: Clock, server: Server, rpc: Rpc): Promise<unknown> {
+  awaitResponse(response: Promise<unknown>, clock: Clock, server: Server, rpc: Rpc): Promise<unknown> {
     const { signal, timeoutMs } = this.#options ?? {}
     return new Promise((resolve, reject) => {
       let timer: Timer | undefined
@@ -228,11 +230,11 @@ class UnaryCall extends CallSignal implements RpcCall, RunningCall {
           unregister()
           resolve(message)
         },
-        (error) => this.#reject?.(statusOf(error)),
+        (error) => this.#reject?.(toStatusError(error)),
       )
       // Before it returned its promise, the handler may have aborted the caller's signal or closed the server.
       if (signal?.aborted) onAbort()
-      else if (server.isClosed) this.terminate(serverClosed(server.address))
+      else if (server.isClosed) this.terminate(serverClosedError(server.address))
     })
   }
 
@@ -249,14 +251,14 @@ function throwIfAbortedOrExpired({ signal, timeoutMs }: RpcCallOptions): void {
   if (timeoutMs !== undefined && timeoutMs <= 0) throw deadlineExceeded(timeoutMs)
 }
 
-function serverClosed(address: string): RpcStatusError {
+function serverClosedError(address: string): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, `${address} was closed`)
 }
 
-function noServerAt(address: string): RpcStatusError {
+function noServerError(address: string): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, `no in-process server at ${address}`)
 }
 
-function unimplemented(path: string): RpcStatusError {
+function unimplementedError(path: string): RpcStatusError {
   return new RpcStatusError(rpcStatus.unimplemented, `method ${path} is not implemented`)
 }

@@ -27,7 +27,7 @@ const yieldMs = 1
  * Converts a handler's error to a status. Anything other than an RpcStatusError is a bug in the handler and becomes
  * INTERNAL.
  */
-export function statusOf(error: unknown): RpcStatusError {
+export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
   return new RpcStatusError(rpcStatus.internal, error instanceof Error ? error.message : String(error), {
     cause: error,
@@ -72,9 +72,9 @@ interface MessageCounter {
  */
 class Pipe<T> {
   readonly #clock: Clock
-  readonly #overflow: () => void
+  readonly #onOverflow: () => void
   /** Called when one of the reader's callbacks throws. */
-  readonly #readerFailed: (error: unknown) => void
+  readonly #onReaderError: (error: unknown) => void
   #queue: T[] = []
   #receive: ((message: T) => void) | undefined
   #notifyEnd: (() => void) | undefined
@@ -87,17 +87,17 @@ class Pipe<T> {
   #yieldTimer: Timer | undefined
   readonly #counter: MessageCounter
 
-  constructor(clock: Clock, counter: MessageCounter, overflow: () => void, readerFailed: (error: unknown) => void) {
+  constructor(clock: Clock, counter: MessageCounter, onOverflow: () => void, onReaderError: (error: unknown) => void) {
     this.#clock = clock
     this.#counter = counter
-    this.#overflow = overflow
-    this.#readerFailed = readerFailed
+    this.#onOverflow = onOverflow
+    this.#onReaderError = onReaderError
   }
 
   write(message: T): boolean {
     if (this.#isEnded || this.#isDropped) return true
     if (this.#queue.length >= maxQueuedMessages) {
-      this.#overflow()
+      this.#onOverflow()
       return true
     }
     this.#queue.push(message)
@@ -155,25 +155,30 @@ class Pipe<T> {
       this.#deliver()
     } catch (error) {
       if (this.#queue.length > 0) this.#schedule()
-      this.#readerFailed(error)
+      this.#onReaderError(error)
     }
   }
 
   #deliver(): void {
     // Callbacks may write during this loop, but writes only append, so iterating by index is safe.
-    let taken = 0
+    let deliveredCount = 0
     try {
-      while (taken < this.#queue.length && this.#receive !== undefined && !this.#isPaused && !this.#isDropped) {
+      while (
+        deliveredCount < this.#queue.length &&
+        this.#receive !== undefined &&
+        !this.#isPaused &&
+        !this.#isDropped
+      ) {
         if (++this.#counter.messageCount % messagesPerYield === 0) {
           this.#isScheduled = true
           this.#yieldTimer = this.#clock.after(yieldMs, this.#run)
           break
         }
-        this.#receive(this.#queue[taken++]!)
+        this.#receive(this.#queue[deliveredCount++]!)
       }
     } finally {
-      if (taken >= this.#queue.length) this.#queue.length = 0
-      else if (taken > 0) this.#queue.splice(0, taken)
+      if (deliveredCount >= this.#queue.length) this.#queue.length = 0
+      else if (deliveredCount > 0) this.#queue.splice(0, deliveredCount)
     }
     if (this.#isDropped || this.#queue.length > 0) return
     if (this.#needsDrain) {
@@ -216,7 +221,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
 
   constructor(host: StreamHost, options: RpcCallOptions | undefined) {
     this.#host = host
-    const overflow = () =>
+    const onOverflow = () =>
       this.terminate(
         new RpcStatusError(
           rpcStatus.resourceExhausted,
@@ -224,9 +229,9 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
         ),
       )
     const counter: MessageCounter = { messageCount: 0 }
-    this.#requests = new Pipe(host.clock, counter, overflow, (error) => this.failFromHandler(statusOf(error)))
+    this.#requests = new Pipe(host.clock, counter, onOverflow, (error) => this.failFromHandler(toStatusError(error)))
     // An error from the caller's own callback does not end the call. It stays uncaught, like an error in any other callback.
-    this.#responses = new Pipe(host.clock, counter, overflow, (error) => {
+    this.#responses = new Pipe(host.clock, counter, onOverflow, (error) => {
       throw error
     })
     this.#responses.onEnd(() => this.#finish(this.#status))
@@ -247,12 +252,12 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   /** Runs the handler, passing it the server side of the stream. */
   run(binding: MethodBinding & { style: 'stream' }, options: RpcCallOptions | undefined): void {
     if (this.#isFinished) return
-    const end = new ServerStream(this, this.#requests, this.#responses, this.#handlerSignal, options)
+    const stream = new ServerStream(this, this.#requests, this.#responses, this.#handlerSignal, options)
     const hasSingleResponse = binding.method.kind === 'client-stream'
     try {
-      binding.handle(hasSingleResponse ? new SingleResponseStream(end) : end)
+      binding.handle(hasSingleResponse ? new SingleResponseStream(stream) : stream)
     } catch (error) {
-      this.failFromHandler(statusOf(error))
+      this.failFromHandler(toStatusError(error))
     }
   }
 
@@ -411,54 +416,54 @@ class ServerStream implements RpcStream<unknown, unknown> {
  * a `write` is an error.
  */
 class SingleResponseStream implements RpcStream<unknown, unknown> {
-  readonly #end: ServerStream
+  readonly #stream: ServerStream
 
-  constructor(end: ServerStream) {
-    this.#end = end
+  constructor(stream: ServerStream) {
+    this.#stream = stream
   }
 
   get peer(): string {
-    return this.#end.peer
+    return this.#stream.peer
   }
 
   get signal(): AbortSignal {
-    return this.#end.signal
+    return this.#stream.signal
   }
 
   metadata(name: string): string | undefined {
-    return this.#end.metadata(name)
+    return this.#stream.metadata(name)
   }
 
   onMessage(receive: (message: unknown) => void): void {
-    this.#end.onMessage(receive)
+    this.#stream.onMessage(receive)
   }
 
   onHalfClose(notify: () => void): void {
-    this.#end.onHalfClose(notify)
+    this.#stream.onHalfClose(notify)
   }
 
   write(message: unknown): boolean {
-    this.#end.write(message)
-    this.#end.end()
+    this.#stream.write(message)
+    this.#stream.end()
     return true
   }
 
   onDrain(): void {}
 
   pause(): void {
-    this.#end.pause()
+    this.#stream.pause()
   }
 
   resume(): void {
-    this.#end.resume()
+    this.#stream.resume()
   }
 
   end(): void {
-    this.#end.fail(new RpcStatusError(rpcStatus.internal, 'the handler ended the call without a response'))
+    this.#stream.fail(new RpcStatusError(rpcStatus.internal, 'the handler ended the call without a response'))
   }
 
   fail(error: RpcStatusError): void {
-    this.#end.fail(error)
+    this.#stream.fail(error)
   }
 }
 

@@ -25,7 +25,7 @@ export {
   type Check,
   checkArgument,
   checkBytes,
-  checkNoSurplus,
+  checkNoExtraArguments,
   InvalidArgumentError,
   is,
   type Shape,
@@ -42,7 +42,7 @@ export type { ClusterRecord, ClusterRecords } from './cluster-records.ts'
 export { type ColumnFamily, columnFamilies } from './column-family.ts'
 export {
   CompressedBlockError,
-  type CompressedBlockFault,
+  type CompressedBlockErrorReason,
   type Compressor,
   maxCompressorRawBytes,
 } from './compressor.ts'

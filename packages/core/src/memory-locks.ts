@@ -69,7 +69,7 @@ export interface MemoryLocks {
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined
 }
 
-const nothing: MemoryLocks = {
+const emptyMemoryLocks: MemoryLocks = {
   supports: { holds: false },
   get: () => undefined,
   scan: () => [],
@@ -79,7 +79,7 @@ const nothing: MemoryLocks = {
 
 /** Returns a {@link MemoryLocks} that holds no locks, for a node that writes all pessimistic locks to disk. */
 export function noMemoryLocks(): MemoryLocks {
-  return nothing
+  return emptyMemoryLocks
 }
 
 const memoryLockCheck = is.having<MemoryLock>({

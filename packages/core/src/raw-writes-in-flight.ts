@@ -12,11 +12,11 @@ import type { Timestamp } from './timestamp.ts'
  */
 export interface RawWritesInFlight {
   /** Ensures that all further raw writes on this store get timestamps greater than `timestamp`. */
-  startAbove(timestamp: Timestamp): void
+  advanceMinTs(timestamp: Timestamp): void
   /**
    * Returns the lowest timestamp of the raw writes to this region that have started and may still take effect, or
    * `undefined` if there are none. A write completes when it is applied, in the same synchronous step as the
    * `RegionObserver.onWrite` call.
    */
-  lowest(regionId: RegionId): Timestamp | undefined
+  minInFlightTs(regionId: RegionId): Timestamp | undefined
 }

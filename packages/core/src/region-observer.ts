@@ -51,7 +51,7 @@ export interface RegionObserver {
    * `isFirstLeader` is true if the region is new and no other replica can have been its leader. After a split, an
    * observer's state for the parent region's keys is then still valid.
    */
-  onBecomeLeader?(region: Region, term: Term, isFirst: boolean): void
+  onBecomeLeader?(region: Region, term: Term, isFirstLeader: boolean): void
   /**
    * This store is no longer the region's leader: another replica was elected, the region was merged into another, or
    * the local replica was removed. The next leader may already have served reads and writes. Writes started here may

@@ -60,8 +60,10 @@ export function formatEpoch(epoch: RegionEpoch): string {
   return `conf_ver ${epoch.confVer} version ${epoch.version}`
 }
 
-/**
- * A key range that uses a region's field names, so that any {@link Region} can be passed as a range. An empty `endKey`
- * is unbounded.
- */
-export type RegionRange = Pick<Region, 'startKey' | 'endKey'>
+/** The keys in `[startKey, endKey)`. Unlike `KeyRange`, it has the field names of a {@link Region}. */
+export interface RegionRange {
+  /** Inclusive. */
+  readonly startKey: Uint8Array
+  /** Exclusive. Empty means unbounded. */
+  readonly endKey: Uint8Array
+}

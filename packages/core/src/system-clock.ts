@@ -18,15 +18,15 @@ function startTimer(delayMs: number, fire: () => void): Timer {
   const due = performance.now() + delayMs
   let handle = arm(delayMs)
 
-  function arm(leftMs: number): ReturnType<typeof setTimeout> {
-    return setTimeout(check, Math.min(Math.ceil(leftMs), maxTimeoutMs))
+  function arm(remainingMs: number): ReturnType<typeof setTimeout> {
+    return setTimeout(check, Math.min(Math.ceil(remainingMs), maxTimeoutMs))
   }
 
   // The delay may not have elapsed yet: a system timer can fire a fraction of a millisecond early, and a long delay
   // needs several timers.
   function check(): void {
-    const leftMs = due - performance.now()
-    if (leftMs > 0) handle = arm(leftMs)
+    const remainingMs = due - performance.now()
+    if (remainingMs > 0) handle = arm(remainingMs)
     else fire()
   }
 

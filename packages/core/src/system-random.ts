@@ -1,17 +1,17 @@
 import type { Random } from './random.ts'
 
 /** Number of values fetched at once from the platform's cryptographic RNG, because each call to it is expensive. */
-const blockCount = 256
+const blockLength = 256
 
 /**
  * Returns the system's random number generator. No other source file may use it directly, so that tests can replace it.
  */
 export function systemRandom(): Random {
-  const block = new Uint32Array(blockCount)
-  let next = blockCount
+  const block = new Uint32Array(blockLength)
+  let next = blockLength
   return {
     uint32() {
-      if (next === blockCount) {
+      if (next === blockLength) {
         crypto.getRandomValues(block)
         next = 0
       }

@@ -86,11 +86,11 @@ export class VarintCursor {
         return low
       }
     }
-    return this.#long(at, low)
+    return this.#readLong(at, low)
   }
 
   /** Reads the rest of a varint of five or more bytes. `low` holds its first 28 bits; up to 36 more follow. */
-  #long(from: number, low: number): number {
+  #readLong(from: number, low: number): number {
     const { bytes, end } = this
     let high = 0
     let weight = 1

@@ -21,7 +21,7 @@ export type WritePurpose = 'normal' | 'release'
  */
 export interface WriteAdmission {
   /** Called before a command acquires its latches. A rejected command fails with a ServerIsBusyError. */
-  admit(): 'go' | AdmissionRejection
+  admit(): 'admitted' | AdmissionRejection
   /**
    * Counts `writeBytes` against the write rate limit. Called once the size of the write is known and the command holds
    * its latches. Waits while writes are throttled, and rejects the write if waiting would hold the latches for too long
@@ -39,7 +39,7 @@ export interface WriteAdmission {
 
 /** Creates a {@link WriteAdmission} that admits every write immediately. */
 export function unlimitedAdmission(): WriteAdmission {
-  return { admit: () => 'go', charge: () => 'charged', refund() {} }
+  return { admit: () => 'admitted', charge: () => 'charged', refund() {} }
 }
 
 /** Run-time check for arguments of type {@link WritePurpose}. */

@@ -10,7 +10,7 @@ import {
   streaming,
   unary,
 } from '@stratakv/core'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
 const unused = {
@@ -128,7 +128,7 @@ describe('in-process rpc', () => {
       stream.write(message)
     })
     stream.write({})
-    await settled()
+    await flushPromises()
     const first = roundCount
     expect(first).toBeGreaterThan(100)
     await clock.advance(1)

@@ -17,7 +17,7 @@ transportCompliance(
       return {
         connect: async (storeId) => network.connect(storeId),
         settle: () => clock.advance(0),
-        pass: (ms) => clock.advance(ms),
+        advance: (ms) => clock.advance(ms),
         dispose: async () => clock.assertIdle(),
       }
     },

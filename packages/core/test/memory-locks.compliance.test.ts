@@ -3,7 +3,7 @@ import { memoryLocksCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 
 // Tests the suite itself with a simple implementation that holds locks. The one in core never does, so most of the suite would not run.
-memoryLocksCompliance({ describe, it, expect }, { create: () => ({ locks: plainLocks(100), tooManyCount: 101 }) })
+memoryLocksCompliance({ describe, it, expect }, { create: () => ({ locks: plainLocks(100), overflowCount: 101 }) })
 
 function plainLocks(maxCount: number): MemoryLocks {
   let entries: readonly MemoryLockEntry[] = []

@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest'
 
 const t = { describe, it, expect }
 /** These implementations use no clock. */
-const timeless = { now: () => 0, pass: async () => {} }
+const timeless = { now: () => 0, advance: async () => {} }
 
 telemetryCompliance(t, { create: () => ({ telemetry: noTelemetry() }) })
 writeAdmissionCompliance(t, { create: () => ({ admission: unlimitedAdmission(), ...timeless }) })

@@ -9,7 +9,7 @@ clockCompliance(
       const clock = systemClock()
       return {
         clock,
-        async pass(ms) {
+        async advance(ms) {
           await sleep(clock, ms)
           // A timer that fired a fraction of a millisecond early is rearmed for another millisecond, so it may fire
           // only now.

@@ -14,7 +14,7 @@ writeAdmissionCompliance(
       const state = { now: 0, closed: false, busy: false }
       let waits: { endsAt: number; late: Late; end: (result: 'charged' | Late) => void }[] = []
       const admission: WriteAdmission = {
-        admit: () => (state.busy ? { retryAfterMs: 10 } : 'go'),
+        admit: () => (state.busy ? { retryAfterMs: 10 } : 'admitted'),
         charge(_writeBytes, deadline, purpose) {
           if (!state.closed || purpose === 'release') return 'charged'
           if (deadline <= state.now) return 'deadline'
@@ -27,7 +27,7 @@ writeAdmissionCompliance(
       return {
         admission,
         now: () => state.now,
-        async pass(ms) {
+        async advance(ms) {
           state.now += ms
           for (const { endsAt, late, end } of waits) if (endsAt <= state.now) end(late)
           waits = waits.filter(({ endsAt }) => endsAt > state.now)

@@ -23,7 +23,7 @@ const storePaths = new Set([
 ])
 
 /** The paths under `/dashboard/api/data/` that a store serves. */
-const dataNames = new Set(['keys', 'key', 'value'])
+const dataPaths = new Set(['keys', 'key', 'value'])
 
 const clusterAccessCheck = is.implementing('ClusterAccess', 'requestPlacementDriver', 'requestStore')
 
@@ -41,7 +41,7 @@ const clusterAccessCheck = is.implementing('ClusterAccess', 'requestPlacementDri
 export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler {
   checkArgument('cluster', cluster, clusterAccessCheck)
   if (site !== undefined) checkArgument('site', site, siteCheck)
-  let opening: Promise<Site> | undefined
+  let sitePromise: Promise<Site> | undefined
   return async (request) => {
     const { method, path } = request
     if (path !== '/dashboard' && !path.startsWith('/dashboard/')) return undefined
@@ -50,8 +50,8 @@ export function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler 
     if (path === '/dashboard') return { ...textResponse(308, ''), headers: { location: 'dashboard/' } }
     const name = path.slice('/dashboard/'.length)
     if (name.startsWith('api/')) return handleApi(cluster, name.slice('api/'.length), request)
-    opening ??= site === undefined ? openSite() : Promise.resolve(site)
-    const response = (await opening).respond(name || 'index.html', request)
+    sitePromise ??= site === undefined ? openSite() : Promise.resolve(site)
+    const response = (await sitePromise).respond(name || 'index.html', request)
     if (response === undefined && name === '')
       return textResponse(404, 'the pages are not built: run `npm run build`\n')
     return response
@@ -64,25 +64,25 @@ async function handleApi(
   request: HttpRequest,
 ): Promise<HttpResponse | undefined> {
   const { query, search = query.toString(), signal } = request
-  const [area, ...rest] = name.split('/')
+  const [section, ...rest] = name.split('/')
   const path = (parts: readonly string[]) =>
     search === '' ? parts.join('/') : `${parts.join('/')}?${search.replace(/^\?/, '')}`
   try {
-    if (area === 'pd' && rest.length > 0) {
+    if (section === 'pd' && rest.length > 0) {
       return await cluster.requestPlacementDriver(`/pd/api/v1/${path(rest)}`, signal)
     }
     if (name === 'keyvisual/heatmaps') {
-      const response = await cluster.requestPlacementDriver(`/pd/api/v1/${path([area!, ...rest])}`, signal)
+      const response = await cluster.requestPlacementDriver(`/pd/api/v1/${path([section!, ...rest])}`, signal)
       return response.status === 404 ? textResponse(404, "Key Visualizer requires StrataKV's PD\n") : response
     }
-    if (area === 'data' && dataNames.has(rest.join('/')))
+    if (section === 'data' && dataPaths.has(rest.join('/')))
       return await cluster.requestStore(
-        await anyStore(cluster, signal),
-        `/dashboard/api/${path([area, ...rest])}`,
+        await pickLiveStore(cluster, signal),
+        `/dashboard/api/${path([section, ...rest])}`,
         signal,
       )
     const [id = '', ...storePath] = rest
-    if (area === 'stores' && /^\d{1,15}$/.test(id) && storePaths.has(storePath.join('/'))) {
+    if (section === 'stores' && /^\d{1,15}$/.test(id) && storePaths.has(storePath.join('/'))) {
       return await cluster.requestStore(Number(id), `/${path(storePath)}`, signal)
     }
     return undefined
@@ -92,7 +92,7 @@ async function handleApi(
 }
 
 /** Picks a store that is up; any store can read the data of the whole cluster. @throws Error if there is none */
-async function anyStore(cluster: ClusterAccess, signal: AbortSignal | undefined): Promise<number> {
+async function pickLiveStore(cluster: ClusterAccess, signal: AbortSignal | undefined): Promise<number> {
   const { body } = await cluster.requestPlacementDriver('/pd/api/v1/stores', signal)
   const text = typeof body === 'string' ? body : new TextDecoder().decode(body)
   const { stores } = JSON.parse(text) as StoreList

@@ -14,10 +14,10 @@ export type {
 export { type ClusterAccess, dashboardHttp } from './dashboard-http.ts'
 export type { HistoryReport } from './history-report.ts'
 export {
+  type ActiveWaitReport,
   expiredLocks,
   type LockReport,
   type LocksReport,
-  type RunningWaitReport,
   type WaitReport,
 } from './locks-report.ts'
 export { type SignInFailure, signInPage } from './sign-in-page.ts'

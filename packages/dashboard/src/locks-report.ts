@@ -24,7 +24,7 @@ export interface WaitReport {
   readonly key: string
 }
 
-export interface RunningWaitReport extends WaitReport {
+export interface ActiveWaitReport extends WaitReport {
   readonly waited_ms: number
 }
 
@@ -36,7 +36,7 @@ export interface LocksReport {
   readonly lock_count: number
   /** False if the scan of the on-disk locks ran out of time. */
   readonly is_complete: boolean
-  readonly waits: readonly RunningWaitReport[]
+  readonly waits: readonly ActiveWaitReport[]
   /** Recent deadlocks, each with its wait-for cycle. The last transaction in `chain` was aborted. */
   readonly deadlocks: readonly { readonly time: string; readonly chain: readonly WaitReport[] }[]
 }

@@ -46,18 +46,23 @@ export async function openSite(directory = builtPages): Promise<Site> {
     throw error
   })
   const files = new Map(
-    await Promise.all(names.map(async (name) => [name, await openFile(join(directory, name))] as const)),
+    await Promise.all(names.map(async (name) => [name, await loadFile(join(directory, name))] as const)),
   )
   return {
     respond(name, { headers }) {
       const file = files.get(name)
       if (file === undefined) return undefined
-      const isZipped = /\bgzip\b/.test(headers?.['accept-encoding'] ?? '')
-      const { body, etag } = isZipped ? file.zipped : file.plain
+      const acceptsGzip = /\bgzip\b/.test(headers?.['accept-encoding'] ?? '')
+      const { body, etag } = acceptsGzip ? file.gzipped : file.plain
       const contentType = contentTypes[extname(name)] ?? 'application/octet-stream'
-      const sent = { ...securityHeaders, etag, vary: 'accept-encoding', 'cache-control': 'no-cache' }
-      if (headers?.['if-none-match'] === etag) return { status: 304, contentType, body: '', headers: sent }
-      return { status: 200, contentType, body, headers: isZipped ? { ...sent, 'content-encoding': 'gzip' } : sent }
+      const responseHeaders = { ...securityHeaders, etag, vary: 'accept-encoding', 'cache-control': 'no-cache' }
+      if (headers?.['if-none-match'] === etag) return { status: 304, contentType, body: '', headers: responseHeaders }
+      return {
+        status: 200,
+        contentType,
+        body,
+        headers: acceptsGzip ? { ...responseHeaders, 'content-encoding': 'gzip' } : responseHeaders,
+      }
     },
   }
 }
@@ -70,10 +75,10 @@ interface EncodedFile {
 }
 
 /** Compresses the file once, instead of on every request. */
-async function openFile(path: string): Promise<{ readonly plain: EncodedFile; readonly zipped: EncodedFile }> {
+async function loadFile(path: string): Promise<{ readonly plain: EncodedFile; readonly gzipped: EncodedFile }> {
   const body = await readFile(path)
   const hash = createHash('sha256').update(body).digest('base64url')
-  return { plain: { body, etag: `"${hash}"` }, zipped: { body: await zip(body), etag: `"${hash}-gzip"` } }
+  return { plain: { body, etag: `"${hash}"` }, gzipped: { body: await gzipAsync(body), etag: `"${hash}-gzip"` } }
 }
 
-const zip = promisify(gzip)
+const gzipAsync = promisify(gzip)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Flow, toFlowSeries } from '../pages/flow-control/flow-series.ts'
+import { type FlowControlStatus, toFlowSeries } from '../pages/flow-control/flow-series.ts'
 
 const backlogs = (bytes: number, files: number) => [
   { column_families: ['default'], waiting_memtables: 0, level0_files: files, pending_compaction_bytes: bytes },
@@ -12,7 +12,7 @@ const step = (time: string, bytes_per_second: number | null, bytes: number) => (
 
 describe('toFlowSeries', () => {
   it('extends to the present and keeps the last of simultaneous steps', () => {
-    const flow: Flow = {
+    const flow: FlowControlStatus = {
       ...{ policy: 'adaptive', bytes_per_second: null, rejected_ratio: 0, backlogs: backlogs(5, 0) },
       steps: [
         step('1970-01-01T00:00:01Z', 100, 10),

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { formatKeyRange, formatRate, summary } from '../pages/key-visualizer/heatmap-format.ts'
+import { describeHeatmap, formatKeyRange, formatRate } from '../pages/key-visualizer/heatmap-format.ts'
 import { colorIndex, colorize, levelOf, paletteColors, pixelLevels } from '../pages/key-visualizer/heatmap-image.ts'
 import { bucketAt, type HeatmapResponse, hottestRanges, toHeatmapModel } from '../pages/key-visualizer/heatmap-model.ts'
-import { around, cellAt, moveCursor, rangeOf, rectOf } from '../pages/key-visualizer/heatmap-selection.ts'
+import { cellAt, moveCursor, rangeOf, rectOf, selectionAround } from '../pages/key-visualizer/heatmap-selection.ts'
 import { keyTicks, timeTicks } from '../pages/key-visualizer/heatmap-ticks.ts'
 import { heatmapPath, parseHeatmapView } from '../pages/key-visualizer/heatmap-view.ts'
-import { formatBoundary, keyGroups, regionKey } from '../pages/key-visualizer/region-key.ts'
+import { decodeRegionKey, formatBoundary, keyGroups } from '../pages/key-visualizer/region-key.ts'
 
 const hex = (text: string) => Buffer.from(text, 'latin1').toString('hex')
 
@@ -26,17 +26,21 @@ const model = toHeatmapModel(response)
 
 describe('a region boundary key', () => {
   it('is shown as the user wrote it', () => {
-    expect(regionKey(hex('users/17'))).toEqual({ keyspace: undefined, mode: undefined, text: 'users/17' })
-    expect(regionKey(hex('users/17\xff')).text).toBe('users/17')
-    expect(regionKey(hex('abc\0\0\0\0\0\xfa')).text).toBe('abc')
-    expect(regionKey('00ff').text).toBe('0x00ff')
-    expect(regionKey(hex('zwölf')).text).toBe('0x7a77f66c66')
+    expect(decodeRegionKey(hex('users/17'))).toEqual({ keyspace: undefined, mode: undefined, text: 'users/17' })
+    expect(decodeRegionKey(hex('users/17\xff')).text).toBe('users/17')
+    expect(decodeRegionKey(hex('abc\0\0\0\0\0\xfa')).text).toBe('abc')
+    expect(decodeRegionKey('00ff').text).toBe('0x00ff')
+    expect(decodeRegionKey(hex('zwölf')).text).toBe('0x7a77f66c66')
   })
 
   it('has its keyspace in clusters with API V2', () => {
-    expect(regionKey(hex('x\0\0\x07abcd\xff\0\0\0\0\0\0\0\0\xf7'))).toEqual({ keyspace: 7, mode: 'txn', text: 'abcd' })
+    expect(decodeRegionKey(hex('x\0\0\x07abcd\xff\0\0\0\0\0\0\0\0\xf7'))).toEqual({
+      keyspace: 7,
+      mode: 'txn',
+      text: 'abcd',
+    })
     expect(formatBoundary(hex('r\0\x01\0\0\0\0\0\xfb'))).toBe('keyspace 256: its first key')
-    expect(regionKey(hex('row1\0\0\0\0\xfb'))).toMatchObject({ keyspace: undefined, text: 'row1' })
+    expect(decodeRegionKey(hex('row1\0\0\0\0\xfb'))).toMatchObject({ keyspace: undefined, text: 'row1' })
   })
 
   it('has a label for the unbounded start and end', () => {
@@ -73,7 +77,9 @@ describe('the heatmap model', () => {
       { row: 0, sum: 12, share: 12 / 52, peakColumn: 0 },
     ])
     expect(hottestRanges(model, 1)).toHaveLength(1)
-    expect(summary(model, 'written_bytes')).toContain('The hottest range is m … the last key with 77% of all traffic.')
+    expect(describeHeatmap(model, 'written_bytes')).toContain(
+      'The hottest range is m … the last key with 77% of all traffic.',
+    )
   })
 
   it('locates times and keys, clamping out-of-range values', () => {
@@ -125,7 +131,7 @@ describe('a selection', () => {
   it('moves within the map', () => {
     expect(moveCursor(model, { column: 0, row: 0 }, -1, -1)).toEqual({ column: 0, row: 0 })
     expect(moveCursor(model, { column: 0, row: 0 }, 1, 1)).toEqual({ column: 1, row: 1 })
-    expect(around(model, { column: 1, row: 0 })).toEqual({
+    expect(selectionAround(model, { column: 1, row: 0 })).toEqual({
       anchor: { column: 1, row: 0 },
       cursor: { column: 1, row: 0 },
     })
@@ -160,8 +166,8 @@ it('axes have round times and as many keys as fit', () => {
   ])
   expect(timeTicks(0, 3 * 86_400_000, 4, -60).map(({ text }) => text)).toEqual(['01-02', '01-03', '01-04'])
   expect(keyTicks(['', hex('a'), hex('b'), ''], '', 2)).toEqual([
-    { at: 0, text: 'the first key' },
-    { at: 2 / 3, text: 'b' },
+    { position: 0, text: 'the first key' },
+    { position: 2 / 3, text: 'b' },
   ])
 })
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { blockersOf } from '../pages/transactions/lock-waits.ts'
+import { findRootBlockers } from '../pages/transactions/lock-waits.ts'
 import { expiredLocks, type LockReport } from '../src/locks-report.ts'
 
 const wait = (start_ts: string, waits_for_ts: string, key: string, waited_ms = 10) => ({
@@ -10,7 +10,7 @@ const wait = (start_ts: string, waits_for_ts: string, key: string, waited_ms = 1
   waited_ms,
 })
 
-describe('blockersOf', () => {
+describe('findRootBlockers', () => {
   it('finds the root blocker of each wait chain', () => {
     const waits = [
       wait('12', '11', 'b', 50),
@@ -18,7 +18,7 @@ describe('blockersOf', () => {
       wait('13', '10', 'c'),
       wait('21', '20', 'x', 900),
     ]
-    expect(blockersOf(waits)).toEqual([
+    expect(findRootBlockers(waits)).toEqual([
       { startTs: '10', blockedCount: 3, maxWaitedMs: 70, keys: ['a', 'c'] },
       { startTs: '20', blockedCount: 1, maxWaitedMs: 900, keys: ['x'] },
     ])
@@ -26,7 +26,7 @@ describe('blockersOf', () => {
 
   it('terminates on a cycle and picks its oldest transaction', () => {
     const waits = [wait('9', '10', 'a'), wait('10', '9', 'b'), wait('11', '10', 'c')]
-    expect(blockersOf(waits).map(({ startTs, blockedCount }) => [startTs, blockedCount])).toEqual([['9', 3]])
+    expect(findRootBlockers(waits).map(({ startTs, blockedCount }) => [startTs, blockedCount])).toEqual([['9', 3]])
   })
 })
 

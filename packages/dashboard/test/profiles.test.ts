@@ -1,18 +1,18 @@
 import { encodeProfile, ProfileBuilder, type StackNode } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
-import { type FlameNode, flameLayout, matchedShare, steppedTo } from '../pages/profiles/flame-layout.ts'
-import { analyzeProfiles, profileFile } from '../pages/profiles/profile-analysis.ts'
+import { type FlameNode, findNeighborBox, flameLayout, matchedFraction } from '../pages/profiles/flame-layout.ts'
+import { analyzeProfiles, exportProfile } from '../pages/profiles/profile-analysis.ts'
 import { describeBox, formatChange } from '../pages/profiles/profile-format.ts'
 import {
+  chartRange,
   comparedProfiles,
-  croppedRange,
+  cropRange,
   encodeBaseline,
-  profileView,
+  parseProfileView,
   selectedProfiles,
-  shownRange,
 } from '../pages/profiles/profile-view.ts'
 import type { StoredProfile } from '../pages/profiles/stored-profile.ts'
-import { utilizationBars, worstFirst } from '../pages/profiles/utilization-bars.ts'
+import { sortBySeverity, utilizationBars } from '../pages/profiles/utilization-bars.ts'
 
 const minute = 60_000
 const hour = 60 * minute
@@ -24,7 +24,7 @@ function entry(unixMs: number, more: Partial<StoredProfile> = {}): StoredProfile
 
 const viewOf = (query: string) => {
   const values = new URLSearchParams(query)
-  return profileView((name) => values.get(name) ?? undefined)
+  return parseProfileView((name) => values.get(name) ?? undefined)
 }
 
 describe('the view in the URL', () => {
@@ -60,7 +60,7 @@ describe('the view in the URL', () => {
   })
 
   it('keeps the selection on the chart, which does not shift for a nearby selection', () => {
-    const range = (query: string) => shownRange(viewOf(`span=1h&${query}`), now)
+    const range = (query: string) => chartRange(viewOf(`span=1h&${query}`), now)
     expect(range('')).toEqual({ fromMs: now - hour, toMs: now })
     expect(range(`from=${now - 5 * minute}&to=${now}`)).toEqual(range(''))
     for (let ago = 61; ago < 300; ago += 7) {
@@ -74,9 +74,9 @@ describe('the view in the URL', () => {
 })
 
 it('the chart of a new cluster shows only its last hours', () => {
-  const day = shownRange(viewOf(''), now)
+  const day = chartRange(viewOf(''), now)
   expect(day).toEqual({ fromMs: now - 24 * hour, toMs: now })
-  const begins = [10 * minute, 11 * minute, 2 * hour, 7 * hour].map((age) => croppedRange(day, now - age).fromMs)
+  const begins = [10 * minute, 11 * minute, 2 * hour, 7 * hour].map((age) => cropRange(day, now - age).fromMs)
   expect(begins).toEqual([now - 10 * minute, now - hour, now - 6 * hour, now - 24 * hour])
 })
 
@@ -85,10 +85,12 @@ describe('utilization bars', () => {
 
   it('show one profile each, or the busiest of several', () => {
     const entries = [entry(now, load(0.2)), entry(now + minute, load(0.9, 300))]
-    expect(utilizationBars(entries, { fromMs: now, toMs: now + hour }).map(({ busy }) => busy)).toEqual([0.2, 0.9])
+    expect(utilizationBars(entries, { fromMs: now, toMs: now + hour }).map(({ utilization }) => utilization)).toEqual([
+      0.2, 0.9,
+    ])
     const [bar, ...others] = utilizationBars(entries, { fromMs: now, toMs: now + 24 * hour })
     expect([bar, others]).toEqual([
-      { fromMs: now, toMs: now + 6 * minute, busy: 0.9, delayMs: 300, problem: undefined },
+      { fromMs: now, toMs: now + 6 * minute, utilization: 0.9, delayMs: 300, missingReason: undefined },
       [],
     ])
   })
@@ -103,14 +105,14 @@ describe('utilization bars', () => {
       ],
       { fromMs: now, toMs: now + hour },
     )
-    expect(worstFirst(times).map(({ fromMs }) => (fromMs - now) / minute)).toEqual([2, 1, 0, 3])
+    expect(sortBySeverity(times).map(({ fromMs }) => (fromMs - now) / minute)).toEqual([2, 1, 0, 3])
   })
 })
 
 /** Nanoseconds by stack. */
 function profileOf(stacks: Readonly<Record<string, number>>, durationMs = 10_000): Promise<Uint8Array> {
-  const meaning = { type: 'cpu', unit: 'nanoseconds' }
-  const builder = new ProfileBuilder([meaning])
+  const sampleType = { type: 'cpu', unit: 'nanoseconds' }
+  const builder = new ProfileBuilder([sampleType])
   for (const [text, value] of Object.entries(stacks)) {
     const frames = text.split(';').map((name) => builder.frame({ name, file: 'a.js', line: 1 }))
     builder.add(
@@ -118,7 +120,7 @@ function profileOf(stacks: Readonly<Record<string, number>>, durationMs = 10_000
       [value],
     )
   }
-  return encodeProfile(builder.build({ unixMs: now, durationMs }, { of: meaning, amount: 1e7 }))
+  return encodeProfile(builder.build({ unixMs: now, durationMs }, { sampleType, amount: 1e7 }))
 }
 
 describe('an analysis', () => {
@@ -127,7 +129,7 @@ describe('an analysis', () => {
     const idle = await profileOf({ 'main;read': 1e9 })
     const busyForLonger = await profileOf({ 'main;read': 10e9 }, 20_000)
     const total = async (stores: Uint8Array[][]) =>
-      (await analyzeProfiles({ kind: 'cpu', stores, before: undefined })).report.root.total
+      (await analyzeProfiles({ kind: 'cpu', stores, baseline: undefined })).report.root.total
     expect(await total([[busy]])).toBe(0.5)
     expect(await total([[busyForLonger]])).toBe(0.5)
     expect(await total([[busy], [idle]])).toBeCloseTo(0.3)
@@ -135,7 +137,7 @@ describe('an analysis', () => {
 
   it('prunes invisible nodes but lists all functions', async () => {
     const file = await profileOf({ 'main;read': 1e9, 'main;dust': 1000 })
-    const { report: response } = await analyzeProfiles({ kind: 'cpu', stores: [[file]], before: undefined })
+    const { report: response } = await analyzeProfiles({ kind: 'cpu', stores: [[file]], baseline: undefined })
     const [main] = response.root.callees.values()
     expect(Array.from(main!.callees.values(), ({ name }) => name)).toEqual(['read'])
     expect(response.functions.map(({ name }) => name)).toEqual(['read', 'dust', 'main'])
@@ -147,13 +149,13 @@ describe('an analysis', () => {
     const { report: response, merged } = await analyzeProfiles({
       kind: 'cpu',
       stores: [[slow]],
-      before: [[fallback], [fallback]],
+      baseline: [[fallback], [fallback]],
     })
     expect(response.functions[0]).toMatchObject({ name: 'burn', self: 0.6, selfBefore: 0, isSelfNoise: false })
     expect(response.functions[1]).toMatchObject({ isSelfNoise: true })
-    const text = new TextDecoder().decode(await profileFile(merged, 'cpu', 'collapsed'))
+    const text = new TextDecoder().decode(await exportProfile(merged, 'cpu', 'collapsed'))
     expect(text).toContain('main (a.js);burn (a.js) 6000000000\n')
-    expect((await profileFile(merged, 'cpu', 'pprof')).subarray(0, 2)).toEqual(new Uint8Array([0x1f, 0x8b]))
+    expect((await exportProfile(merged, 'cpu', 'pprof')).subarray(0, 2)).toEqual(new Uint8Array([0x1f, 0x8b]))
   })
 })
 
@@ -197,15 +199,15 @@ describe('a flame graph', () => {
     const way = ['callee', 'next', 'next', 'callee', 'previous', 'callee', 'caller', 'previous', 'first'] as const
     let at = 0
     const names = way.map((step) => {
-      at = steppedTo(boxes, at, step)
+      at = findNeighborBox(boxes, at, step)
       return boxes[at]!.node.name
     })
     expect(names).toEqual(['large', 'small', 'small', 'small', 'large', 'deep', 'large', 'large', ''])
   })
 
   it('reports the share that matches a search, counting nested calls once', () => {
-    expect(matchedShare(root, 'DEEP')).toBe(0.4)
-    expect(matchedShare(root, '')).toBe(0)
+    expect(matchedFraction(root, 'DEEP')).toBe(0.4)
+    expect(matchedFraction(root, '')).toBe(0)
   })
 
   it('describes each box in text', () => {

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest'
 import {
   busiestCommands,
   failureSeries,
-  peakOf,
+  findPeak,
+  findPeakStore,
   seriesByCommand,
   seriesByStore,
-  storeAt,
   tableRows,
 } from '../pages/charts/series.ts'
 import { parseTimeRange } from '../pages/charts/time-range.ts'
@@ -57,11 +57,11 @@ describe('series', () => {
 
   it('have a peak, attributed to a store', () => {
     const latency = seriesByCommand(histories, ['kv_get'], 'p99_ms')
-    expect(peakOf(latency)).toEqual({ seriesName: 'kv_get', timeMs: 120, value: 9 })
-    expect(storeAt(histories, 'p99_ms:', 120)).toBe(2)
-    expect(storeAt(histories, 'p99_ms:', 105)).toBe(1)
-    expect(storeAt(histories, 'p99_ms:', 900)).toBeUndefined()
-    expect(peakOf({ times: [1], intervalMs: 1, series: [{ name: 'a', values: [0] }] })).toBeUndefined()
+    expect(findPeak(latency)).toEqual({ seriesName: 'kv_get', timeMs: 120, value: 9 })
+    expect(findPeakStore(histories, 'p99_ms:', 120)).toBe(2)
+    expect(findPeakStore(histories, 'p99_ms:', 105)).toBe(1)
+    expect(findPeakStore(histories, 'p99_ms:', 900)).toBeUndefined()
+    expect(findPeak({ times: [1], intervalMs: 1, series: [{ name: 'a', values: [0] }] })).toBeUndefined()
   })
 
   it('are downsampled for the table without losing peaks', () => {

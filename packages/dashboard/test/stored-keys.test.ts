@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { keyPath, keysView, listPath } from '../pages/keys/keys-view.ts'
+import { keyPath, listPath, parseKeysView } from '../pages/keys/keys-view.ts'
 import { formatPreview, formatValue } from '../pages/keys/value-format.ts'
 
-const view = (values: Record<string, string>) => keysView((name) => values[name])
+const view = (values: Record<string, string>) => parseKeysView((name) => values[name])
 const queryOf = (values: Record<string, string>) => {
   const request = listPath(view(values))
   return 'path' in request ? Object.fromEntries(new URLSearchParams(request.path.split('?')[1])) : request

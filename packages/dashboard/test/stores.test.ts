@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
-import { configList } from '../pages/stores/config-list.ts'
+import { flattenConfig } from '../pages/stores/config-list.ts'
 import { formatRemaining, parseOperator } from '../pages/stores/operator.ts'
-import { topologyOf } from '../pages/stores/topology.ts'
+import { buildTopology } from '../pages/stores/topology.ts'
 import type { StoreStatus } from '../src/cluster-status.ts'
 
 it('stores are grouped by location label, with unlabeled stores alongside', () => {
@@ -12,7 +12,7 @@ it('stores are grouped by location label, with unlabeled stores alongside', () =
     store(3, { zone: 'a' }),
     store(4, { host: 'h4' }),
   ]
-  expect(topologyOf([one!, two!, three!, four!], ['zone', 'host'])).toEqual({
+  expect(buildTopology([one!, two!, three!, four!], ['zone', 'host'])).toEqual({
     name: '',
     children: [
       { name: 'zone a', children: [{ name: 'host h2', children: [], stores: [two] }], stores: [three] },
@@ -32,11 +32,11 @@ it("operators are parsed from PD's format", () => {
 
 it('a configuration is flattened into a searchable list', () => {
   const config = { server: { addr: ':1', labels: {} }, raftstore: { 'raft-entry-max-size': '8MiB' }, list: ['a'] }
-  expect(configList(config, '')).toEqual([
+  expect(flattenConfig(config, '')).toEqual([
     { key: 'server.addr', value: ':1' },
     { key: 'raftstore.raft-entry-max-size', value: '8MiB' },
     { key: 'list', value: '["a"]' },
   ])
-  expect(configList(config, 'RAFT').map(({ key }) => key)).toEqual(['raftstore.raft-entry-max-size'])
-  expect(configList(config, '8mib')).toHaveLength(1)
+  expect(flattenConfig(config, 'RAFT').map(({ key }) => key)).toEqual(['raftstore.raft-entry-max-size'])
+  expect(flattenConfig(config, '8mib')).toHaveLength(1)
 })

@@ -8,10 +8,10 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
  */
 export interface NativeDisk {
   readonly hasRing: boolean
-  readonly ringRefusal: string | null
+  readonly ringSetupError: string | null
   readonly hasDirect: boolean
-  /** Maximum number of calls in flight. The name must match `pending_count_max` in binding.rs. */
-  readonly pendingCountMax: number
+  /** Maximum number of calls in flight. The name must match `max_pending_calls` in binding.rs. */
+  readonly maxPendingCalls: number
   keepAlive(alive: boolean): void
   open(slot: number, path: string, mode: number): void
   isDirect(file: number): boolean
@@ -24,10 +24,10 @@ export interface NativeDisk {
   sync(slot: number, file: number, kind: number): void
   syncDirectory(slot: number, path: string): void
   close(slot: number, file: number): void
-  drain(outcomes: Float64Array): number
+  drain(completions: Float64Array): number
   failure(slot: number): { readonly operation: string; readonly errno: string; readonly message: string }
   stop(): void
-  provokePanic(slot?: number): void
+  injectPanic(slot?: number): void
 }
 
 export interface NativeDiskOptions {
@@ -45,16 +45,16 @@ export interface NativeBinding {
  * Version of the {@link NativeDisk} interface. Increment it here and in binding.rs on every change, so that an
  * incompatible binary is rejected.
  */
-export const interfaceVersion = 1
+export const interfaceVersion = 2
 
 /** The loaded binary, or the reason why it is unavailable. */
-export type FoundBinding = { readonly binding: NativeBinding } | { readonly unavailableReason: string }
+export type BindingLoadResult = { readonly binding: NativeBinding } | { readonly unavailableReason: string }
 
 /**
  * Loads the binary. Prefers a local build (`npm run build:native`) in this package's directory, and falls back to the
  * platform-specific package, which npm installs as an optional dependency.
  */
-export function findBinding(packageDirectory = installedDirectory()): FoundBinding {
+export function findBinding(packageDirectory = installedDirectory()): BindingLoadResult {
   const target = platformTarget()
   const built = fileURLToPath(new URL(`stratakv-file-io.${target}.node`, packageDirectory))
   const published = `@stratakv/file-io-native-${target}`
@@ -71,7 +71,7 @@ export function findBinding(packageDirectory = installedDirectory()): FoundBindi
         : `the binary for ${target} cannot be loaded: ${error instanceof Error ? error.message : String(error)}`,
     }
   }
-  return acceptBinding(binding, target)
+  return checkBindingVersion(binding, target)
 }
 
 /** The directory of this package. This code may run from a bundle, whose own directory has no binaries. */
@@ -86,7 +86,7 @@ function installedDirectory(): URL {
 }
 
 /** Rejects a binary with a different interface version. Exported for tests. */
-export function acceptBinding(binding: NativeBinding, target: string): FoundBinding {
+export function checkBindingVersion(binding: NativeBinding, target: string): BindingLoadResult {
   if (binding.INTERFACE_VERSION === interfaceVersion) return { binding }
   return {
     unavailableReason: `the binary for ${target} has a different interface version; in the repository, npm run build:native rebuilds it`,

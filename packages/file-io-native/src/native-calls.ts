@@ -11,7 +11,7 @@ interface PendingCall {
 /** Maximum number of completions fetched from Rust in one `drain` call. */
 const maxDrainCount = 256
 /** Array elements per completion: the slot, a failure flag (0 or 1), and the result. */
-const outcomeNumbers = 3
+const fieldsPerCompletion = 3
 
 /**
  * Tracks the calls that are in flight in Rust. Each has a slot (a request id), under which Rust reports its completion.
@@ -20,9 +20,9 @@ export class NativeCalls {
   readonly disk: NativeDisk
   readonly #pending: (PendingCall | undefined)[] = []
   readonly #freeSlots: number[] = []
-  readonly #outcomes = new Float64Array(maxDrainCount * outcomeNumbers)
+  readonly #completions = new Float64Array(maxDrainCount * fieldsPerCompletion)
   #inFlightCount = 0
-  #whenIdle: (() => void) | undefined
+  #onIdle: (() => void) | undefined
   #stopping: Promise<void> | undefined
 
   constructor(binding: NativeBinding, options: NativeDiskOptions) {
@@ -37,14 +37,14 @@ export class NativeCalls {
    * Allocates a slot and calls `submit` with it. Resolves to the call's result: a number of bytes, an offset, a size,
    * or a file id.
    */
-  run(path: string, operation: string, begin: (slot: number) => void): Promise<number> {
+  run(path: string, operation: string, submit: (slot: number) => void): Promise<number> {
     return new Promise((resolve, reject) => {
       if (this.#stopping !== undefined) throw new ClosedError('native file system')
       // Reject rather than queue: a caller with thousands of calls in flight has a bug, which queueing would hide.
-      if (this.#inFlightCount >= this.disk.pendingCountMax) throw new FileIoError(path, operation, 'EAGAIN')
+      if (this.#inFlightCount >= this.disk.maxPendingCalls) throw new FileIoError(path, operation, 'EAGAIN')
       const slot = this.#freeSlots.pop() ?? this.#pending.length
       // Submit before recording the slot: if this throws, no call has been started, and the caller gets the error.
-      begin(slot)
+      submit(slot)
       this.#pending[slot] = { path, resolve, reject }
       if (this.#inFlightCount++ === 0) this.disk.keepAlive(true)
     })
@@ -59,7 +59,7 @@ export class NativeCalls {
   async #stop(): Promise<void> {
     if (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {
-        this.#whenIdle = resolve
+        this.#onIdle = resolve
       })
     }
     this.disk.stop()
@@ -69,21 +69,21 @@ export class NativeCalls {
   #drain(): void {
     let count: number
     do {
-      count = this.disk.drain(this.#outcomes)
-      for (let index = 0; index < count; index++) this.#settle(index * outcomeNumbers)
+      count = this.disk.drain(this.#completions)
+      for (let index = 0; index < count; index++) this.#settle(index * fieldsPerCompletion)
     } while (count === maxDrainCount)
     if (this.#inFlightCount > 0) return
     this.disk.keepAlive(false)
-    this.#whenIdle?.()
+    this.#onIdle?.()
   }
 
   #settle(at: number): void {
-    const slot = this.#outcomes[at]!
+    const slot = this.#completions[at]!
     const call = this.#pending[slot]!
     this.#pending[slot] = undefined
     this.#freeSlots.push(slot)
     this.#inFlightCount--
-    if (this.#outcomes[at + 1] === 0) call.resolve(this.#outcomes[at + 2]!)
+    if (this.#completions[at + 1] === 0) call.resolve(this.#completions[at + 2]!)
     else call.reject(this.#failure(slot, call.path))
   }
 

@@ -121,23 +121,23 @@ class RustFileSystem implements NativeFileSystem {
     }
     const lacksRing = backend === 'native-uring' && !disk.hasRing
     this.backend = lacksRing ? 'native' : backend
-    this.fallback = lacksRing ? `io_uring is unavailable: ${disk.ringRefusal}` : undefined
+    this.fallback = lacksRing ? `io_uring is unavailable: ${disk.ringSetupError}` : undefined
   }
 
   async open(path: string, mode: OpenMode): Promise<File> {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
-    const number = await this.#calls.run(path, 'open', (slot) => this.#calls.disk.open(slot, path, modes[mode]))
-    const file = new NativeFile(path, this.#calls, number, mode !== 'read')
-    this.#fileIds.set(file, number)
+    const fileId = await this.#calls.run(path, 'open', (slot) => this.#calls.disk.open(slot, path, modes[mode]))
+    const file = new NativeFile(path, this.#calls, fileId, mode !== 'read')
+    this.#fileIds.set(file, fileId)
     return file
   }
 
   isDirect(file: File): boolean {
     checkArgument('file', file, fileCheck)
-    const number = this.#fileIds.get(file)
-    assert(number !== undefined, 'the file must have been opened by this file system')
-    return this.#calls.disk.isDirect(number)
+    const fileId = this.#fileIds.get(file)
+    assert(fileId !== undefined, 'the file must have been opened by this file system')
+    return this.#calls.disk.isDirect(fileId)
   }
 
   async syncDirectory(path: string): Promise<void> {

@@ -11,27 +11,27 @@ export class NativeFile implements File {
   readonly path: string
   readonly #calls: NativeCalls
   /** The file's id in Rust. */
-  readonly #number: number
+  readonly #fileId: number
   readonly #writable: boolean
   #inFlightCount = 0
   #closing: Promise<void> | undefined
-  #whenIdle: (() => void) | undefined
+  #onIdle: (() => void) | undefined
 
-  constructor(path: string, calls: NativeCalls, number: number, writable: boolean) {
+  constructor(path: string, calls: NativeCalls, fileId: number, writable: boolean) {
     this.path = path
     this.#calls = calls
-    this.#number = number
+    this.#fileId = fileId
     this.#writable = writable
   }
 
   async sizeBytes(): Promise<number> {
-    return this.#run('stat', (disk, slot) => disk.size(slot, this.#number))
+    return this.#run('stat', (disk, slot) => disk.size(slot, this.#fileId))
   }
 
   async readAt(target: Uint8Array, offset: number): Promise<number> {
     checkBytes('target', target)
     checkArgument('offset', offset, is.unsigned)
-    return this.#run('read', (disk, slot) => disk.read(slot, this.#number, target, offset))
+    return this.#run('read', (disk, slot) => disk.read(slot, this.#fileId, target, offset))
   }
 
   async writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
@@ -40,29 +40,29 @@ export class NativeFile implements File {
     if (sync !== undefined) checkArgument('sync', sync, syncCheck)
     const kind = sync === undefined ? 0 : syncKinds[sync]
     // Copy the array, because Rust uses it until the call completes and the caller may modify the original.
-    await this.#change('write', (disk, slot) => disk.write(slot, this.#number, [...chunks], offset, kind))
+    await this.#runWrite('write', (disk, slot) => disk.write(slot, this.#fileId, [...chunks], offset, kind))
   }
 
   async append(chunks: readonly Uint8Array[]): Promise<number> {
     checkArgument('chunks', chunks, is.byteArrays)
-    return this.#change('append', (disk, slot) => disk.append(slot, this.#number, [...chunks]))
+    return this.#runWrite('append', (disk, slot) => disk.append(slot, this.#fileId, [...chunks]))
   }
 
   async allocate(offset: number, lengthBytes: number): Promise<void> {
     checkArgument('offset', offset, is.unsigned)
     checkArgument('lengthBytes', lengthBytes, is.unsigned)
     checkArgument('offset + lengthBytes', offset + lengthBytes, is.unsigned)
-    await this.#change('allocate', (disk, slot) => disk.allocate(slot, this.#number, offset, lengthBytes))
+    await this.#runWrite('allocate', (disk, slot) => disk.allocate(slot, this.#fileId, offset, lengthBytes))
   }
 
   async truncate(sizeBytes: number): Promise<void> {
     checkArgument('sizeBytes', sizeBytes, is.unsigned)
-    await this.#change('truncate', (disk, slot) => disk.truncate(slot, this.#number, sizeBytes))
+    await this.#runWrite('truncate', (disk, slot) => disk.truncate(slot, this.#fileId, sizeBytes))
   }
 
   async sync(what: 'data' | 'all'): Promise<void> {
     checkArgument('what', what, syncCheck)
-    await this.#run('sync', (disk, slot) => disk.sync(slot, this.#number, syncKinds[what]))
+    await this.#run('sync', (disk, slot) => disk.sync(slot, this.#fileId, syncKinds[what]))
   }
 
   close(): Promise<void> {
@@ -73,29 +73,29 @@ export class NativeFile implements File {
   async #close(): Promise<void> {
     if (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {
-        this.#whenIdle = resolve
+        this.#onIdle = resolve
       })
     }
     // The file system closed all open files when it was closed itself.
     if (this.#calls.isStopped) return
-    await this.#calls.run(this.path, 'close', (slot) => this.#calls.disk.close(slot, this.#number))
+    await this.#calls.run(this.path, 'close', (slot) => this.#calls.disk.close(slot, this.#fileId))
   }
 
   /** Runs a call that changes the file. Rejects it if the file was opened for reading. */
-  async #change(operation: string, begin: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
+  async #runWrite(operation: string, submit: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
     if (this.#closing === undefined && !this.#writable) throw new FileIoError(this.path, operation, 'EBADF')
-    return this.#run(operation, begin)
+    return this.#run(operation, submit)
   }
 
   /** Runs a call: rejects it after `close`, and counts it so that `close` can wait for it. */
-  async #run(operation: string, begin: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
+  async #run(operation: string, submit: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
     this.#inFlightCount++
     try {
-      return await this.#calls.run(this.path, operation, (slot) => begin(this.#calls.disk, slot))
+      return await this.#calls.run(this.path, operation, (slot) => submit(this.#calls.disk, slot))
     } finally {
       this.#inFlightCount--
-      if (this.#inFlightCount === 0) this.#whenIdle?.()
+      if (this.#inFlightCount === 0) this.#onIdle?.()
     }
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { NativeUnavailableError } from '@stratakv/file-io-native'
 import { expect, it } from 'vitest'
-import { acceptBinding, findBinding, interfaceVersion, platformTarget } from '../src/native-binding.ts'
+import { checkBindingVersion, findBinding, interfaceVersion, platformTarget } from '../src/native-binding.ts'
 
 const packageDirectory = join(import.meta.dirname, '..')
 const readJson = async (path: string) => JSON.parse(await readFile(path, 'utf8'))
@@ -29,8 +29,8 @@ it('is unavailable, with the loader error, if the binary is broken', async () =>
 })
 
 it('is unavailable, with the rebuild command, if the interface version differs', async () => {
-  const stale = { INTERFACE_VERSION: interfaceVersion + 1 } as unknown as Parameters<typeof acceptBinding>[0]
-  expect(acceptBinding(stale, 'linux-x64-gnu')).toEqual({
+  const stale = { INTERFACE_VERSION: interfaceVersion + 1 } as unknown as Parameters<typeof checkBindingVersion>[0]
+  expect(checkBindingVersion(stale, 'linux-x64-gnu')).toEqual({
     unavailableReason: expect.stringMatching(/npm run build:native/),
   })
   // Both versions must be equal. Otherwise the binary is rejected, and all tests that need it are skipped.

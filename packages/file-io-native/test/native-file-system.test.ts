@@ -49,9 +49,9 @@ describeNative('a panic', () => {
   it('on a thread fails only that call with a typed error, and the thread survives', async () => {
     const calls = createNativeCalls()
     for (let round = 0; round < 3; round++) {
-      const error = await calls.run('/a', 'write', (slot) => calls.disk.provokePanic(slot)).catch((caught) => caught)
+      const error = await calls.run('/a', 'write', (slot) => calls.disk.injectPanic(slot)).catch((caught) => caught)
       expect(error).toBeInstanceOf(NativePanicError)
-      expect(error).toMatchObject({ path: '/a', operation: 'write', message: expect.stringMatching(/provoked/) })
+      expect(error).toMatchObject({ path: '/a', operation: 'write', message: expect.stringMatching(/injected panic/) })
       await calls.run('/', 'syncDirectory', (slot) => calls.disk.syncDirectory(slot, '/'))
     }
     await calls.stop()
@@ -59,8 +59,8 @@ describeNative('a panic', () => {
 
   it('in a call throws, and uses no slot', async () => {
     const calls = createNativeCalls()
-    const call = calls.run('/a', 'write', () => calls.disk.provokePanic())
-    await expect(call).rejects.toThrow(/provoked in a call/)
+    const call = calls.run('/a', 'write', () => calls.disk.injectPanic())
+    await expect(call).rejects.toThrow(/injected panic in a call/)
     await calls.run('/', 'syncDirectory', (slot) => calls.disk.syncDirectory(slot, '/'))
     await calls.stop()
   })

@@ -4,9 +4,9 @@ import { FileIoError, fileError, StrataError } from '@stratakv/core'
  * Converts a `node:fs` error during `operation` on `path` to the matching `@stratakv/core` error. The original becomes
  * the `cause`.
  */
-export function typedError(error: unknown, path: string, operation: string): Error {
+export function toFileError(error: unknown, path: string, operation: string): Error {
   if (error instanceof StrataError) return error
-  const errno = errnoOf(error)
+  const errno = getErrno(error)
   const options = { cause: error }
   if (errno !== undefined) return fileError(errno, path, operation, options)
   // This is not a system error, so it indicates a bug. Return it unchanged.
@@ -14,7 +14,7 @@ export function typedError(error: unknown, path: string, operation: string): Err
 }
 
 /** Returns the errno name of a system error, e.g. `ENOENT`, or undefined for any other error. */
-export function errnoOf(error: unknown): string | undefined {
+export function getErrno(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return undefined
   // Codes like ERR_OUT_OF_RANGE come from Node's own checks of arguments.
   return error.code.startsWith('ERR_') ? undefined : error.code

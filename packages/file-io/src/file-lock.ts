@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { promisify } from 'node:util'
 import { FileIoError, type FileLock, FileLockedError } from '@stratakv/core'
-import { errnoOf } from './errno.ts'
+import { getErrno } from './errno.ts'
 
 // Plain descriptors instead of FileHandles: Node closes a FileHandle when it is garbage collected, which would release the lock.
 const descriptor = {
@@ -30,7 +30,7 @@ export async function lockFile(path: string): Promise<FileLock> {
   } catch (error) {
     await descriptor.close(fd)
     // Windows reports a held lock as an error.
-    throw errnoOf(error) === 'EBUSY' ? new FileLockedError(path, undefined, { cause: error }) : error
+    throw getErrno(error) === 'EBUSY' ? new FileLockedError(path, undefined, { cause: error }) : error
   }
   let releasing: Promise<void> | undefined
   // Clear the process id while the lock is still held. After the release, the file could already contain the next
@@ -61,7 +61,7 @@ async function readHolder(path: string): Promise<string | undefined> {
   try {
     return /^process \d+/.exec(await readFile(path, 'utf8'))?.[0]
   } catch (error) {
-    if (errnoOf(error) === undefined) throw error
+    if (getErrno(error) === undefined) throw error
     return undefined
   }
 }

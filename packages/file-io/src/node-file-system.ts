@@ -16,7 +16,7 @@ import {
   type OpenMode,
   openModeCheck,
 } from '@stratakv/core'
-import { errnoOf, typedError } from './errno.ts'
+import { getErrno, toFileError } from './errno.ts'
 import { lockFile } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
 
@@ -43,7 +43,7 @@ class NodeFileSystem implements FileSystem {
   async open(path: string, mode: OpenMode): Promise<File> {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
-    return withTypedErrors(path, 'open', async () => {
+    return withFileErrors(path, 'open', async () => {
       const handle = await open(path, openFlags[mode])
       // Linux can open a directory for reading; only a read would fail.
       if (mode === 'read' && (await handle.stat()).isDirectory()) {
@@ -56,14 +56,14 @@ class NodeFileSystem implements FileSystem {
 
   async createDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    await withTypedErrors(path, 'createDirectory', () => makeDirectories(path))
+    await withFileErrors(path, 'createDirectory', () => makeDirectories(path))
   }
 
   async list(path: string): Promise<DirectoryEntry[]> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'list', async () => {
+    return withFileErrors(path, 'list', async () => {
       const found = await readdir(path, { withFileTypes: true })
-      const entries = await Promise.all(found.map((entry) => describe(path, entry)))
+      const entries = await Promise.all(found.map((entry) => toDirectoryEntry(path, entry)))
       // Sorted by the bytes in UTF-8, because JavaScript's own order differs for characters above U+FFFF.
       return entries.sort((left, right) => Buffer.compare(Buffer.from(left.name), Buffer.from(right.name)))
     })
@@ -71,13 +71,13 @@ class NodeFileSystem implements FileSystem {
 
   async stat(path: string): Promise<FileStatus | undefined> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'stat', async () => {
+    return withFileErrors(path, 'stat', async () => {
       try {
         const found = await stat(path)
         return found.isDirectory() ? { kind: 'directory', sizeBytes: 0 } : { kind: 'file', sizeBytes: found.size }
       } catch (error) {
         // ENOTDIR: the path leads through a file, so nothing exists there either.
-        if (errnoOf(error) === 'ENOENT' || errnoOf(error) === 'ENOTDIR') return undefined
+        if (getErrno(error) === 'ENOENT' || getErrno(error) === 'ENOTDIR') return undefined
         throw error
       }
     })
@@ -86,13 +86,13 @@ class NodeFileSystem implements FileSystem {
   async rename(from: string, to: string): Promise<void> {
     checkArgument('from', from, is.string)
     checkArgument('to', to, is.string)
-    return withTypedErrors(from, 'rename', () => this.#withErrorPath('rename', from, to, () => rename(from, to)))
+    return withFileErrors(from, 'rename', () => this.#withErrorPath('rename', from, to, () => rename(from, to)))
   }
 
   async link(existing: string, path: string): Promise<void> {
     checkArgument('existing', existing, is.string)
     checkArgument('path', path, is.string)
-    return withTypedErrors(existing, 'link', () =>
+    return withFileErrors(existing, 'link', () =>
       this.#withErrorPath('link', existing, path, () => link(existing, path)),
     )
   }
@@ -105,21 +105,21 @@ class NodeFileSystem implements FileSystem {
     try {
       await body()
     } catch (error) {
-      const errno = errnoOf(error)
+      const errno = getErrno(error)
       // If `existing` is there, ENOENT means that the directory of `path` is missing.
-      const other = errno === 'EEXIST' || (errno === 'ENOENT' && (await this.stat(existing)) !== undefined)
-      throw typedError(error, other ? path : existing, operation)
+      const isTargetError = errno === 'EEXIST' || (errno === 'ENOENT' && (await this.stat(existing)) !== undefined)
+      throw toFileError(error, isTargetError ? path : existing, operation)
     }
   }
 
   async remove(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'remove', () => unlink(path))
+    return withFileErrors(path, 'remove', () => unlink(path))
   }
 
   async removeDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'removeDirectory', async () => {
+    return withFileErrors(path, 'removeDirectory', async () => {
       const found = await this.stat(path)
       if (found === undefined) return
       if (found.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
@@ -129,7 +129,7 @@ class NodeFileSystem implements FileSystem {
 
   async syncDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'syncDirectory', async () => {
+    return withFileErrors(path, 'syncDirectory', async () => {
       // Windows has no such call. NTFS journals directory changes.
       if (process.platform === 'win32') return
       const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY)
@@ -143,12 +143,12 @@ class NodeFileSystem implements FileSystem {
 
   async lock(path: string): Promise<FileLock> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'lock', () => lockFile(path))
+    return withFileErrors(path, 'lock', () => lockFile(path))
   }
 
   async diskSpace(path: string): Promise<DiskSpace> {
     checkArgument('path', path, is.string)
-    return withTypedErrors(path, 'diskSpace', async () => {
+    return withFileErrors(path, 'diskSpace', async () => {
       const found = await statfs(path)
       // `bavail` and not `bfree`, which includes blocks that only root may use.
       return { capacityBytes: found.blocks * found.bsize, availableBytes: found.bavail * found.bsize }
@@ -156,22 +156,22 @@ class NodeFileSystem implements FileSystem {
   }
 }
 
-async function withTypedErrors<T>(path: string, operation: string, body: () => Promise<T>): Promise<T> {
+async function withFileErrors<T>(path: string, operation: string, body: () => Promise<T>): Promise<T> {
   try {
     return await body()
   } catch (error) {
-    throw typedError(error, path, operation)
+    throw toFileError(error, path, operation)
   }
 }
 
 /** The name and kind of an entry. A symbolic link has the kind of its target. Broken links, sockets and devices count as files. */
-async function describe(parent: string, entry: Dirent): Promise<DirectoryEntry> {
+async function toDirectoryEntry(parent: string, entry: Dirent): Promise<DirectoryEntry> {
   if (!entry.isSymbolicLink()) return { name: entry.name, kind: entry.isDirectory() ? 'directory' : 'file' }
   try {
     const target = await stat(join(parent, entry.name))
     return { name: entry.name, kind: target.isDirectory() ? 'directory' : 'file' }
   } catch (error) {
-    if (errnoOf(error) === undefined) throw error
+    if (getErrno(error) === undefined) throw error
     return { name: entry.name, kind: 'file' }
   }
 }

@@ -1,6 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
 import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
-import { typedError } from './errno.ts'
+import { toFileError } from './errno.ts'
 import { ResizeLock } from './resize-lock.ts'
 import { type FileWrites, systemWrites, writeFully } from './write-fully.ts'
 
@@ -17,7 +17,7 @@ export class NodeFile implements File {
   readonly #writes: FileWrites
   readonly #resizeLock = new ResizeLock()
   /** A second handle to the file, opened lazily with O_DSYNC; see {@link FileWrites.openDurable}. */
-  #durable: Promise<FileHandle | undefined> | undefined
+  #dsyncHandle: Promise<FileHandle | undefined> | undefined
   /**
    * `#changeCount` counts modifications that need a sync, and `#syncedCount` those already synced. It starts at 1,
    * because the file may have unsynced data from before it was opened.
@@ -26,7 +26,7 @@ export class NodeFile implements File {
   #syncedCount = 0
   #inFlightCount = 0
   #closing: Promise<void> | undefined
-  #whenIdle: (() => void) | undefined
+  #onIdle: (() => void) | undefined
 
   constructor(path: string, handle: FileHandle, writable: boolean, writes: FileWrites = systemWrites) {
     this.path = path
@@ -63,9 +63,10 @@ export class NodeFile implements File {
       this.#assertWritable('write')
       // An O_DSYNC write is faster than a write followed by a sync. But it syncs only its own bytes, so it can be used
       // only if nothing else is unsynced.
-      const durable = sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDurable() : undefined
-      await this.#resizeLock.write(() => this.#write(durable ?? this.#handle, chunks, offset))
-      if (durable !== undefined) return
+      const dsyncHandle =
+        sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDurable() : undefined
+      await this.#resizeLock.write(() => this.#write(dsyncHandle ?? this.#handle, chunks, offset))
+      if (dsyncHandle !== undefined) return
       this.#changeCount++
       if (sync === undefined) return
       // `close` waits for the sync, because it is part of this call. A resize does not, because the sync is outside
@@ -73,7 +74,7 @@ export class NodeFile implements File {
       try {
         await this.#sync(sync)
       } catch (error) {
-        throw typedError(error, this.path, 'sync')
+        throw toFileError(error, this.path, 'sync')
       }
     })
   }
@@ -126,14 +127,14 @@ export class NodeFile implements File {
   async #close(): Promise<void> {
     if (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {
-        this.#whenIdle = resolve
+        this.#onIdle = resolve
       })
     }
     try {
-      await (await this.#durable)?.close()
+      await (await this.#dsyncHandle)?.close()
       await this.#handle.close()
     } catch (error) {
-      throw typedError(error, this.path, 'close')
+      throw toFileError(error, this.path, 'close')
     }
   }
 
@@ -144,10 +145,10 @@ export class NodeFile implements File {
     try {
       return await body()
     } catch (error) {
-      throw typedError(error, this.path, operation)
+      throw toFileError(error, this.path, operation)
     } finally {
       this.#inFlightCount--
-      if (this.#inFlightCount === 0) this.#whenIdle?.()
+      if (this.#inFlightCount === 0) this.#onIdle?.()
     }
   }
 
@@ -167,8 +168,8 @@ export class NodeFile implements File {
   }
 
   #openDurable(): Promise<FileHandle | undefined> {
-    this.#durable ??= this.#writes.openDurable(this.#handle.fd)
-    return this.#durable
+    this.#dsyncHandle ??= this.#writes.openDurable(this.#handle.fd)
+    return this.#dsyncHandle
   }
 
   async #size(): Promise<number> {

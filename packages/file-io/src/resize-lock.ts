@@ -7,7 +7,7 @@
 export class ResizeLock {
   #writeCount = 0
   #resizing: Promise<void> | undefined
-  #whenDrained: (() => void) | undefined
+  #onDrained: (() => void) | undefined
 
   async write<T>(body: () => Promise<T>): Promise<T> {
     // Checked again after each wait, because several resizes may be waiting.
@@ -17,7 +17,7 @@ export class ResizeLock {
       return await body()
     } finally {
       this.#writeCount--
-      if (this.#writeCount === 0) this.#whenDrained?.()
+      if (this.#writeCount === 0) this.#onDrained?.()
     }
   }
 
@@ -28,9 +28,9 @@ export class ResizeLock {
     try {
       if (this.#writeCount > 0) {
         const drained = withResolvers()
-        this.#whenDrained = drained.resolve
+        this.#onDrained = drained.resolve
         await drained.promise
-        this.#whenDrained = undefined
+        this.#onDrained = undefined
       }
       return await body()
     } finally {

@@ -2,12 +2,12 @@ import { constants, write, writev } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { FileIoError } from '@stratakv/core'
 
-type Written = (error: Error | null, byteCount: number) => void
+type WriteCallback = (error: Error | null, byteCount: number) => void
 
 /** Low-level writes to an open file, as in `node:fs`. A call may be a short write. */
 export interface FileWrites {
-  write(fd: number, chunk: Uint8Array, start: number, length: number, offset: number, written: Written): void
-  writev(fd: number, chunks: readonly Uint8Array[], offset: number, written: Written): void
+  write(fd: number, chunk: Uint8Array, start: number, length: number, offset: number, callback: WriteCallback): void
+  writev(fd: number, chunks: readonly Uint8Array[], offset: number, callback: WriteCallback): void
   /**
    * Reopens the file with O_DSYNC, so that each write returns only when its bytes are durable. Resolves to `undefined`
    * where this is not supported.
@@ -52,27 +52,27 @@ export function writeFully(writes: FileWrites, { fd, path, chunks, offset }: Fil
   return new Promise((resolve, reject) => {
     let pending = chunks.filter((chunk) => chunk.length > 0)
     let at = offset
-    const written: Written = (error, byteCount) => {
+    const callback: WriteCallback = (error, byteCount) => {
       if (error !== null) reject(error)
       // The system wrote nothing and reported no error. Retrying could loop forever.
       else if (byteCount === 0) reject(new FileIoError(path, 'write', 'EIO'))
       else {
         at += byteCount
-        pending = withoutPrefix(pending, byteCount)
+        pending = skipBytes(pending, byteCount)
         next()
       }
     }
     const next = (): void => {
       if (pending.length === 0) resolve()
-      else if (pending.length > 1) writes.writev(fd, pending.slice(0, maxVectorCount), at, written)
-      else writes.write(fd, pending[0]!, 0, Math.min(pending[0]!.length, maxWriteBytes), at, written)
+      else if (pending.length > 1) writes.writev(fd, pending.slice(0, maxVectorCount), at, callback)
+      else writes.write(fd, pending[0]!, 0, Math.min(pending[0]!.length, maxWriteBytes), at, callback)
     }
     next()
   })
 }
 
 /** The chunks without their first `byteCount` bytes. */
-function withoutPrefix(chunks: readonly Uint8Array[], byteCount: number): Uint8Array[] {
+function skipBytes(chunks: readonly Uint8Array[], byteCount: number): Uint8Array[] {
   let skipped = byteCount
   let index = 0
   while (index < chunks.length && skipped >= chunks[index]!.length) {

@@ -24,7 +24,7 @@ export interface FlowLimits {
 export const noLimits: FlowLimits = { bytesPerSecond: Number.POSITIVE_INFINITY, discardRatio: 0 }
 
 /** A change of the limits, or another action of a policy, with a human-readable cause. */
-export interface FlowStep {
+export interface FlowAction {
   /** A snake_case metric label. TiKV's name where it has the same action, e.g. `init`. */
   readonly action: string
   /** E.g. `7 files at level 0, more than 6`. */
@@ -35,7 +35,7 @@ export interface FlowStep {
 
 export interface FlowDecision {
   readonly limits: FlowLimits
-  readonly steps: readonly FlowStep[]
+  readonly actions: readonly FlowAction[]
 }
 
 /**

@@ -6,13 +6,13 @@
  */
 export { AdaptivePolicy, type AdaptiveThresholds } from './adaptive/adaptive-policy.ts'
 export { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
-export { FlowController, type FlowControllerDeps, type RecordedFlowStep } from './controller/flow-controller.ts'
+export { FlowController, type FlowControllerDeps, type RecordedFlowAction } from './controller/flow-controller.ts'
 export {
+  type FlowAction,
   type FlowDecision,
   type FlowLimits,
   type FlowObservation,
   type FlowPolicy,
-  type FlowStep,
   noLimits,
   observationIntervalMs,
 } from './flow-policy.ts'

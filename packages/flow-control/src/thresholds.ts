@@ -29,16 +29,16 @@ export const defaultFlowThresholds: FlowThresholds = {
 }
 
 /** The TiKV config key and the value formatter of each threshold. */
-const descriptions: Readonly<Record<keyof FlowThresholds, { readonly key: string; text(value: number): string }>> = {
-  memtablesThreshold: { key: 'storage.flow-control.memtables-threshold', text: String },
-  l0FilesThreshold: { key: 'storage.flow-control.l0-files-threshold', text: String },
+const descriptions: Readonly<Record<keyof FlowThresholds, { readonly key: string; format(value: number): string }>> = {
+  memtablesThreshold: { key: 'storage.flow-control.memtables-threshold', format: String },
+  l0FilesThreshold: { key: 'storage.flow-control.l0-files-threshold', format: String },
   softPendingCompactionBytesLimit: {
     key: 'storage.flow-control.soft-pending-compaction-bytes-limit',
-    text: formatBytes,
+    format: formatBytes,
   },
   hardPendingCompactionBytesLimit: {
     key: 'storage.flow-control.hard-pending-compaction-bytes-limit',
-    text: formatBytes,
+    format: formatBytes,
   },
 }
 
@@ -58,7 +58,7 @@ export class FlowThresholdError extends StrataError {
   }
 }
 
-const givenCheck = is.options<Partial<FlowThresholds>>({
+const partialThresholdsCheck = is.options<Partial<FlowThresholds>>({
   memtablesThreshold: is.numeric,
   l0FilesThreshold: is.numeric,
   softPendingCompactionBytesLimit: is.numeric,
@@ -66,9 +66,9 @@ const givenCheck = is.options<Partial<FlowThresholds>>({
 })
 
 /** Fills in the defaults. @throws FlowThresholdError */
-export function flowThresholds(given: Partial<FlowThresholds> = {}): FlowThresholds {
-  checkArgument('options', given, givenCheck)
-  const thresholds = withDefaults(defaultFlowThresholds, given)
+export function flowThresholds(options: Partial<FlowThresholds> = {}): FlowThresholds {
+  checkArgument('options', options, partialThresholdsCheck)
+  const thresholds = withDefaults(defaultFlowThresholds, options)
   for (const name of Object.keys(defaultFlowThresholds) as (keyof FlowThresholds)[]) {
     const value = thresholds[name]
     if (Number.isSafeInteger(value) && value >= 1) continue
@@ -102,21 +102,21 @@ const stallThresholdRatio = 3 / 4
  * @throws FlowThresholdError
  */
 export function thresholdsBelowWriteStall(
-  wanted: Partial<FlowThresholds>,
+  requested: Partial<FlowThresholds>,
   stallThresholds: WriteStallThresholds,
 ): LoweredThresholds {
-  checkArgument('requested', wanted, givenCheck)
+  checkArgument('requested', requested, partialThresholdsCheck)
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
-  const thresholds = flowThresholds(wanted)
+  const thresholds = flowThresholds(requested)
   const notes: string[] = []
   const lower = (name: keyof FlowThresholds, stallThreshold: number | undefined, effect: string): number => {
     const before = thresholds[name]
     if (stallThreshold === undefined) return before
     const after = Math.max(1, Math.min(before, Math.floor(stallThreshold * stallThresholdRatio)))
-    const { key, text } = descriptions[name]
+    const { key, format } = descriptions[name]
     if (after < before) {
       notes.push(
-        `${key} lowered from ${text(before)} to ${text(after)}, because the engine ${effect} at ${text(stallThreshold)}`,
+        `${key} lowered from ${format(before)} to ${format(after)}, because the engine ${effect} at ${format(stallThreshold)}`,
       )
     }
     return after

@@ -1,5 +1,5 @@
 import { columnFamilies, MiB } from '@stratakv/core'
-import { CompactingTree, forSeeds } from '@stratakv/testkit'
+import { forSeeds, SimulatedLsmTree } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { AdaptivePolicy, noLimits } from '../src/index.ts'
 import { meanBytes, runLoad, variation } from './support/load-run.ts'
@@ -8,8 +8,8 @@ const thresholds = { throttleStartFiles: 6, maxLevel0Files: 10 }
 const unlimited = Number.POSITIVE_INFINITY
 
 /** A tree whose levels are as full as they get. */
-function grownTree(options: { memtableBytes: number; bytesPerSecond: number }): CompactingTree {
-  const tree = new CompactingTree(options)
+function grownTree(options: { memtableBytes: number; bytesPerSecond: number }): SimulatedLsmTree {
+  const tree = new SimulatedLsmTree(options)
   for (let second = 0; second < 600; second++) {
     for (let bytes = 0; bytes < MiB(30) && tree.write(4096); bytes += 4096);
     tree.advance(1000)
@@ -46,7 +46,7 @@ describe('adaptive policy', () => {
       policy: new AdaptivePolicy(thresholds),
       offeredBytes: () => MiB(0.5),
     })
-    expect(run.steps).toEqual([])
+    expect(run.actions).toEqual([])
   })
 
   it('shares the disk with what the store applies as a follower', () => {
@@ -78,7 +78,7 @@ describe('adaptive policy', () => {
       const isIdle = run.seconds.slice(0, 300).map(({ writtenBytes }) => writtenBytes === 0)
       expect(isIdle.some((idle, second) => idle && isIdle[second + 1])).toBe(false)
       expect(run.seconds.slice(600).every(({ bytesPerSecond }) => bytesPerSecond === unlimited)).toBe(true)
-      expect(run.steps.filter(({ action, second }) => action === 'begin' && second > 400)).toHaveLength(0)
+      expect(run.actions.filter(({ action, second }) => action === 'begin' && second > 400)).toHaveLength(0)
     })
   })
 
@@ -89,7 +89,7 @@ describe('adaptive policy', () => {
       tree.advance(100)
     }
     const run = runLoad(tree, { seconds: 600, policy: new AdaptivePolicy(thresholds), offeredBytes: () => MiB(3) })
-    expect(run.steps[0]).toMatchObject({ action: 'begin', second: 0 })
+    expect(run.actions[0]).toMatchObject({ action: 'begin', second: 0 })
     expect(run.seconds.slice(300).some(({ wasStopped }) => wasStopped)).toBe(false)
     expect(run.seconds.slice(300).every(({ writtenBytes }) => writtenBytes > 0)).toBe(true)
   })
@@ -99,10 +99,10 @@ describe('adaptive policy', () => {
     const backlogs = [{ columnFamilies, waitingMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
     for (let now = 0; now < 60_000; now += 100) {
       const seen = { now, backlogs, isDeletingRange: false, chargedBytes: 0, wasLimitReached: false }
-      expect(policy.observe(seen)).toEqual({ limits: noLimits, steps: [] })
+      expect(policy.observe(seen)).toEqual({ limits: noLimits, actions: [] })
     }
     const seen = { now: 60_000, backlogs, isDeletingRange: false, chargedBytes: 1, wasLimitReached: false }
-    expect(policy.observe(seen).steps).toMatchObject([{ action: 'begin' }])
+    expect(policy.observe(seen).actions).toMatchObject([{ action: 'begin' }])
   })
 
   it('does not slow clients down for the removal of a large table', () => {
@@ -149,9 +149,9 @@ describe('adaptive policy', () => {
       policy: new AdaptivePolicy(thresholds),
       offeredBytes: (second) => (second < 60 ? MiB(4) : 0),
     })
-    expect(run.steps[0]).toMatchObject({ action: 'begin', cf: 'default' })
-    expect(run.steps[0]!.cause).toMatch(/^\d files at level 0, compaction backlog equivalent to \d+ files$/)
-    expect(run.steps.at(-1)).toMatchObject({ action: 'end' })
+    expect(run.actions[0]).toMatchObject({ action: 'begin', cf: 'default' })
+    expect(run.actions[0]!.cause).toMatch(/^\d files at level 0, compaction backlog equivalent to \d+ files$/)
+    expect(run.actions.at(-1)).toMatchObject({ action: 'end' })
     expect(run.seconds.at(-1)!.bytesPerSecond).toBe(unlimited)
   })
 })

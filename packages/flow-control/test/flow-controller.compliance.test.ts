@@ -11,12 +11,12 @@ writeAdmissionCompliance(
     create() {
       const clock = simulatedClock()
       let limits: FlowLimits = noLimits
-      const policy: FlowPolicy = { name: 'scripted', observe: () => ({ limits, steps: [] }) }
+      const policy: FlowPolicy = { name: 'scripted', observe: () => ({ limits, actions: [] }) }
       const admission = new FlowController({ signals: idleSignals(), clock, random: seededRandom(1) }, policy)
       return {
         admission,
         now: () => clock.now(),
-        pass: (ms) => clock.advance(ms),
+        advance: (ms) => clock.advance(ms),
         pressure: {
           async raise() {
             limits = { bytesPerSecond: 100_000, discardRatio: 0 }

@@ -1,5 +1,5 @@
 import { MiB, seededRandom } from '@stratakv/core'
-import { CompactingTree, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
+import { type SimulatedClock, SimulatedLsmTree, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { AdaptivePolicy, FlowController, type FlowLimits, type FlowPolicy, noLimits } from '../src/index.ts'
 import { idleSignals } from './support/idle-signals.ts'
@@ -18,7 +18,7 @@ beforeEach(() => {
     name: 'scripted',
     observe({ chargedBytes, wasLimitReached }) {
       observed.push({ chargedBytes, wasLimitReached })
-      return { limits, steps: [] }
+      return { limits, actions: [] }
     },
   }
   controller = new FlowController({ signals: idleSignals(), clock, random: seededRandom(1) }, policy)
@@ -81,14 +81,14 @@ describe('flow controller', () => {
   it('absorbs bursts of a second, but rejects commands early under sustained overload', async () => {
     await limitTo(10_000)
     await controller.charge(5_000, far, 'normal')
-    expect(controller.admit()).toBe('go')
+    expect(controller.admit()).toBe('admitted')
     for (let passed = 0; passed < 1_500; passed += 100) {
       await clock.advance(100)
       void controller.charge(1_000, far, 'normal')
     }
     expect(controller.admit()).toMatchObject({ retryAfterMs: expect.any(Number) })
     await clock.advance(2_000)
-    expect(controller.admit()).toBe('go')
+    expect(controller.admit()).toBe('admitted')
   })
 
   it('refunds a failed write', async () => {
@@ -118,21 +118,21 @@ describe('flow controller', () => {
     const waiting = controller.charge(1_000, far, 'normal')
     controller.policy = undefined
     expect(await waiting).toBe('charged')
-    expect(controller.admit()).toBe('go')
+    expect(controller.admit()).toBe('admitted')
     controller.close()
     controller.close()
     clock.assertIdle()
   })
 
-  it('keeps the last thousand steps with their causes', async () => {
-    const tree = new CompactingTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(10) })
+  it('keeps the last thousand actions with their causes', async () => {
+    const tree = new SimulatedLsmTree({ memtableBytes: MiB(4), bytesPerSecond: MiB(10) })
     const policy = new AdaptivePolicy({ throttleStartFiles: 6, maxLevel0Files: 10 })
-    const steps: string[] = []
+    const actions: string[] = []
     const deps = {
       signals: tree,
       clock,
       random: seededRandom(1),
-      onStep: ({ action }: { action: string }) => steps.push(action),
+      onAction: ({ action }: { action: string }) => actions.push(action),
     }
     const watched = new FlowController(deps, policy)
     for (let tick = 0; tick < 6_000; tick++) {
@@ -141,8 +141,8 @@ describe('flow controller', () => {
       await clock.advance(10)
     }
     watched.close()
-    expect(watched.steps.map(({ action }) => action)).toEqual(steps)
-    expect(watched.steps[0]).toMatchObject({ action: 'begin', cf: 'default', unixMs: expect.any(Number) })
+    expect(watched.actions.map(({ action }) => action)).toEqual(actions)
+    expect(watched.actions[0]).toMatchObject({ action: 'begin', cf: 'default', unixMs: expect.any(Number) })
     expect(tree.backlogs()[0]!.level0Files).toBeLessThan(12)
   })
 })

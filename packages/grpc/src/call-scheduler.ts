@@ -31,7 +31,7 @@ export class CallScheduler {
 
   /** Runs the call now or later. Calls run in the order of `add`. */
   add(call: WaitingCall): void {
-    if (this.#runCount === 0) this.#schedule(this.#next)
+    if (this.#runCount === 0) this.#schedule(this.#runNextBatch)
     if (this.#runCount < maxCallsPerIteration && this.#waiting.length === 0) {
       this.#runCount++
       call.run()
@@ -40,7 +40,7 @@ export class CallScheduler {
     }
   }
 
-  readonly #next = (): void => {
+  readonly #runNextBatch = (): void => {
     this.#runCount = 0
     if (this.#waiting.length === 0) return
     let doneCount = 0
@@ -51,6 +51,6 @@ export class CallScheduler {
       call.run()
     }
     this.#waiting = this.#waiting.slice(doneCount)
-    if (this.#runCount > 0) this.#schedule(this.#next)
+    if (this.#runCount > 0) this.#schedule(this.#runNextBatch)
   }
 }

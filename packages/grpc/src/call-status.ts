@@ -1,12 +1,12 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2'
 import { type RpcStatusCode, RpcStatusError, rpcStatus } from '@stratakv/core'
 
-export type Outcome = 'ok' | RpcStatusError
+export type CallOutcome = 'ok' | RpcStatusError
 
 const maxCode = 16
 
 /** Parses the outcome from the trailers, or returns `undefined` if they have no status. */
-export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
+export function parseOutcome(trailers: IncomingHttpHeaders): CallOutcome | undefined {
   const text = trailers['grpc-status']
   if (typeof text !== 'string') return undefined
   const code = Number(text)
@@ -15,12 +15,12 @@ export function outcomeOf(trailers: IncomingHttpHeaders): Outcome | undefined {
   const message = trailers['grpc-message']
   return new RpcStatusError(
     isKnown ? (code as RpcStatusCode) : rpcStatus.unknown,
-    typeof message === 'string' ? percentDecoded(message) : '',
+    typeof message === 'string' ? percentDecode(message) : '',
   )
 }
 
 /** Maps a non-gRPC HTTP response, from a proxy or another service on the port, to an error. */
-export function outcomeOfHttp(httpStatus: number): RpcStatusError {
+export function errorFromHttpStatus(httpStatus: number): RpcStatusError {
   return new RpcStatusError(httpCodes[httpStatus] ?? rpcStatus.unknown, `unexpected HTTP status ${httpStatus}`)
 }
 
@@ -36,21 +36,21 @@ const httpCodes: Readonly<Record<number, RpcStatusCode>> = {
 }
 
 /** The error for a stream that the server reset (RST_STREAM) before sending a status. */
-export function outcomeOfReset(resetCode: number | undefined): RpcStatusError {
-  const because = `the stream was reset with code ${resetCode ?? 'unknown'}`
+export function errorFromResetCode(resetCode: number | undefined): RpcStatusError {
+  const message = `the stream was reset with code ${resetCode ?? 'unknown'}`
   switch (resetCode) {
     case constants.NGHTTP2_REFUSED_STREAM:
-      return new RpcStatusError(rpcStatus.unavailable, because)
+      return new RpcStatusError(rpcStatus.unavailable, message)
     case constants.NGHTTP2_CANCEL:
-      return new RpcStatusError(rpcStatus.cancelled, because)
+      return new RpcStatusError(rpcStatus.cancelled, message)
     case constants.NGHTTP2_ENHANCE_YOUR_CALM:
-      return new RpcStatusError(rpcStatus.resourceExhausted, because)
+      return new RpcStatusError(rpcStatus.resourceExhausted, message)
     default:
-      return new RpcStatusError(rpcStatus.internal, because)
+      return new RpcStatusError(rpcStatus.internal, message)
   }
 }
 
-function percentDecoded(text: string): string {
+function percentDecode(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
@@ -60,9 +60,9 @@ function percentDecoded(text: string): string {
 }
 
 /** The headers that end a call on the server's side. */
-export function trailersOf(outcome: Outcome): OutgoingHttpHeaders {
+export function toTrailers(outcome: CallOutcome): OutgoingHttpHeaders {
   if (outcome === 'ok') return okTrailers
-  return { 'grpc-status': String(outcome.status), 'grpc-message': percentEncoded(outcome.message) }
+  return { 'grpc-status': String(outcome.status), 'grpc-message': percentEncode(outcome.message) }
 }
 
 const okTrailers: OutgoingHttpHeaders = { 'grpc-status': '0' }
@@ -71,7 +71,7 @@ const okTrailers: OutgoingHttpHeaders = { 'grpc-status': '0' }
  * Encodes a `grpc-message` value: UTF-8, percent-encoded except for printable ASCII. Spaces are encoded too, because
  * HTTP/2 forbids them at either end of a header value.
  */
-function percentEncoded(text: string): string {
+function percentEncode(text: string): string {
   return text.replace(/[^!-$&-~]+/g, (run) =>
     Buffer.from(run)
       .toString('hex')

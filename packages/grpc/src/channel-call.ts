@@ -7,7 +7,7 @@ import {
   rpcStatus,
   type Timer,
 } from '@stratakv/core'
-import { type Outcome, outcomeOf, outcomeOfHttp, outcomeOfReset } from './call-status.ts'
+import { type CallOutcome, errorFromHttpStatus, errorFromResetCode, parseOutcome } from './call-status.ts'
 import type { SessionWaiter } from './channel-connection.ts'
 import { rejectCompressed } from './message-compression.ts'
 import { FrameReader } from './message-frames.ts'
@@ -32,7 +32,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
   protected stream: ClientHttp2Stream | undefined
   readonly #options: RpcCallOptions | undefined
   #timer: Timer | undefined
-  #outcome: Outcome | undefined
+  #outcome: CallOutcome | undefined
   #isFinished = false
 
   constructor(method: MethodDefinition<Req, Res>, context: ChannelContext, options: RpcCallOptions | undefined) {
@@ -43,13 +43,13 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
   }
 
   /** Called when bytes have arrived, to consume the complete messages in `reader`. */
-  protected abstract received(): void
+  protected abstract onData(): void
   /** Called once, when there is an HTTP/2 stream to write to. */
-  protected abstract opened(stream: ClientHttp2Stream): void
+  protected abstract onStreamOpen(stream: ClientHttp2Stream): void
   /** Called when the outcome is known and no more data will arrive. Calls `finish` once all messages are delivered. */
-  protected abstract ended(outcome: Outcome): void
+  protected abstract onStreamEnd(outcome: CallOutcome): void
   /** Reports the outcome to the caller. Called once. */
-  protected abstract reportOutcome(outcome: Outcome): void
+  protected abstract reportOutcome(outcome: CallOutcome): void
 
   protected get isFinished(): boolean {
     return this.#isFinished
@@ -66,13 +66,13 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
       return false
     }
     if (timeoutMs !== undefined) {
-      const exceeded = () =>
+      const onTimeout = () =>
         this.abort(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       if (timeoutMs <= 0) {
-        exceeded()
+        onTimeout()
         return false
       }
-      this.#timer = this.context.clock.after(timeoutMs, exceeded)
+      this.#timer = this.context.clock.after(timeoutMs, onTimeout)
     }
     signal?.addEventListener('abort', this.#onAbort)
     this.context.running.add(this as unknown as ChannelCall<never, unknown>)
@@ -93,20 +93,20 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     this.stream = stream
     stream.on('response', (headers) => {
       const httpStatus = headers[':status']
-      if (httpStatus !== 200) this.#outcome ??= outcomeOfHttp(Number(httpStatus))
+      if (httpStatus !== 200) this.#outcome ??= errorFromHttpStatus(Number(httpStatus))
       // A response without messages may have its status in the first headers ("Trailers-Only").
-      else this.#outcome ??= outcomeOf(headers)
+      else this.#outcome ??= parseOutcome(headers)
     })
     stream.on('data', (chunk: Buffer) => {
       if (this.#isFinished) return
       this.reader.push(chunk)
-      this.guarded(() => this.received())
+      this.runOrAbort(() => this.onData())
     })
     stream.on('trailers', (trailers) => {
-      this.#outcome = outcomeOf(trailers) ?? this.#outcome
+      this.#outcome = parseOutcome(trailers) ?? this.#outcome
     })
     stream.on('end', () => {
-      if (this.#outcome !== undefined && !this.#isFinished) this.ended(this.#outcome)
+      if (this.#outcome !== undefined && !this.#isFinished) this.onStreamEnd(this.#outcome)
     })
     let failure: Error | undefined
     // Save the error for the 'close' handler, which always runs next and determines the outcome.
@@ -116,7 +116,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     stream.on('close', () => {
       if (this.#isFinished) return
       if (this.#outcome !== undefined) {
-        this.ended(this.#outcome)
+        this.onStreamEnd(this.#outcome)
         return
       }
       // When a connection breaks, Node closes its streams with reset codes that the server never sent. The session is marked as closed
@@ -127,15 +127,15 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
         this.finish(
           session.destroyed || session.closed
             ? new RpcStatusError(rpcStatus.unavailable, failure?.message ?? closeReason(session), { cause: failure })
-            : outcomeOfReset(rstCode),
+            : errorFromResetCode(rstCode),
         )
       })
     })
-    this.guarded(() => this.opened(stream))
+    this.runOrAbort(() => this.onStreamOpen(stream))
   }
 
   /** Calls `run` and aborts the call if it throws, so that an encoding or decoding error fails only this call. */
-  protected guarded(run: () => void): void {
+  protected runOrAbort(run: () => void): void {
     try {
       run()
     } catch (cause) {
@@ -157,7 +157,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     this.stream?.resume()
   }
 
-  protected finish(outcome: Outcome): void {
+  protected finish(outcome: CallOutcome): void {
     if (this.#isFinished) return
     this.#isFinished = true
     this.#timer?.cancel()

@@ -12,8 +12,8 @@ import {
   type Timer,
 } from '@stratakv/core'
 import type { ChannelSecurity } from './channel-security.ts'
+import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
-import { endAfterReading } from './session-end.ts'
 import { watchShutdown } from './shutdown.ts'
 
 /** Multiplier of the exponential reconnect backoff. */
@@ -67,7 +67,7 @@ export class ChannelConnection {
   acquire(waiter: SessionWaiter, { skipBackoff = false }: Pick<RpcCallOptions, 'skipBackoff'> = {}): void {
     if (this.#session !== undefined) waiter.onSession(this.#session)
     else if (this.#connecting !== undefined) this.#connecting.waiters.push(waiter)
-    else if (!skipBackoff && this.#deps.clock.now() < this.#retryAt) waiter.onConnectError(this.#unreachable())
+    else if (!skipBackoff && this.#deps.clock.now() < this.#retryAt) waiter.onConnectError(this.#connectError())
     else this.#connect(waiter)
   }
 
@@ -78,7 +78,7 @@ export class ChannelConnection {
     this.#session?.destroy()
   }
 
-  #unreachable(): RpcStatusError {
+  #connectError(): RpcStatusError {
     const { code, message } = (this.#lastFailure ?? {}) as { code?: string; message?: string }
     const detail = code === 'ECONNREFUSED' ? 'connection refused' : message || code
     return new RpcStatusError(
@@ -112,7 +112,7 @@ export class ChannelConnection {
       this.#lastFailure = error
       // Add up to 20% jitter, so that the clients of a restarted store do not all reconnect at once.
       this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + randomFraction(this.#deps.random) / 5)
-      for (const each of attempt.waiters) each.onConnectError(this.#unreachable())
+      for (const each of attempt.waiters) each.onConnectError(this.#connectError())
     }
     let url: URL
     try {
@@ -136,7 +136,7 @@ export class ChannelConnection {
       // reject a single large message.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     })
-    endAfterReading(session)
+    deferSessionDestroy(session)
     watchShutdown(session)
     let failure: unknown
     session.on('error', (error) => {
@@ -154,21 +154,21 @@ export class ChannelConnection {
       this.#keepAlive(session, socket)
       for (const each of attempt.waiters) each.onSession(session)
     })
-    const leave = () => {
+    const detachSession = () => {
       if (this.#session !== session) return
       this.#session = undefined
       this.#keepalive?.cancel()
     }
-    session.on('goaway', leave)
+    session.on('goaway', detachSession)
     // A TLS alert after the handshake, for example because our certificate was rejected, is emitted only on the
     // socket: the session neither reports it nor closes (Node 20).
     socket.on('error', (error) => {
-      leave()
+      detachSession()
       session.destroy()
       fail(error)
     })
     session.on('close', () => {
-      leave()
+      detachSession()
       fail(failure ?? new RpcStatusError(rpcStatus.unavailable, 'the connection was closed before it could be used'))
     })
   }

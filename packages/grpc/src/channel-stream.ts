@@ -6,28 +6,28 @@ import {
   RpcStatusError,
   rpcStatus,
 } from '@stratakv/core'
-import type { Outcome } from './call-status.ts'
+import type { CallOutcome } from './call-status.ts'
 import { ChannelCall, type ChannelContext, canceledByCaller } from './channel-call.ts'
 import { frameMessage } from './message-frames.ts'
 
 /**
  * High-water mark for writes before the connection is ready. Above it, `write` returns false to signal backpressure.
  */
-const earlyHighWaterMark = 16 * 1024
+const pendingHighWaterMark = 16 * 1024
 
 /** A streaming call: it may send and receive more than one message. */
 export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements RpcCallStream<Req, Res> {
   /** Frames written before the HTTP/2 stream was opened. */
-  #early: Buffer[] = []
-  #earlyByteCount = 0
+  #pendingFrames: Buffer[] = []
+  #pendingBytes = 0
   #isHalfClosed = false
   #isPaused = false
   #receive: ((message: Res) => void) | undefined
   #notifyDrain: (() => void) | undefined
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
   /** The outcome, held back until the preceding messages have been delivered. */
-  #pendingOutcome: Outcome | undefined
-  #outcome: Outcome | undefined
+  #pendingOutcome: CallOutcome | undefined
+  #outcome: CallOutcome | undefined
   #isEndNotified = false
 
   constructor(method: MethodDefinition<Req, Res>, context: ChannelContext, options: RpcCallOptions | undefined) {
@@ -37,13 +37,13 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   write(message: Req): boolean {
     if (this.isFinished || this.#isHalfClosed) return true
     let parts: readonly Buffer[] = []
-    this.guarded(() => {
+    this.runOrAbort(() => {
       parts = frameMessage(this.method.request.encode(message))
     })
     if (this.stream === undefined) {
-      this.#early.push(...parts)
-      for (const part of parts) this.#earlyByteCount += part.length
-      return this.#earlyByteCount < earlyHighWaterMark
+      this.#pendingFrames.push(...parts)
+      for (const part of parts) this.#pendingBytes += part.length
+      return this.#pendingBytes < pendingHighWaterMark
     }
     if (!this.stream.writable) return true
     let hasCapacity = true
@@ -74,7 +74,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     this.#isPaused = false
     queueMicrotask(() => {
       if (this.isFinished || this.#isPaused) return
-      this.guarded(() => this.#deliverMessages())
+      this.runOrAbort(() => this.#deliverMessages())
       if (!this.#isPaused) this.stream?.resume()
     })
   }
@@ -89,22 +89,22 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     this.abort(canceledByCaller(undefined))
   }
 
-  protected opened(stream: ClientHttp2Stream): void {
+  protected onStreamOpen(stream: ClientHttp2Stream): void {
     stream.on('drain', () => {
       if (!this.isFinished) this.#notifyDrain?.()
     })
     if (this.#isPaused) stream.pause()
-    const wasOverMark = this.#earlyByteCount >= earlyHighWaterMark
+    const wasOverMark = this.#pendingBytes >= pendingHighWaterMark
     let hasCapacity = true
-    for (const part of this.#early) hasCapacity = stream.write(part)
-    this.#early = []
-    this.#earlyByteCount = 0
+    for (const part of this.#pendingFrames) hasCapacity = stream.write(part)
+    this.#pendingFrames = []
+    this.#pendingBytes = 0
     if (this.#isHalfClosed) stream.end()
     // `write` returned false before the stream existed, so notify the writer that it can continue.
     else if (wasOverMark && hasCapacity) queueMicrotask(() => this.#notifyDrain?.())
   }
 
-  protected received(): void {
+  protected onData(): void {
     this.#deliverMessages()
   }
 
@@ -124,17 +124,17 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
       }
     }
     if (this.#isPaused || this.#pendingOutcome === undefined || this.isFinished) return
-    const isBroken = this.#pendingOutcome === 'ok' && this.reader.isInMessage
-    if (isBroken) this.finish(new RpcStatusError(rpcStatus.internal, 'the stream ended in the middle of a message'))
+    const isTruncated = this.#pendingOutcome === 'ok' && this.reader.hasPartialMessage
+    if (isTruncated) this.finish(new RpcStatusError(rpcStatus.internal, 'the stream ended in the middle of a message'))
     else this.finish(this.#pendingOutcome)
   }
 
-  protected ended(outcome: Outcome): void {
+  protected onStreamEnd(outcome: CallOutcome): void {
     this.#pendingOutcome = outcome
     this.#deliverMessages()
   }
 
-  protected reportOutcome(outcome: Outcome): void {
+  protected reportOutcome(outcome: CallOutcome): void {
     // Until both directions are closed, the stream counts towards the connection's limit of concurrent streams.
     this.stream?.end()
     this.#outcome = outcome

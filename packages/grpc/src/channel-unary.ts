@@ -1,6 +1,6 @@
 import type { ClientHttp2Stream } from 'node:http2'
 import { type MethodDefinition, type RpcCallOptions, RpcStatusError, rpcStatus } from '@stratakv/core'
-import type { Outcome } from './call-status.ts'
+import type { CallOutcome } from './call-status.ts'
 import { ChannelCall, type ChannelContext } from './channel-call.ts'
 import { frameMessage } from './message-frames.ts'
 
@@ -25,13 +25,13 @@ export class ChannelUnary<Req, Res> extends ChannelCall<Req, Res> {
     this.#reject = reject
   }
 
-  protected opened(stream: ClientHttp2Stream): void {
+  protected onStreamOpen(stream: ClientHttp2Stream): void {
     const [head, body] = frameMessage(this.method.request.encode(this.#request))
     if (body !== undefined) stream.write(head!)
     stream.end(body ?? head)
   }
 
-  protected received(): void {
+  protected onData(): void {
     const bytes = this.reader.next()
     if (bytes === undefined) return
     if (this.#response !== undefined)
@@ -39,12 +39,12 @@ export class ChannelUnary<Req, Res> extends ChannelCall<Req, Res> {
     this.#response = { message: this.method.response.decode(bytes) }
   }
 
-  protected ended(outcome: Outcome): void {
+  protected onStreamEnd(outcome: CallOutcome): void {
     const isMissing = outcome === 'ok' && this.#response === undefined
     this.finish(isMissing ? new RpcStatusError(rpcStatus.internal, 'the call ended without a response') : outcome)
   }
 
-  protected reportOutcome(outcome: Outcome): void {
+  protected reportOutcome(outcome: CallOutcome): void {
     if (outcome === 'ok') this.#resolve(this.#response!.message)
     else this.#reject(outcome)
   }

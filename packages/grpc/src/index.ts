@@ -11,11 +11,11 @@
 export { AddressInUseError, ListenError } from './errors.ts'
 export { healthService } from './health-service.ts'
 export { type RpcServer, type RpcServerDeps, type RpcServerOptions, startRpcServer } from './rpc-server.ts'
-export type { ReportUnexpected } from './server-call.ts'
+export type { UnexpectedErrorHandler } from './server-call.ts'
 export {
   SecurityFilesError,
   ServerSecurity,
   type ServerSecurityDeps,
   type ServerSecurityOptions,
 } from './server-security.ts'
-export type { UnreadRepliesOptions } from './unread-replies.ts'
+export type { UnreadResponsesOptions } from './unread-responses.ts'

@@ -33,10 +33,10 @@ export class FrameReader {
   /**
    * The chunks after `#bytes`. They are concatenated lazily, because a large message arrives in thousands of chunks.
    */
-  #more: Buffer[] = []
+  #queuedChunks: Buffer[] = []
   #byteCount = 0
   /** Length of the message that is being received, including its prefix. 0 until the prefix has arrived. */
-  #wantedBytes = 0
+  #frameBytes = 0
 
   /** @param decompress used for messages that are marked as compressed */
   constructor(maxMessageBytes: number, decompress: Decompress) {
@@ -45,26 +45,26 @@ export class FrameReader {
   }
 
   /** Whether a partial message is buffered. */
-  get isInMessage(): boolean {
+  get hasPartialMessage(): boolean {
     return this.#byteCount > 0
   }
 
   /** Estimated memory of the buffered data that `next` has not returned yet. */
   get bufferedBytes(): number {
-    return this.#byteCount + this.#more.length * objectBytes
+    return this.#byteCount + this.#queuedChunks.length * objectBytes
   }
 
   /** Drops all buffered bytes. */
   clear(): void {
     this.#bytes = noBytes
-    this.#more = []
+    this.#queuedChunks = []
     this.#byteCount = 0
-    this.#wantedBytes = 0
+    this.#frameBytes = 0
   }
 
   push(chunk: Buffer): void {
     if (this.#bytes.length === 0) this.#bytes = chunk
-    else this.#more.push(chunk)
+    else this.#queuedChunks.push(chunk)
     this.#byteCount += chunk.length
   }
 
@@ -74,23 +74,23 @@ export class FrameReader {
    * @throws RpcStatusError RESOURCE_EXHAUSTED as soon as the prefix exceeds the limit; any error from `decompress`
    */
   next(): Uint8Array | undefined {
-    if (this.#wantedBytes === 0) {
+    if (this.#frameBytes === 0) {
       if (this.#byteCount < prefixBytes) return undefined
-      this.#wantedBytes = prefixBytes + this.#messageBytes()
+      this.#frameBytes = prefixBytes + this.#readMessageLength()
     }
-    const end = this.#wantedBytes
+    const end = this.#frameBytes
     if (this.#byteCount < end) return undefined
-    const bytes = this.#joined(end)
+    const bytes = this.#coalesce(end)
     const message = bytes.subarray(prefixBytes, end)
     const isCompressed = bytes[0] !== 0
-    this.#bytes = bytes.length === end ? (this.#more.shift() ?? noBytes) : bytes.subarray(end)
+    this.#bytes = bytes.length === end ? (this.#queuedChunks.shift() ?? noBytes) : bytes.subarray(end)
     this.#byteCount -= end
-    this.#wantedBytes = 0
+    this.#frameBytes = 0
     return isCompressed ? this.#decompress(message, this.#maxMessageBytes) : message
   }
 
-  #messageBytes(): number {
-    const messageBytes = this.#joined(prefixBytes).readUInt32BE(1)
+  #readMessageLength(): number {
+    const messageBytes = this.#coalesce(prefixBytes).readUInt32BE(1)
     if (messageBytes <= this.#maxMessageBytes) return messageBytes
     throw new RpcStatusError(
       rpcStatus.resourceExhausted,
@@ -99,10 +99,10 @@ export class FrameReader {
   }
 
   /** Returns a contiguous buffer with at least the first `byteCount` buffered bytes. */
-  #joined(byteCount: number): Buffer {
+  #coalesce(byteCount: number): Buffer {
     if (this.#bytes.length < byteCount) {
-      this.#bytes = Buffer.concat([this.#bytes, ...this.#more])
-      this.#more = []
+      this.#bytes = Buffer.concat([this.#bytes, ...this.#queuedChunks])
+      this.#queuedChunks = []
     }
     return this.#bytes
   }

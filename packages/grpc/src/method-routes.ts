@@ -1,5 +1,5 @@
 import { assert, type MethodBinding, RpcStatusError, rpcStatus } from '@stratakv/core'
-import { trailersOf } from './call-status.ts'
+import { toTrailers } from './call-status.ts'
 import type { IncomingCall, ServerContext } from './server-call.ts'
 import { ServerStream } from './server-stream.ts'
 import { ServerUnary } from './server-unary.ts'
@@ -7,7 +7,7 @@ import { ServerUnary } from './server-unary.ts'
 type Route = (call: IncomingCall) => void
 
 /** Routes each call to its method handler. Rejects non-gRPC requests and unknown methods. */
-export function methodRoutes(methods: readonly MethodBinding[], context: ServerContext): Route {
+export function createMethodRouter(methods: readonly MethodBinding[], context: ServerContext): Route {
   const routes = new Map<string | undefined, Route>()
   for (const binding of methods) {
     const { path } = binding.method
@@ -42,5 +42,5 @@ function isGrpc(contentType: string | undefined): boolean {
 
 function rejectUnknownMethod({ stream, headers }: IncomingCall): void {
   const error = new RpcStatusError(rpcStatus.unimplemented, `unknown method ${headers[':path']}`)
-  stream.respond({ ':status': 200, 'content-type': 'application/grpc', ...trailersOf(error) }, { endStream: true })
+  stream.respond({ ':status': 200, 'content-type': 'application/grpc', ...toTrailers(error) }, { endStream: true })
 }

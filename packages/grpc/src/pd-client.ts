@@ -57,9 +57,9 @@ import {
 } from './pd-errors.ts'
 import { PdHeartbeatStream } from './pd-heartbeat-stream.ts'
 import { type PdLeader, type PdMember, PdMembers } from './pd-members.ts'
-import { pdRecords } from './pd-records.ts'
+import { createPdRecords } from './pd-records.ts'
 import { isTransient, RetryBudget } from './pd-retry.ts'
-import { PdTimestamps } from './pd-timestamps.ts'
+import { TsoClient } from './tso-client.ts'
 
 export {
   PdBusyError,
@@ -82,7 +82,7 @@ export interface PdClientDeps {
    */
   readonly keepRetrying?: (error: PdUnavailableError) => boolean
   /** Called once for each endpoint that is skipped because it belongs to another cluster. */
-  readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
+  readonly onClusterMismatch?: (error: PdClusterMismatchError) => void
 }
 
 export interface PdClientOptions {
@@ -99,7 +99,7 @@ export interface PdClientOptions {
    * Retry budget: the total time for a call including retries, after which it fails with PdUnavailableError. Default:
    * 10 s, because a PD election takes a few seconds.
    */
-  readonly budgetMs?: number
+  readonly maxBackoffMs?: number
   /**
    * Until a member has responded for the first time, fail with PdUnavailableError instead of retrying when every
    * endpoint refuses the connection. Default: false.
@@ -123,13 +123,13 @@ const validDeps = is.having<PdClientDeps>({
   clock: is.clock,
   random: is.random,
   keepRetrying: is.optional(is.function),
-  onForeignEndpoint: is.optional(is.function),
+  onClusterMismatch: is.optional(is.function),
 })
 const validOptions = is.object<PdClientOptions>({
   endpoints: validEndpoints,
   clusterId: is.optional(is.uint64),
   timeoutMs: is.optional(is.number(1)),
-  budgetMs: is.optional(is.number(0)),
+  maxBackoffMs: is.optional(is.number(0)),
   failFast: is.optional(is.boolean),
 })
 const validCallOptions = is.options<PdCallOptions>({ signal: is.abortSignal })
@@ -149,7 +149,7 @@ const validRegion = is.having({
 const validHeartbeat = is.having({ region: validRegion, leader: is.record })
 
 const defaultTimeoutMs = 3000
-const defaultBudgetMs = 10_000
+const defaultMaxBackoffMs = 10_000
 /** Regions per request in an unlimited scan. Keeps the response below 4 MiB, which every gRPC client accepts. */
 const maxScanCount = 4096
 /** Maximum number of IDs per call; the protocol field has 32 bits. */
@@ -161,7 +161,7 @@ const maxSingleIdCalls = 10_000
 /** Key in PD's etcd under which TiDB and TiKV clients keep the transaction safe point, as a decimal string. */
 const savedSafePointKey = '/tidb/store/gcworker/saved_safe_point'
 /** Time to live that means "never expires" in the protocol. */
-const ttlNever = 2n ** 63n - 1n
+const infiniteTtl = 2n ** 63n - 1n
 
 const defaultKeyspace: KeyspaceInfo = { id: 0, name: 'DEFAULT', state: 'enabled' }
 
@@ -190,26 +190,26 @@ interface LeaderFields {
  */
 export class PdClient implements PlacementDriver {
   /** Cluster-wide records stored in PD's etcd. */
-  readonly records: ClusterRecords = pdRecords((method, request) => this.#callEtcd(method, request))
+  readonly records: ClusterRecords = createPdRecords((method, request) => this.#callEtcd(method, request))
   readonly #deps: PdClientDeps
   readonly #timeoutMs: number
-  readonly #budgetMs: number
+  readonly #maxBackoffMs: number
   readonly #members: PdMembers
-  readonly #timestamps: PdTimestamps
-  readonly #reports: PdHeartbeatStream
-  readonly #heartbeats = new Set<PdHeartbeatStream>()
+  readonly #timestamps: TsoClient
+  readonly #defaultHeartbeatStream: PdHeartbeatStream
+  readonly #heartbeatStreams = new Set<PdHeartbeatStream>()
   #isClosed = false
 
   constructor(deps: PdClientDeps, options: PdClientOptions) {
     checkArgument('deps', deps, validDeps)
     checkArgument('options', options, validOptions)
-    const { timeoutMs = defaultTimeoutMs, budgetMs = defaultBudgetMs } = options
+    const { timeoutMs = defaultTimeoutMs, maxBackoffMs = defaultMaxBackoffMs } = options
     this.#deps = deps
     this.#timeoutMs = timeoutMs
-    this.#budgetMs = budgetMs
+    this.#maxBackoffMs = maxBackoffMs
     this.#members = new PdMembers(deps, { ...options, timeoutMs })
-    this.#timestamps = new PdTimestamps({ ...deps, members: this.#members }, { timeoutMs, budgetMs })
-    this.#reports = new PdHeartbeatStream({ ...deps, members: this.#members })
+    this.#timestamps = new TsoClient({ ...deps, members: this.#members }, { timeoutMs, maxBackoffMs })
+    this.#defaultHeartbeatStream = new PdHeartbeatStream({ ...deps, members: this.#members })
   }
 
   /**
@@ -220,8 +220,8 @@ export class PdClient implements PlacementDriver {
     this.#isClosed = true
     this.#members.close()
     this.#timestamps.close()
-    this.#reports.close()
-    for (const reports of this.#heartbeats) reports.close()
+    this.#defaultHeartbeatStream.close()
+    for (const heartbeatStream of this.#heartbeatStreams) heartbeatStream.close()
   }
 
   /** Fetches the current PD members. Not cached. */
@@ -257,20 +257,20 @@ export class PdClient implements PlacementDriver {
   async allocateIds(count: number): Promise<number> {
     checkCount('ids', count, maxIdCount)
     let first = 0
-    let runCount = 0
+    let consecutiveCount = 0
     for (let calls = 0; calls < maxSingleIdCalls; calls++) {
-      const reply = await this.#call(pdMethods.allocID, { count: count - runCount })
+      const response = await this.#call(pdMethods.allocID, { count: count - consecutiveCount })
       // PD versions without the `count` field allocate one ID and return a count of 0. If another client allocated IDs
       // in between, start collecting consecutive IDs again.
-      const given = Math.max(1, reply.count)
-      const firstGiven = reply.id - given + 1
-      if (firstGiven < 1) throw new PdProtocolError(`PD allocated invalid ID ${firstGiven}`)
-      if (firstGiven !== first + runCount || runCount === 0) {
-        first = firstGiven
-        runCount = 0
+      const allocatedCount = Math.max(1, response.count)
+      const firstAllocated = response.id - allocatedCount + 1
+      if (firstAllocated < 1) throw new PdProtocolError(`PD allocated invalid ID ${firstAllocated}`)
+      if (firstAllocated !== first + consecutiveCount || consecutiveCount === 0) {
+        first = firstAllocated
+        consecutiveCount = 0
       }
-      runCount += given
-      if (runCount >= count) return first
+      consecutiveCount += allocatedCount
+      if (consecutiveCount >= count) return first
     }
     throw new PdProtocolError(`PD did not allocate ${count} consecutive IDs`)
   }
@@ -324,7 +324,7 @@ export class PdClient implements PlacementDriver {
   /** Resolves when the heartbeat has been sent. PD does not acknowledge it. */
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
     checkArgument('heartbeat', heartbeat, validHeartbeat)
-    return this.#withRetries(undefined, () => this.#reports.send(heartbeat))
+    return this.#withRetries(undefined, () => this.#defaultHeartbeatStream.send(heartbeat))
   }
 
   /**
@@ -334,18 +334,21 @@ export class PdClient implements PlacementDriver {
   openRegionHeartbeats(
     _storeId: StoreId,
     onOperator: (operator: RegionOperator) => void,
-    onRenewed: () => void = () => {},
+    onReconnect: () => void = () => {},
   ): RegionHeartbeats {
     checkArgument('onOperator', onOperator, is.function)
-    checkArgument('onReconnect', onRenewed, is.function)
+    checkArgument('onReconnect', onReconnect, is.function)
     if (this.#isClosed) throw new ClosedError('PD client')
-    const reports = new PdHeartbeatStream({ ...this.#deps, members: this.#members }, { onOperator, onRenewed })
-    this.#heartbeats.add(reports)
+    const heartbeatStream = new PdHeartbeatStream(
+      { ...this.#deps, members: this.#members },
+      { onOperator, onReconnect },
+    )
+    this.#heartbeatStreams.add(heartbeatStream)
     return {
-      report: (heartbeat) => this.#withRetries(undefined, () => reports.send(heartbeat)),
+      report: (heartbeat) => this.#withRetries(undefined, () => heartbeatStream.send(heartbeat)),
       close: () => {
-        this.#heartbeats.delete(reports)
-        reports.close()
+        this.#heartbeatStreams.delete(heartbeatStream)
+        heartbeatStream.close()
       },
     }
   }
@@ -360,17 +363,19 @@ export class PdClient implements PlacementDriver {
 
   async regionByKey(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
     checkArgument('key', key, is.bytes)
-    return withLeader(await this.#call(pdMethods.getRegion, { regionKey: key, needBuckets: false }, options))
+    return toRegionWithLeader(await this.#call(pdMethods.getRegion, { regionKey: key, needBuckets: false }, options))
   }
 
   async regionBefore(key: Uint8Array, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
     checkArgument('key', key, is.bytes)
-    return withLeader(await this.#call(pdMethods.getPrevRegion, { regionKey: key, needBuckets: false }, options))
+    return toRegionWithLeader(
+      await this.#call(pdMethods.getPrevRegion, { regionKey: key, needBuckets: false }, options),
+    )
   }
 
   async regionById(id: RegionId, options?: PdCallOptions): Promise<RegionWithLeader | undefined> {
     checkArgument('id', id, unsigned)
-    return withLeader(await this.#call(pdMethods.getRegionByID, { regionId: id, needBuckets: false }, options))
+    return toRegionWithLeader(await this.#call(pdMethods.getRegionByID, { regionId: id, needBuckets: false }, options))
   }
 
   async regionsInRange(
@@ -384,17 +389,17 @@ export class PdClient implements PlacementDriver {
     checkArgument('limit', limit, unsigned)
     const found: RegionWithLeader[] = []
     for (let startKey = start; ; ) {
-      const wanted = limit === 0 ? maxScanCount : Math.min(maxScanCount, limit - found.length)
-      const request = { startKey, endKey: end, limit: wanted }
+      const pageLimit = limit === 0 ? maxScanCount : Math.min(maxScanCount, limit - found.length)
+      const request = { startKey, endKey: end, limit: pageLimit }
       const { regions, regionMetas, leaders } = await this.#call(pdMethods.scanRegions, request, options)
       // PD before 4.0.10 fills only the parallel lists `regionMetas` and `leaders`.
       const entries: readonly LeaderFields[] =
         regions.length > 0 ? regions : regionMetas.map((region, index) => ({ region, leader: leaders[index] }))
-      const page = entries.map(withLeader).filter((each) => each !== undefined)
+      const page = entries.map(toRegionWithLeader).filter((each) => each !== undefined)
       found.push(...page)
       const lastKey = page.at(-1)?.region.endKey
-      const isAll = page.length < wanted || found.length === limit
-      if (isAll || lastKey === undefined || lastKey.length === 0) return found
+      const isLastPage = page.length < pageLimit || found.length === limit
+      if (isLastPage || lastKey === undefined || lastKey.length === 0) return found
       startKey = lastKey
     }
   }
@@ -416,8 +421,8 @@ export class PdClient implements PlacementDriver {
     // versions.
     for (;;) {
       const record = (await this.records.read(savedSafePointKey)).find(({ name }) => name === savedSafePointKey)
-      const present = record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
-      if (present >= target) return present
+      const current = record !== undefined && /^\d{1,20}$/.test(record.text) ? BigInt(record.text) : 0n
+      if (current >= target) return current
       if (await this.records.replace(savedSafePointKey, record?.revision ?? 0, target.toString())) return target
     }
   }
@@ -436,16 +441,16 @@ export class PdClient implements PlacementDriver {
     checkArgument('serviceId', serviceId, is.string)
     checkArgument('safePoint', safePoint, is.uint64)
     checkArgument('ttlSeconds', ttlSeconds, is.number(Number.MIN_SAFE_INTEGER))
-    const reply = await this.#call(pdMethods.updateServiceGCSafePoint, {
+    const response = await this.#call(pdMethods.updateServiceGCSafePoint, {
       serviceId: new TextEncoder().encode(serviceId),
       safePoint,
-      ttl: ttlSeconds === Number.POSITIVE_INFINITY ? ttlNever : BigInt(Math.ceil(ttlSeconds)),
+      ttl: ttlSeconds === Number.POSITIVE_INFINITY ? infiniteTtl : BigInt(Math.ceil(ttlSeconds)),
     })
     return {
-      serviceId: new TextDecoder().decode(reply.serviceId),
-      safePoint: reply.minSafePoint,
+      serviceId: new TextDecoder().decode(response.serviceId),
+      safePoint: response.minSafePoint,
       // PD returns the remaining TTL, so an infinite TTL comes back slightly smaller than it was sent.
-      ttlSeconds: reply.ttl > ttlNever / 2n ? Number.POSITIVE_INFINITY : Number(reply.ttl),
+      ttlSeconds: response.ttl > infiniteTtl / 2n ? Number.POSITIVE_INFINITY : Number(response.ttl),
     }
   }
 
@@ -476,11 +481,11 @@ export class PdClient implements PlacementDriver {
       skipBackoff: true,
       ...(options?.signal && { signal: options.signal }),
     }
-    return this.#onLeader(options, async (leader) => {
+    return this.#callOnLeader(options, async (leader) => {
       const header = RequestHeader.create({ clusterId: leader.clusterId, callerComponent: caller })
-      const reply = await this.#deps.rpc.unary(leader.address, method, { ...request, header } as Req, callOptions)
-      checkHeader(leader, reply.header)
-      return reply
+      const response = await this.#deps.rpc.unary(leader.address, method, { ...request, header } as Req, callOptions)
+      checkHeader(leader, response.header)
+      return response
     })
   }
 
@@ -488,7 +493,7 @@ export class PdClient implements PlacementDriver {
   #callEtcd<Req, Res>(method: MethodDefinition<Req, Res>, request: Req): Promise<Res> {
     const { rpc } = this.#deps
     const options = { timeoutMs: this.#timeoutMs, skipBackoff: true }
-    return this.#onLeader(undefined, async ({ address, clusterId }) => {
+    return this.#callOnLeader(undefined, async ({ address, clusterId }) => {
       // etcd requests carry no cluster ID, so a node of another cluster would serve them. Send a PD request first to
       // verify the cluster ID.
       await rpc.unary(address, pdMethods.isBootstrapped, { header: RequestHeader.create({ clusterId }) }, options)
@@ -496,7 +501,7 @@ export class PdClient implements PlacementDriver {
     })
   }
 
-  #onLeader<T>(options: PdCallOptions | undefined, work: (leader: PdLeader) => Promise<T>): Promise<T> {
+  #callOnLeader<T>(options: PdCallOptions | undefined, work: (leader: PdLeader) => Promise<T>): Promise<T> {
     return this.#withRetries(options, async () => {
       const leader = await this.#members.leader()
       try {
@@ -511,7 +516,7 @@ export class PdClient implements PlacementDriver {
   /** Calls `work` until it succeeds, fails permanently, or exhausts the retry budget. */
   async #withRetries<T>(options: PdCallOptions | undefined, work: () => Promise<T>): Promise<T> {
     checkArgument('options', options, validCallOptions)
-    const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#budgetMs, this.#deps.keepRetrying)
+    const budget = new RetryBudget(this.#deps.clock, this.#deps.random, this.#maxBackoffMs, this.#deps.keepRetrying)
     for (;;) {
       if (this.#isClosed) throw new ClosedError('PD client')
       try {
@@ -539,7 +544,7 @@ function checkCount(what: string, count: number, maxCount: number): void {
 }
 
 /** If the leader is unknown, PD may either omit it or return a peer with ID 0. */
-function withLeader({ region, leader }: LeaderFields): RegionWithLeader | undefined {
+function toRegionWithLeader({ region, leader }: LeaderFields): RegionWithLeader | undefined {
   if (region === undefined || region.id === 0) return undefined
   return {
     region: regionFromMessage(region),

@@ -2,7 +2,7 @@ import type { ClusterId } from '@stratakv/core'
 import { NoPdLeaderError, PdClusterMismatchError } from './pd-errors.ts'
 
 /** What one endpoint reports about its cluster. */
-export interface ClusterClaim {
+export interface EndpointClusterInfo {
   readonly clusterId: ClusterId
   /** Addresses of the cluster's members. Empty if the endpoint knows no leader, because its list may then be long out of date. */
   readonly members: readonly string[]
@@ -18,16 +18,16 @@ export interface ClusterClaim {
  */
 export function identifyCluster(
   endpoints: readonly string[],
-  query: (address: string) => Promise<ClusterClaim | undefined>,
+  query: (address: string) => Promise<EndpointClusterInfo | undefined>,
 ): Promise<ClusterId> {
   return new Promise((resolve, reject) => {
     const addressesOf = new Map<ClusterId, string[]>()
     const queries = endpoints.map(async (address) => {
-      const claim = await query(address)
-      if (claim === undefined) return
-      const addresses = [address, ...claim.members, ...(addressesOf.get(claim.clusterId) ?? [])]
-      addressesOf.set(claim.clusterId, addresses)
-      if (2 * endpoints.filter((each) => addresses.includes(each)).length > endpoints.length) resolve(claim.clusterId)
+      const info = await query(address)
+      if (info === undefined) return
+      const addresses = [address, ...info.members, ...(addressesOf.get(info.clusterId) ?? [])]
+      addressesOf.set(info.clusterId, addresses)
+      if (2 * endpoints.filter((each) => addresses.includes(each)).length > endpoints.length) resolve(info.clusterId)
     })
     void Promise.allSettled(queries).then((outcomes) => {
       const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []))

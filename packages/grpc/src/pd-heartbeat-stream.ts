@@ -16,8 +16,8 @@ interface OpenStream {
   readonly call: RpcCallStream<RegionHeartbeatRequest, RegionHeartbeatResponse>
   readonly leader: PdLeader
   /** Set while the transport's buffer is full. Settles when it has drained or the stream has ended. */
-  full: Promise<void> | undefined
-  release: () => void
+  backpressure: Promise<void> | undefined
+  resolveDrained: () => void
 }
 
 export interface PdHeartbeatStreamDeps {
@@ -33,12 +33,12 @@ export interface PdHeartbeatListener {
   /**
    * The stream was lost and PD has a leader again. It may be a new leader that does not know the region leaders yet.
    */
-  onRenewed(): void
+  onReconnect(): void
 }
 
 /** Minimum time between `onReconnect` calls, and between attempts to find the PD leader after the stream is lost. */
-const renewMs = 250
-const maxRenewMs = 2000
+const minReconnectDelayMs = 250
+const maxReconnectDelayMs = 2000
 
 /**
  * Sends region heartbeats over one stream. PD does not acknowledge them, so a heartbeat is complete once it is sent. A
@@ -51,8 +51,8 @@ export class PdHeartbeatStream {
   readonly #listener: PdHeartbeatListener | undefined
   readonly #unsubscribe: () => void
   #stream: OpenStream | undefined
-  #renewal: Timer | undefined
-  #renewWaitMs = renewMs
+  #reconnectTimer: Timer | undefined
+  #reconnectDelayMs = minReconnectDelayMs
   #openedAt: Instant = 0
   #isClosed = false
 
@@ -73,11 +73,11 @@ export class PdHeartbeatStream {
     const leader = await this.#members.leader()
     if (this.#isClosed) throw new ClosedError('PD client')
     const stream = this.#stream ?? this.#open(leader)
-    if (stream.full !== undefined) await stream.full
+    if (stream.backpressure !== undefined) await stream.backpressure
     if (this.#isClosed) throw new ClosedError('PD client')
     if (!stream.call.write(toMessage(heartbeat, stream.leader))) {
-      stream.full ??= new Promise((resolve) => {
-        stream.release = resolve
+      stream.backpressure ??= new Promise((resolve) => {
+        stream.resolveDrained = resolve
       })
     }
   }
@@ -85,16 +85,16 @@ export class PdHeartbeatStream {
   close(): void {
     this.#isClosed = true
     this.#unsubscribe()
-    this.#renewal?.cancel()
+    this.#reconnectTimer?.cancel()
     this.#stream?.call.cancel()
   }
 
   #open(leader: PdLeader): OpenStream {
     const call = this.#rpc.stream(leader.address, pdMethods.regionHeartbeat, { skipBackoff: true })
-    const stream: OpenStream = { call, leader, full: undefined, release: () => {} }
-    const drained = () => {
-      stream.full = undefined
-      stream.release()
+    const stream: OpenStream = { call, leader, backpressure: undefined, resolveDrained: () => {} }
+    const onDrain = () => {
+      stream.backpressure = undefined
+      stream.resolveDrained()
     }
     call.onMessage((message) => {
       // An error response names a region but has no operator. It can be ignored, because newer heartbeats follow
@@ -102,12 +102,12 @@ export class PdHeartbeatStream {
       const operator = this.#isClosed || message.header?.error !== undefined ? undefined : operatorFromMessage(message)
       if (operator !== undefined) this.#listener?.onOperator(operator)
     })
-    call.onDrain(drained)
+    call.onDrain(onDrain)
     call.onEnd(() => {
       if (this.#stream === stream) this.#stream = undefined
       this.#members.invalidateLeader(leader)
-      drained()
-      this.#renewLater()
+      onDrain()
+      this.#scheduleReconnect()
     })
     this.#stream = stream
     this.#openedAt = this.#clock.now()
@@ -118,12 +118,12 @@ export class PdHeartbeatStream {
    * Notifies the listener when PD has a leader again. Otherwise PD would not know the leaders of idle regions, and
    * could send this store no operators, until their next regular heartbeats.
    */
-  #renewLater(): void {
-    if (this.#listener === undefined || this.#isClosed || this.#renewal !== undefined) return
+  #scheduleReconnect(): void {
+    if (this.#listener === undefined || this.#isClosed || this.#reconnectTimer !== undefined) return
     // Back off if PD keeps closing the stream, for example because the cluster is not bootstrapped.
-    const wasStable = this.#clock.now() - this.#openedAt >= maxRenewMs
-    this.#renewWaitMs = wasStable ? renewMs : Math.min(maxRenewMs, this.#renewWaitMs * 2)
-    this.#renewal = this.#clock.after(this.#renewWaitMs, async () => {
+    const wasStable = this.#clock.now() - this.#openedAt >= maxReconnectDelayMs
+    this.#reconnectDelayMs = wasStable ? minReconnectDelayMs : Math.min(maxReconnectDelayMs, this.#reconnectDelayMs * 2)
+    this.#reconnectTimer = this.#clock.after(this.#reconnectDelayMs, async () => {
       let hasLeader = true
       try {
         await this.#members.leader()
@@ -131,10 +131,10 @@ export class PdHeartbeatStream {
         // No leader yet. A long outage is reported by the regular heartbeats.
         hasLeader = false
       }
-      this.#renewal = undefined
+      this.#reconnectTimer = undefined
       if (this.#isClosed) return
-      if (hasLeader) this.#listener?.onRenewed()
-      else this.#renewLater()
+      if (hasLeader) this.#listener?.onReconnect()
+      else this.#scheduleReconnect()
     })
   }
 }

@@ -38,7 +38,7 @@ export interface PdMembersDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   /** Called once for each endpoint that is skipped because it belongs to another cluster. */
-  readonly onForeignEndpoint?: (error: PdClusterMismatchError) => void
+  readonly onClusterMismatch?: (error: PdClusterMismatchError) => void
 }
 
 /** If a member has not responded within this time, the next one is queried concurrently. */
@@ -65,11 +65,11 @@ export class PdMembers {
   readonly #failFast: boolean
   readonly #listeners = new Set<(leader: PdLeader) => void>()
   /** Addresses whose last response came from another cluster. */
-  readonly #foreign = new Set<string>()
+  readonly #mismatchedAddresses = new Set<string>()
   #clusterId: ClusterId | undefined
   #leader: PdLeader | undefined
   /** Address of the failed leader. Other members keep reporting it until they notice the failure. */
-  #failed: string | undefined
+  #failedLeaderAddress: string | undefined
   #members: readonly PdMember[] = []
   /** The member that responded last. It is queried first. */
   #lastResponder: string | undefined
@@ -109,7 +109,7 @@ export class PdMembers {
   invalidateLeader(leader: PdLeader): void {
     if (this.#leader !== leader) return
     this.#leader = undefined
-    this.#failed = leader.address
+    this.#failedLeaderAddress = leader.address
   }
 
   /** Calls `notify` when the leader changes. Returns a function that unsubscribes. */
@@ -151,8 +151,8 @@ export class PdMembers {
    * @param failedAddress a leader that is suspected to have failed. It is accepted only if it reports itself as the
    * leader
    */
-  #refresh(failed = this.#failed): Promise<PdLeader> {
-    this.#pendingSearch ??= this.#search(failed)
+  #refresh(failedAddress = this.#failedLeaderAddress): Promise<PdLeader> {
+    this.#pendingSearch ??= this.#search(failedAddress)
       .then(
         (leader) => {
           this.#lastSearch = undefined
@@ -173,7 +173,7 @@ export class PdMembers {
     return this.#pendingSearch
   }
 
-  #identify(): Promise<ClusterId> {
+  #resolveClusterId(): Promise<ClusterId> {
     return identifyCluster(this.#seeds, async (address) => {
       const { header, members, leader } = await this.#getMembers(address)
       if (!header?.clusterId) return undefined
@@ -184,12 +184,12 @@ export class PdMembers {
   }
 
   /** Queries the members in order until one reports a leader. An unresponsive member does not block the search. */
-  async #search(failed: string | undefined): Promise<PdLeader> {
-    if (this.#seeds.length > 1) this.#clusterId ??= await this.#identify()
+  async #search(failedAddress: string | undefined): Promise<PdLeader> {
+    if (this.#seeds.length > 1) this.#clusterId ??= await this.#resolveClusterId()
     return new Promise((resolve, reject) => {
       const queried = new Set<string>()
       let inFlightCount = 0
-      let foreignCount = 0
+      let mismatchCount = 0
       const errors: Error[] = []
       let isFinished = false
       let hedgeTimer: Timer | undefined
@@ -200,7 +200,7 @@ export class PdMembers {
       }
       const queryNext = () => {
         hedgeTimer?.cancel()
-        const address = this.#inOrder(failed).find((each) => !queried.has(each))
+        const address = this.#addressesByPriority(failedAddress).find((each) => !queried.has(each))
         if (address === undefined) {
           if (inFlightCount === 0) end(() => reject(new NoPdLeaderError([...queried], errors)))
           return
@@ -208,7 +208,7 @@ export class PdMembers {
         queried.add(address)
         inFlightCount++
         hedgeTimer = this.#deps.clock.after(hedgeDelayMs, queryNext)
-        this.#queryMember(address, failed, () => isFinished).then(
+        this.#queryMember(address, failedAddress, () => isFinished).then(
           (leader) => {
             inFlightCount--
             if (isFinished) return
@@ -219,7 +219,7 @@ export class PdMembers {
             inFlightCount--
             if (isFinished) return
             errors.push(error)
-            const isSkipped = error instanceof PdClusterMismatchError && ++foreignCount < this.addresses.length
+            const isSkipped = error instanceof PdClusterMismatchError && ++mismatchCount < this.addresses.length
             if (isSkipped || error instanceof RpcStatusError || error instanceof PdRejectedError) queryNext()
             else end(() => reject(error))
           },
@@ -230,8 +230,8 @@ export class PdMembers {
   }
 
   /** Orders the addresses: the last responder first, and the failed leader last. */
-  #inOrder(failed: string | undefined): readonly string[] {
-    const rank = (address: string) => (address === failed ? 2 : address === this.#lastResponder ? 0 : 1)
+  #addressesByPriority(failedAddress: string | undefined): readonly string[] {
+    const rank = (address: string) => (address === failedAddress ? 2 : address === this.#lastResponder ? 0 : 1)
     return this.addresses.toSorted((left, right) => rank(left) - rank(right))
   }
 
@@ -243,19 +243,19 @@ export class PdMembers {
 
   async #queryMember(
     address: string,
-    failed: string | undefined,
+    failedAddress: string | undefined,
     isFinished: () => boolean,
   ): Promise<PdLeader | undefined> {
-    const reply = await this.#getMembers(address)
+    const response = await this.#getMembers(address)
     // A late response may name a former leader.
     if (isFinished()) return undefined
-    return this.#handleResponse(address, reply, failed)
+    return this.#handleResponse(address, response, failedAddress)
   }
 
   #handleResponse(
     address: string,
     { header, members, leader }: GetMembersResponse,
-    failed: string | undefined,
+    failedAddress: string | undefined,
   ): PdLeader | undefined {
     if (header?.error !== undefined) throw new PdRejectedError(header.error.type, header.error.message)
     const clusterId = header?.clusterId ?? 0n
@@ -263,11 +263,11 @@ export class PdMembers {
     if (clusterId === 0n) return undefined
     if (this.#clusterId !== undefined && clusterId !== this.#clusterId) {
       const error = new PdClusterMismatchError(address, this.#clusterId, clusterId)
-      if (!this.#foreign.has(address)) this.#deps.onForeignEndpoint?.(error)
-      this.#foreign.add(address)
+      if (!this.#mismatchedAddresses.has(address)) this.#deps.onClusterMismatch?.(error)
+      this.#mismatchedAddresses.add(address)
       throw error
     }
-    this.#foreign.delete(address)
+    this.#mismatchedAddresses.delete(address)
     this.#lastResponder = address
     this.#clusterId = clusterId
     const leaderUrl = leader?.clientUrls[0]
@@ -278,12 +278,12 @@ export class PdMembers {
     if (leader === undefined || leaderUrl === undefined) return undefined
     const found = addressOf(leaderUrl)
     const isSelfReported = leader.clientUrls.some((url) => addressOf(url) === address)
-    if (found === failed && !isSelfReported) return undefined
-    return this.#adopt(found, clusterId)
+    if (found === failedAddress && !isSelfReported) return undefined
+    return this.#setLeader(found, clusterId)
   }
 
-  #adopt(address: string, clusterId: ClusterId): PdLeader {
-    this.#failed = undefined
+  #setLeader(address: string, clusterId: ClusterId): PdLeader {
+    this.#failedLeaderAddress = undefined
     // Keep the same object while the leader is unchanged, because callers use its identity to invalidate it.
     if (this.#leader?.address === address) return this.#leader
     const leader = { address, clusterId }

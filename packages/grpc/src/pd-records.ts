@@ -16,7 +16,7 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 /** {@link ClusterRecords} stored in PD's etcd, or in the etcd subset that StrataKV's PD implements. */
-export function pdRecords(call: CallLeader): ClusterRecords {
+export function createPdRecords(call: CallLeader): ClusterRecords {
   return {
     async read(prefix) {
       checkArgument('prefix', prefix, is.string)
@@ -43,14 +43,14 @@ export function pdRecords(call: CallLeader): ClusterRecords {
       })
       const { succeeded } = await call(
         etcdKvMethods.txn,
-        TxnRequest.create({ compare: [isUnchanged], success: [change(key, text)] }),
+        TxnRequest.create({ compare: [isUnchanged], success: [putOrDeleteOp(key, text)] }),
       )
       return succeeded
     },
   }
 }
 
-function change(key: Uint8Array, text: string | undefined): RequestOp {
+function putOrDeleteOp(key: Uint8Array, text: string | undefined): RequestOp {
   if (text === undefined) {
     return { request: { case: 'requestDeleteRange', value: { key, rangeEnd: encoder.encode(''), prevKv: false } } }
   }

@@ -29,15 +29,20 @@ export function callerAbortedError(signal: AbortSignal | undefined): RpcStatusEr
 export class RetryBudget {
   readonly #clock: Clock
   readonly #random: Random
-  readonly #endsAt: Instant
+  readonly #deadline: Instant
   readonly #keepRetrying: (error: PdUnavailableError) => boolean
   #retryCount = 0
 
-  constructor(clock: Clock, random: Random, budgetMs: number, keepRetrying = (_error: PdUnavailableError) => false) {
+  constructor(
+    clock: Clock,
+    random: Random,
+    maxBackoffMs: number,
+    keepRetrying = (_error: PdUnavailableError) => false,
+  ) {
     this.#keepRetrying = keepRetrying
     this.#clock = clock
     this.#random = random
-    this.#endsAt = clock.now() + budgetMs
+    this.#deadline = clock.now() + maxBackoffMs
   }
 
   /**
@@ -50,17 +55,17 @@ export class RetryBudget {
     // Jitter half of the wait, so that a cluster's clients do not all retry at once.
     const waitMs = this.#retryCount === 0 ? 0 : backoffMs * (0.5 + randomFraction(this.#random) / 2)
     this.#retryCount++
-    if (this.#clock.now() + waitMs >= this.#endsAt) {
+    if (this.#clock.now() + waitMs >= this.#deadline) {
       const error = new PdUnavailableError(endpoints, cause)
       if (!this.#keepRetrying(error)) throw error
     }
-    if (waitMs > 0) await pause(this.#clock, waitMs, signal)
+    if (waitMs > 0) await sleepUnlessAborted(this.#clock, waitMs, signal)
     if (signal?.aborted) throw callerAbortedError(signal)
   }
 }
 
 /** Resolves after `waitMs`, or as soon as `signal` is aborted. */
-function pause(clock: Clock, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
+function sleepUnlessAborted(clock: Clock, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       timer.cancel()

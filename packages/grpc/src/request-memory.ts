@@ -7,18 +7,18 @@ export const objectBytes = 128
  * Requests up to this size are always admitted, so that heartbeats and point reads keep working. Their number is
  * bounded by the limits on streams and commands.
  */
-const maxSmallBytes = KiB(16)
+const smallRequestBytes = KiB(16)
 /**
  * Maximum ratio of a request's size to the memory that remains free after admitting it. This rejects the largest
  * requests first (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches").
  */
-const freeFactor = 4
+const maxSizeToFreeRatio = 4
 /** Time after which a partially received request may be evicted to free memory for another request. */
 const maxUploadMs = 10_000
 
 /** The smallest limit under which the largest allowed request is admitted on an idle server. */
 export function defaultMaxRequestBytes(maxReceiveBytes: number): number {
-  return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / freeFactor)
+  return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / maxSizeToFreeRatio)
 }
 
 /** A call whose request is only partially received. */
@@ -50,7 +50,7 @@ export class RequestMemory {
    * holds `fromBytes`
    */
   resize(call: Upload, fromBytes: number, toBytes: number): void {
-    if (toBytes > maxSmallBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {
+    if (toBytes > smallRequestBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {
       const error = new RpcStatusError(
         rpcStatus.unavailable,
         `requests in flight use ${this.#usedBytes} of ${this.#limitBytes} bytes of memory; retry later or send smaller batches`,
@@ -77,6 +77,6 @@ export class RequestMemory {
   }
 
   #fits(fromBytes: number, toBytes: number): boolean {
-    return toBytes <= freeFactor * (this.#limitBytes - this.#usedBytes + fromBytes - toBytes)
+    return toBytes <= maxSizeToFreeRatio * (this.#limitBytes - this.#usedBytes + fromBytes - toBytes)
   }
 }

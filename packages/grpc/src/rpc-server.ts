@@ -3,14 +3,14 @@ import type { Socket } from 'node:net'
 import { ByteQuota, type Clock, checkArgument, is, type MethodBinding, MiB } from '@stratakv/core'
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
-import { methodRoutes } from './method-routes.ts'
+import { createMethodRouter } from './method-routes.ts'
 import { defaultMaxRequestBytes, RequestMemory } from './request-memory.ts'
-import type { ReportUnexpected } from './server-call.ts'
+import type { UnexpectedErrorHandler } from './server-call.ts'
 import { ServerConnection } from './server-connection.ts'
 import type { ServerSecurity } from './server-security.ts'
 import { listenShared } from './shared-port.ts'
 import { closeStuckReaders } from './stuck-readers.ts'
-import { UnreadReplies, type UnreadRepliesOptions } from './unread-replies.ts'
+import { UnreadResponses, type UnreadResponsesOptions } from './unread-responses.ts'
 
 export interface RpcServerDeps {
   readonly clock: Clock
@@ -26,7 +26,7 @@ export interface RpcServerDeps {
    */
   readonly http1AllowsUnauthenticated?: boolean | undefined
   /** Called when a handler throws anything but RpcStatusError, which is a bug. The caller gets INTERNAL. */
-  readonly onUnexpectedError: ReportUnexpected
+  readonly onUnexpectedError: UnexpectedErrorHandler
 }
 
 export interface RpcServerOptions {
@@ -54,7 +54,7 @@ export interface RpcServerOptions {
    * Limits on responses that clients have not read yet. Above a limit, the connection's unary calls are rejected with
    * UNAVAILABLE and its streams get backpressure. Default: 256 MiB in total, 64 MiB per connection.
    */
-  readonly unreadReplies?: UnreadRepliesOptions
+  readonly unreadResponses?: UnreadResponsesOptions
 }
 
 // A misspelled `security` would leave the port unencrypted, so unknown dependencies are rejected too.
@@ -74,8 +74,8 @@ const validOptions = is.object<RpcServerOptions>({
   maxRequestBytes: is.optional(is.number(1)),
   maxConcurrentStreams: is.integer(1, 2 ** 32 - 1),
   maxConnectionCount: is.optional(is.number(1)),
-  unreadReplies: is.optional(
-    is.object<UnreadRepliesOptions>({
+  unreadResponses: is.optional(
+    is.object<UnreadResponsesOptions>({
       total: is.satisfying('a ByteQuota', (value) => value instanceof ByteQuota),
       maxConnectionBytes: is.number(0),
     }),
@@ -88,7 +88,7 @@ export interface RpcServer {
   /** Estimated memory of the requests in flight, in bytes. */
   readonly requestBytes: number
   /** Bytes of responses that clients have not read yet. */
-  readonly unreadReplyBytes: number
+  readonly unreadResponseBytes: number
   /**
    * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and connections close.
    * Whatever is left after `graceMs` is destroyed. Idempotent.
@@ -113,15 +113,23 @@ const http1IdleMs = 90_000
 export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOptions): Promise<RpcServer> {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
-  const unread = new UnreadReplies(
-    options.unreadReplies ?? { total: new ByteQuota(maxUnreadBytes), maxConnectionBytes: maxUnreadConnectionBytes },
+  const unread = new UnreadResponses(
+    options.unreadResponses ?? { total: new ByteQuota(maxUnreadBytes), maxConnectionBytes: maxUnreadConnectionBytes },
   )
   const { clock, http1: onHttp1, onUnexpectedError: report } = deps
   const scheduler = new CallScheduler((run) => void setImmediate(run))
   const { maxReceiveBytes } = options
   const active = new ActiveCalls()
   const requests = new RequestMemory(clock, options.maxRequestBytes ?? defaultMaxRequestBytes(maxReceiveBytes))
-  const serve = methodRoutes(deps.methods, { clock, active, scheduler, unread, requests, maxReceiveBytes, report })
+  const serve = createMethodRouter(deps.methods, {
+    clock,
+    active,
+    scheduler,
+    unread,
+    requests,
+    maxReceiveBytes,
+    report,
+  })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
   const http1 = createHttpServer(onHttp1)
@@ -132,8 +140,8 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   // Node only enforces request timeouts in servers that listen themselves. This one does not, so it needs a socket
   // timeout.
   http1.timeout = http1IdleMs
-  const at = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
-  const port = await listenShared(deps, at, {
+  const listenOptions = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
+  const port = await listenShared(deps, listenOptions, {
     http2(socket) {
       if (closing !== undefined) {
         socket.destroy()
@@ -162,7 +170,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     get requestBytes() {
       return requests.usedBytes
     },
-    get unreadReplyBytes() {
+    get unreadResponseBytes() {
       return unread.totalBytes
     },
     close(graceMs) {

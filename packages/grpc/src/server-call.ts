@@ -12,25 +12,25 @@ import {
 } from '@stratakv/core'
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
-import { type Outcome, trailersOf } from './call-status.ts'
+import { type CallOutcome, toTrailers } from './call-status.ts'
 import { acceptedEncodings, decompressorOf } from './message-compression.ts'
 import { FrameReader, frameMessage } from './message-frames.ts'
 import { objectBytes, type RequestMemory, type Upload } from './request-memory.ts'
-import type { UnreadReplies } from './unread-replies.ts'
+import type { UnreadResponses } from './unread-responses.ts'
 
 /** Called with an unexpected handler error, which indicates a bug. */
-export type ReportUnexpected = (path: string, error: unknown) => void
+export type UnexpectedErrorHandler = (path: string, error: unknown) => void
 
 /** What all calls of one server share. */
 export interface ServerContext {
   readonly clock: Clock
   readonly active: ActiveCalls
   readonly scheduler: CallScheduler
-  readonly unread: UnreadReplies
+  readonly unread: UnreadResponses
   readonly requests: RequestMemory
   /** A larger request ends its call. */
   readonly maxReceiveBytes: number
-  readonly report: ReportUnexpected
+  readonly report: UnexpectedErrorHandler
 }
 
 /** An incoming call. */
@@ -59,14 +59,14 @@ export abstract class ServerCall implements RpcCall, Upload {
   protected readonly reader: FrameReader
   readonly #headers: IncomingHttpHeaders
   #deadline: Timer | undefined
-  #outcome: Outcome | undefined
+  #outcome: CallOutcome | undefined
   /** Created lazily, because unary handlers rarely use the signal. */
   #abort: AbortController | undefined
   #isAborted = false
   #isClosed = false
   #isBusy = false
   /** Bytes of responses that the client has not read yet. */
-  #heldBytes = 0
+  #unreadBytes = 0
   /** Request memory that is held for the bytes in `reader`. */
   #bufferedBytes = 0
   /** Request memory that is held for the message from `nextRequest`, until a subclass takes it over with `takeRequestBytes`. */
@@ -89,11 +89,11 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /** Called when bytes have arrived, to consume the complete messages in `reader`. */
-  protected abstract received(): void
+  protected abstract onData(): void
   /** Called once, when the client has finished sending. */
-  protected abstract halfClosed(): void
+  protected abstract handleHalfClose(): void
   /** Called once, after the call has ended in any way. */
-  protected abstract closed(): void
+  protected abstract handleClose(): void
 
   /** Starts to read the request. */
   begin(): void {
@@ -104,11 +104,11 @@ export abstract class ServerCall implements RpcCall, Upload {
       this.reader.push(chunk)
       this.read()
     })
-    stream.on('end', () => this.guard(() => this.halfClosed()))
+    stream.on('end', () => this.runOrFail(() => this.handleHalfClose()))
     stream.on('wantTrailers', () => {
       // The client has read all messages.
-      this.#setHeld(0)
-      stream.sendTrailers(trailersOf(this.#outcome ?? 'ok'))
+      this.#setUnreadBytes(0)
+      stream.sendTrailers(toTrailers(this.#outcome ?? 'ok'))
     })
     stream.on('close', () => this.#onStreamClosed())
     const timeout = this.#headers['grpc-timeout']
@@ -153,13 +153,13 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   evict(error: RpcStatusError): void {
-    this.conclude(error)
+    this.finish(error)
   }
 
   /** Delivers the complete messages, and accounts for the bytes that remain. */
   protected read(): void {
-    this.guard(() => {
-      this.received()
+    this.runOrFail(() => {
+      this.onData()
       this.#setBuffered(this.reader.bufferedBytes)
     })
   }
@@ -225,7 +225,7 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /** Runs handler or decoder code. An error that it throws fails only this call. */
-  protected guard(run: () => void): void {
+  protected runOrFail(run: () => void): void {
     try {
       if (this.#outcome === undefined) run()
     } catch (error) {
@@ -235,19 +235,19 @@ export abstract class ServerCall implements RpcCall, Upload {
 
   protected failWith(error: unknown): void {
     if (error instanceof RpcStatusError) {
-      this.conclude(error)
+      this.finish(error)
       return
     }
     this.context.report(this.method.path, error)
     const detail = error instanceof Error ? error.message : String(error)
-    this.conclude(new RpcStatusError(rpcStatus.internal, detail, { cause: error }))
+    this.finish(new RpcStatusError(rpcStatus.internal, detail, { cause: error }))
   }
 
   /** Sends a message. `onConsumed` is called when the client has read it. */
   protected send(message: unknown, onConsumed?: () => void): void {
     if (!this.canSend) return
-    if (this.context.unread.isFlooded(this.peer)) {
-      this.conclude(
+    if (this.context.unread.shouldDropResponses(this.peer)) {
+      this.finish(
         new RpcStatusError(
           rpcStatus.unavailable,
           'too many unread responses on this connection; retry with fewer requests in flight',
@@ -260,13 +260,13 @@ export abstract class ServerCall implements RpcCall, Upload {
       parts = frameMessage(this.method.response.encode(message))
     } catch (cause) {
       if (!(cause instanceof StrataError && cause.code === 'PROTO_TOO_LARGE')) throw cause
-      this.conclude(new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause }))
+      this.finish(new RpcStatusError(rpcStatus.resourceExhausted, cause.message, { cause }))
       return
     }
     const { stream } = this
     if (!stream.headersSent) stream.respond(responseHeaders, { waitForTrailers: true })
     for (const [index, part] of parts.entries()) {
-      this.#addHeld(part.length)
+      this.#addUnreadBytes(part.length)
       stream.write(part, index === parts.length - 1 ? onConsumed : undefined)
     }
   }
@@ -274,44 +274,44 @@ export abstract class ServerCall implements RpcCall, Upload {
   /** Sends the only message of a call, and status OK. */
   protected respond(message: unknown): void {
     this.send(message)
-    this.conclude('ok')
+    this.finish('ok')
   }
 
   /** Ends the call. Messages that were sent before reach the client first. */
-  protected conclude(outcome: Outcome): void {
+  protected finish(outcome: CallOutcome): void {
     if (this.#outcome !== undefined) return
     this.#setOutcome(outcome)
     if (!this.canSend) return
     const { stream } = this
     if (stream.headersSent) stream.end()
-    else stream.respond({ ...responseHeaders, ...trailersOf(outcome) }, { endStream: true })
+    else stream.respond({ ...responseHeaders, ...toTrailers(outcome) }, { endStream: true })
     // Discard anything that the client still sends.
     stream.resume()
   }
 
   /** Reports to `unread` how many response bytes the client has read since the last call. */
-  protected settle(): void {
-    if (!this.#isClosed) this.#setHeld(this.stream.writableLength)
+  protected updateUnreadBytes(): void {
+    if (!this.#isClosed) this.#setUnreadBytes(this.stream.writableLength)
   }
 
-  #setOutcome(outcome: Outcome): void {
+  #setOutcome(outcome: CallOutcome): void {
     this.#outcome = outcome
     this.#deadline?.cancel()
     this.dropRequests()
   }
 
   /** Counts bytes of a response that is being sent. */
-  #addHeld(byteCount: number): void {
-    this.#heldBytes += byteCount
-    this.context.unread.sent(this.peer, byteCount)
+  #addUnreadBytes(byteCount: number): void {
+    this.#unreadBytes += byteCount
+    this.context.unread.acquire(this.peer, byteCount)
   }
 
   /** Records that the client has read all but the last `byteCount` response bytes. */
-  #setHeld(byteCount: number): void {
-    const goneBytes = this.#heldBytes - byteCount
-    if (goneBytes <= 0) return
-    this.#heldBytes = byteCount
-    this.context.unread.release(this.peer, goneBytes)
+  #setUnreadBytes(byteCount: number): void {
+    const consumedBytes = this.#unreadBytes - byteCount
+    if (consumedBytes <= 0) return
+    this.#unreadBytes = byteCount
+    this.context.unread.release(this.peer, consumedBytes)
   }
 
   /** The HTTP/2 stream has closed: the call has ended, or the client has disconnected. */
@@ -319,9 +319,9 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.setBusy(false)
     this.#isClosed = true
     if (this.#outcome === undefined) this.#setOutcome(clientGoneError)
-    this.#setHeld(0)
+    this.#setUnreadBytes(0)
     this.#abortHandler()
-    this.closed()
+    this.handleClose()
   }
 
   #abortHandler(): void {
@@ -332,11 +332,11 @@ export abstract class ServerCall implements RpcCall, Upload {
   #startDeadline(timeout: string): void {
     const timeoutMs = parseTimeout(timeout)
     if (timeoutMs === undefined) {
-      this.conclude(new RpcStatusError(rpcStatus.internal, `invalid grpc-timeout: ${timeout}`))
+      this.finish(new RpcStatusError(rpcStatus.internal, `invalid grpc-timeout: ${timeout}`))
       return
     }
     this.#deadline = this.context.clock.after(timeoutMs, () => {
-      this.conclude(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
+      this.finish(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       this.#abortHandler()
     })
   }

@@ -1,9 +1,9 @@
 import { performServerHandshake, type ServerHttp2Session } from 'node:http2'
 import type { Socket } from 'node:net'
 import type { Clock, Timer } from '@stratakv/core'
+import { deferSessionDestroy } from './defer-session-destroy.ts'
 import { connectionWindowBytes, streamWindowBytes } from './receive-windows.ts'
 import type { IncomingCall } from './server-call.ts'
-import { endAfterReading } from './session-end.ts'
 
 /**
  * Every connection is pinged at this interval and closed if the ping times out. Node's HTTP/2 (Node 20 and 22) does not
@@ -41,20 +41,20 @@ export class ServerConnection {
     const peer = `${socket.remoteAddress}:${socket.remotePort}`
     const session = performServerHandshake(socket, {
       settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
-      // Memory is already limited by the receive windows and by `UnreadReplies`. Node's default of 10 MB would reject
+      // Memory is already limited by the receive windows and by `UnreadResponses`. Node's default of 10 MB would reject
       // a single large response.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
       // Error messages are sent in headers.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
     })
-    endAfterReading(session)
+    deferSessionDestroy(session)
     session.setLocalWindowSize(connectionWindowBytes)
     this.#session = session
     session.on('stream', (stream, headers) => serve({ stream, headers, peer }))
     // Ignore session errors: the socket closes too, and each call is notified through its own stream.
     session.on('error', () => {})
     socket.once('close', () => this.#keepalive?.cancel())
-    this.#pingLater()
+    this.#schedulePing()
   }
 
   /** Sends GOAWAY. Calls in flight continue. Resolves when the socket closes after the last one. */
@@ -63,7 +63,7 @@ export class ServerConnection {
     return new Promise((resolve) => this.#socket.once('close', () => resolve()))
   }
 
-  #pingLater(): void {
+  #schedulePing(): void {
     this.#keepalive = this.#clock.after(pingIntervalMs, () => this.#ping())
   }
 
@@ -75,7 +75,7 @@ export class ServerConnection {
     this.#session.ping((error) => {
       if (error !== null) return
       this.#keepalive?.cancel()
-      this.#pingLater()
+      this.#schedulePing()
     })
   }
 }

@@ -49,7 +49,7 @@ export class ServerSecurity {
   readonly #options: ServerSecurityOptions
   readonly #deps: ServerSecurityDeps
   readonly #paths: readonly string[]
-  #material: SecureContextOptions = {}
+  #secureContextOptions: SecureContextOptions = {}
   /** Inode, size and mtime of the files at the last check, whether or not they were valid. */
   #fingerprint = ''
   #pendingCheck: Promise<void> | undefined
@@ -72,7 +72,7 @@ export class ServerSecurity {
     const security = new ServerSecurity(deps, options)
     try {
       security.#fingerprint = await security.#fileFingerprint()
-      security.#material = await security.#read()
+      security.#secureContextOptions = await security.#read()
     } catch (cause) {
       throw new SecurityFilesError(security.#paths, cause)
     }
@@ -84,12 +84,12 @@ export class ServerSecurity {
    * the files are checked on every connection, which is cheap because connections are rare, and needs no reload signal.
    * Open connections keep the old certificates.
    */
-  async material(): Promise<SecureContextOptions> {
+  async secureContextOptions(): Promise<SecureContextOptions> {
     this.#pendingCheck ??= this.#check().finally(() => {
       this.#pendingCheck = undefined
     })
     await this.#pendingCheck
-    return this.#material
+    return this.#secureContextOptions
   }
 
   /** Returns the reason to reject a client after its handshake, or `undefined` if it is accepted. */
@@ -133,7 +133,7 @@ export class ServerSecurity {
     try {
       fingerprint = await this.#fileFingerprint()
       if (fingerprint === this.#fingerprint) return
-      this.#material = await this.#read()
+      this.#secureContextOptions = await this.#read()
     } catch (cause) {
       if (fingerprint !== this.#fingerprint) this.#deps.onReloadError(new SecurityFilesError(this.#paths, cause))
     }
@@ -148,9 +148,9 @@ export class ServerSecurity {
   async #read(): Promise<SecureContextOptions> {
     const { certPath, keyPath, caPath } = this.#options
     const [cert, key, ca] = await Promise.all([certPath, keyPath, caPath].map((path) => path && readFile(path)))
-    const material: SecureContextOptions = { cert: cert!, key: key!, ...(ca ? { ca } : {}) }
+    const secureContextOptions: SecureContextOptions = { cert: cert!, key: key!, ...(ca ? { ca } : {}) }
     // Throws when the files are not PEM, or when the key does not belong to the certificate.
-    createSecureContext(material)
-    return material
+    createSecureContext(secureContextOptions)
+    return secureContextOptions
   }
 }

@@ -34,7 +34,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   override begin(): void {
     super.begin()
     this.context.active.streams.add(this)
-    this.guard(() => this.#handle(this))
+    this.runOrFail(() => this.#handle(this))
   }
 
   onMessage(receive: (message: unknown) => void): void {
@@ -66,7 +66,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     if (this.isOverLimit) {
       this.#stopWaiting ??= this.context.unread.whenBelowLimit(this.peer, () => {
         this.#stopWaiting = undefined
-        this.#drained()
+        this.#notifyIfDrained()
       })
     } else if (this.#unreadCount < highWaterMark) return true
     this.#isBlocked = true
@@ -94,14 +94,14 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   end(): void {
     if (this.method.kind === 'client-stream')
       this.fail(new RpcStatusError(rpcStatus.internal, 'the handler sent no response'))
-    else this.conclude('ok')
+    else this.finish('ok')
   }
 
   fail(error: RpcStatusError): void {
-    this.conclude(error)
+    this.finish(error)
   }
 
-  protected received(): void {
+  protected onData(): void {
     while (!this.#isPaused && !this.isFinished) {
       const bytes = this.nextRequest()
       if (bytes === undefined) break
@@ -112,18 +112,18 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     }
     if (!this.#isEndPending || this.#isPaused || this.isFinished) return
     this.#isEndPending = false
-    if (this.reader.isInMessage)
+    if (this.reader.hasPartialMessage)
       throw new RpcStatusError(rpcStatus.internal, 'the request stream ended in the middle of a message')
     if (!this.#hasRequest && this.method.kind === 'server-stream') throw requestCountError()
     this.#notifyHalfClose()
   }
 
-  protected halfClosed(): void {
+  protected handleHalfClose(): void {
     this.#isEndPending = true
-    this.received()
+    this.onData()
   }
 
-  protected closed(): void {
+  protected handleClose(): void {
     this.context.active.streams.delete(this)
     this.#stopWaiting?.()
     this.#stopWaiting = undefined
@@ -131,14 +131,14 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   readonly #onConsumed = (): void => {
     this.#unreadCount--
-    this.settle()
-    this.#drained()
+    this.updateUnreadBytes()
+    this.#notifyIfDrained()
   }
 
   /** Calls the handler's `onDrain` once both this stream and its connection are below their limits. */
-  #drained(): void {
+  #notifyIfDrained(): void {
     if (!this.#isBlocked || this.#stopWaiting !== undefined || this.#unreadCount > 0) return
     this.#isBlocked = false
-    this.guard(this.#notifyDrain)
+    this.runOrFail(this.#notifyDrain)
   }
 }

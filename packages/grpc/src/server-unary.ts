@@ -18,12 +18,12 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     this.#handle = handle
   }
 
-  protected received(): void {
+  protected onData(): void {
     // The handler may already be running: it does not wait for the end of the request stream.
     if (this.#request !== undefined) throw requestCountError()
     const bytes = this.nextRequest()
     if (bytes === undefined) return
-    if (this.reader.isInMessage) throw requestCountError()
+    if (this.reader.hasPartialMessage) throw requestCountError()
     this.#request = bytes
     this.context.scheduler.add(this)
   }
@@ -33,10 +33,10 @@ export class ServerUnary extends ServerCall implements WaitingCall {
   }
 
   run(): void {
-    this.guard(() => {
+    this.runOrFail(() => {
       // Check the limit right before the handler runs. Checking on the headers would be too early, because calls that
       // arrive together send all their headers before any of them runs.
-      if (this.isOverLimit) throw overLimit()
+      if (this.isOverLimit) throw overLimitError()
       const response = this.#handle(this.decode(this.#request!), this)
       if (isPromise(response)) this.#respondLater(response)
       else this.respond(response)
@@ -48,18 +48,18 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     this.#request = undefined
   }
 
-  protected halfClosed(): void {
+  protected handleHalfClose(): void {
     if (this.#request === undefined) throw requestCountError()
   }
 
-  protected closed(): void {}
+  protected handleClose(): void {}
 
   #respondLater(pending: Promise<unknown>): void {
     const sizeBytes = this.takeRequestBytes()
     pending.then(
       (response) => {
         this.context.requests.release(sizeBytes)
-        this.guard(() => this.respond(response))
+        this.runOrFail(() => this.respond(response))
       },
       (error) => {
         this.context.requests.release(sizeBytes)
@@ -73,7 +73,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
  * UNAVAILABLE makes clients back off and retry. RESOURCE_EXHAUSTED would not, because it also means that a message is
  * too large.
  */
-function overLimit(): RpcStatusError {
+function overLimitError(): RpcStatusError {
   return new RpcStatusError(
     rpcStatus.unavailable,
     'too many unread responses on this connection; the call was not executed',

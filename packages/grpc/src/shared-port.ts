@@ -1,8 +1,8 @@
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
 import type { Clock } from '@stratakv/core'
 import { AddressInUseError, ListenError } from './errors.ts'
-import { type SecurePort, securePort } from './secure-port.ts'
 import type { ServerSecurity } from './server-security.ts'
+import { createTlsAcceptor, type TlsAcceptor } from './tls-acceptor.ts'
 
 /** The first bytes of every HTTP/2 connection (RFC 9113, section 3.4). Its first 3 bytes occur in no HTTP/1.1 method. */
 const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
@@ -65,29 +65,29 @@ export async function listenShared(
   handlers: SharedPortHandlers,
 ): Promise<SharedPort> {
   const sockets = new Set<Socket>()
-  const sniffed = (socket: Socket) => {
+  const dispatchByProtocol = (socket: Socket) => {
     // A client can disconnect at any time. Until the protocol handlers are attached, an error without this listener
     // would crash the process.
     socket.on('error', () => socket.destroy())
     sniff(clock, socket, {
       ...handlers,
       http2(admitted) {
-        if (secure?.admitsGrpc(admitted) !== false) handlers.http2(admitted)
+        if (tlsAcceptor?.authorizeGrpc(admitted) !== false) handlers.http2(admitted)
       },
     })
   }
   const servesHttp1 = handlers.http1 !== undefined
   const allowsUnauthenticated = servesHttp1 && http1AllowsUnauthenticated
-  const secure: SecurePort | undefined =
-    security && securePort(security, { servesHttp1, allowsUnauthenticated }, sniffed)
+  const tlsAcceptor: TlsAcceptor | undefined =
+    security && createTlsAcceptor(security, { servesHttp1, allowsUnauthenticated }, dispatchByProtocol)
   const server = createServer({ noDelay: true }, (socket) => {
     if (sockets.size >= maxConnectionCount) leastActive(sockets)?.destroy()
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
-    if (secure === undefined) sniffed(socket)
+    if (tlsAcceptor === undefined) dispatchByProtocol(socket)
     else {
       socket.on('error', () => socket.destroy())
-      secure.accept(socket)
+      tlsAcceptor.accept(socket)
     }
   })
   await listen(server, host, port)
@@ -107,9 +107,9 @@ export async function listenShared(
         resolve()
       }),
     async destroyConnections() {
-      const gone = [...sockets].map(closed)
+      const closePromises = [...sockets].map(waitForClose)
       for (const socket of sockets) socket.destroy()
-      await Promise.all(gone)
+      await Promise.all(closePromises)
     },
   }
 }
@@ -124,7 +124,7 @@ function leastActive(sockets: ReadonlySet<Socket>): Socket | undefined {
   return least
 }
 
-function closed(socket: Socket): Promise<void> {
+function waitForClose(socket: Socket): Promise<void> {
   return new Promise((resolve) => socket.once('close', () => resolve()))
 }
 
@@ -132,13 +132,13 @@ function sniff(clock: Clock, socket: Socket, handlers: SharedPortHandlers): void
   const timer = clock.after(firstBytesTimeoutMs, () => socket.destroy())
   socket.once('close', () => timer.cancel())
   let head: Buffer = Buffer.alloc(0)
-  const decide = () => {
+  const onReadable = () => {
     const chunk: Buffer | null = socket.read()
     if (chunk !== null) head = Buffer.concat([head, chunk])
     if (head.length < sniffBytes && http2Preface.subarray(0, head.length).equals(head)) {
       // Too few bytes to detect the protocol, but it may be HTTP/2, so wait for more. Keep the bytes here: pushing
       // them back would make the socket readable again immediately and starve the event loop.
-      socket.once('readable', decide)
+      socket.once('readable', onReadable)
       return
     }
     socket.unshift(head)
@@ -148,7 +148,7 @@ function sniff(clock: Clock, socket: Socket, handlers: SharedPortHandlers): void
     else if (handlers.http1 !== undefined) handlers.http1(socket)
     else socket.destroy()
   }
-  socket.once('readable', decide)
+  socket.once('readable', onReadable)
 }
 
 function listen(server: NetServer, host: string, port: number): Promise<void> {

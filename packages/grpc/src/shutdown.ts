@@ -6,14 +6,14 @@ import type { Http2Session } from 'node:http2'
  */
 export const shutdownMessage = 'the server shuts down'
 
-const leaving = new WeakSet<Http2Session>()
+const goAwaySessions = new WeakSet<Http2Session>()
 
 /** Records whether the server has sent GOAWAY, for {@link closeReason}. */
 export function watchShutdown(session: Http2Session): void {
-  session.once('goaway', () => leaving.add(session))
+  session.once('goaway', () => goAwaySessions.add(session))
 }
 
 /** Returns the error message for the calls of a session that closed without an error. */
 export function closeReason(session: Http2Session): string {
-  return leaving.has(session) ? shutdownMessage : 'connection lost'
+  return goAwaySessions.has(session) ? shutdownMessage : 'connection lost'
 }

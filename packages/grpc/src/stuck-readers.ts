@@ -1,6 +1,6 @@
 import type { Clock } from '@stratakv/core'
 import type { SharedPort } from './shared-port.ts'
-import type { UnreadReplies } from './unread-replies.ts'
+import type { UnreadResponses } from './unread-responses.ts'
 
 /** Interval between checks. A connection that blocks others is closed if it reads nothing during one interval. */
 const checkIntervalMs = 10_000
@@ -13,20 +13,20 @@ const checkIntervalMs = 10_000
  */
 export function closeStuckReaders(
   clock: Clock,
-  unread: UnreadReplies,
+  unread: UnreadResponses,
   port: Pick<SharedPort, 'connectionOf'>,
 ): () => void {
   /** Bytes sent so far to each connection that was blocking others at the last check, by its `address:port`. */
-  let takenBefore = new Map<string, number>()
+  let previousBytesWritten = new Map<string, number>()
   const check = () => {
-    const taken = new Map<string, number>()
-    for (const name of unread.blocking) {
+    const bytesWritten = new Map<string, number>()
+    for (const name of unread.blockingConnections) {
       const socket = port.connectionOf(name)
       if (socket === undefined) continue
-      if (takenBefore.get(name) === socket.bytesWritten) socket.destroy()
-      else taken.set(name, socket.bytesWritten)
+      if (previousBytesWritten.get(name) === socket.bytesWritten) socket.destroy()
+      else bytesWritten.set(name, socket.bytesWritten)
     }
-    takenBefore = taken
+    previousBytesWritten = bytesWritten
     timer = clock.after(checkIntervalMs, check)
   }
   let timer = clock.after(checkIntervalMs, check)

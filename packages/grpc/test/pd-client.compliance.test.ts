@@ -57,8 +57,8 @@ function fixture(
   const client = new CountingClient({ rpc, clock, random }, { endpoints: [`http://${address}`] })
   return {
     pd: client,
-    reportsArrived: () => arrived(cluster, client),
-    operatorsArrived: () => sleep(clock, 1),
+    waitForHeartbeats: () => arrived(cluster, client),
+    waitForOperators: () => sleep(clock, 1),
     async reopen() {
       await stop()
       await cluster.reopen()

@@ -7,7 +7,7 @@ import {
   PdRejectedError,
   PdUnavailableError,
 } from '@stratakv/grpc/pd-client'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { stats } from '../../pd-scheduler/test/sample-driver.ts'
 import { addresses, scriptedPds, timestampAt } from './scripted-pd.ts'
@@ -37,7 +37,7 @@ describe('PD client', () => {
 
   it('waits for an election, but no longer than its budget', async () => {
     const pds = scriptedPds()
-    const pd = pds.client({ budgetMs: 5000 })
+    const pd = pds.client({ maxBackoffMs: 5000 })
     await pd.clusterId()
     for (const address of addresses) pds.stop(address)
     const first = pd.allocateIds(1)
@@ -56,7 +56,7 @@ describe('PD client', () => {
 
   it('reports why the members could not be reached', async () => {
     const pds = scriptedPds()
-    const pd = pds.client({ budgetMs: 1000 })
+    const pd = pds.client({ maxBackoffMs: 1000 })
     for (const address of addresses) pds.stop(address)
     const error = await pds.clock.settle(failureOf(pd.clusterId()), 5000)
     expect(error.message).toContain(error.cause.cause.message)
@@ -160,7 +160,7 @@ describe('PD client timestamps', () => {
     await pd.timestamps(1)
     pds.onTso = () => true
     for (let index = 0; index < 10; index++) pd.timestamps(6000).catch(() => {})
-    await settled()
+    await flushPromises()
     expect(pds.tsoRequests.slice(1).map(({ count }) => count)).toEqual([6000, 6000, 6000, 6000])
     pd.close()
   })
@@ -171,7 +171,7 @@ describe('PD client timestamps', () => {
     await pd.timestamps(1)
     pds.onTso = () => true
     const waiting = [pd.timestamps(1), pd.timestamps(1)]
-    await settled()
+    await flushPromises()
     pds.onTso = undefined
     pds.leader = addresses[1]
     pds.stop(addresses[0])
@@ -188,7 +188,7 @@ describe('PD client timestamps', () => {
 
   it('abandon an unresponsive stream, and fail when the budget is exhausted', async () => {
     const pds = scriptedPds()
-    const pd = pds.client({ timeoutMs: 1000, budgetMs: 4000 })
+    const pd = pds.client({ timeoutMs: 1000, maxBackoffMs: 4000 })
     await pd.timestamps(1)
     pds.onTso = () => true
     const error = await pds.clock.settle(failureOf(pd.timestamps(1)), 6000)
@@ -227,7 +227,7 @@ describe('PD client timestamps', () => {
     const abort = new AbortController()
     const first = failureOf(pd.timestamps(1, { signal: abort.signal }))
     const second = failureOf(pd.timestamps(1))
-    await settled()
+    await flushPromises()
     abort.abort()
     expect(await first).toMatchObject({ status: rpcStatus.cancelled })
     pd.close()

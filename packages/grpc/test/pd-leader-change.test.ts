@@ -1,5 +1,5 @@
 import type { PdClient } from '@stratakv/grpc/pd-client'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { addresses, type ScriptedPds, scriptedPds } from './scripted-pd.ts'
 
@@ -97,7 +97,7 @@ describe('PD client during a leader change', () => {
       },
     )
     await heartbeats.report(report)
-    await settled()
+    await flushPromises()
     expect(pds.reportStreams).toEqual([first])
     killLeader(pds)
     await pds.clock.advance(2000)

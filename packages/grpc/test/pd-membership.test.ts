@@ -25,7 +25,7 @@ async function startCluster() {
           rpc: inProcessRpc({ clock }, servers),
           clock,
           random,
-          onForeignEndpoint: ({ endpoint }) => skipped.push(endpoint),
+          onClusterMismatch: ({ endpoint }) => skipped.push(endpoint),
         },
         { endpoints: group.join, ...options },
       ),

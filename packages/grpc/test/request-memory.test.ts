@@ -119,7 +119,7 @@ describe('requests in flight', () => {
   it('cannot queue an unbounded number of responses', async () => {
     await start()
     await send(flood, emptyFields(0)).status
-    expect(server.unreadReplyBytes).toBeLessThan(MiB(800))
+    expect(server.unreadResponseBytes).toBeLessThan(MiB(800))
   })
 })
 

@@ -235,9 +235,9 @@ describe('startRpcServer', () => {
     const server = await startRpcServer({ clock: systemClock(), methods, onUnexpectedError: () => {} }, options)
     const talking = connectHttp2(`http://127.0.0.1:${server.port}`)
     await new Promise((resolve) => talking.once('remoteSettings', resolve))
-    const silent = connect(server.port, '127.0.0.1')
-    const closed = new Promise((resolve) => silent.once('close', resolve))
-    silent.on('error', () => {})
+    const idleSocket = connect(server.port, '127.0.0.1')
+    const closed = new Promise((resolve) => idleSocket.once('close', resolve))
+    idleSocket.on('error', () => {})
     await expect.poll(() => server.connectionCount).toBe(2)
     const another = connectHttp2(`http://127.0.0.1:${server.port}`)
     await new Promise((resolve) => another.once('remoteSettings', resolve))
@@ -292,8 +292,8 @@ describe('startRpcServer', () => {
   it('does not wait for idle streams and connections when it closes', async () => {
     // This clock never advances, so the grace period never ends.
     const { server, client } = await start(simulatedClock())
-    const silent = connect(server.port, '127.0.0.1').on('error', () => {})
-    await new Promise((resolve) => silent.once('connect', resolve))
+    const idleSocket = connect(server.port, '127.0.0.1').on('error', () => {})
+    await new Promise((resolve) => idleSocket.once('connect', resolve))
     await (await fetch(`http://127.0.0.1:${server.port}/keep-alive`)).text()
     const call = client.makeBidiStreamRequest('/test.Echo/Chat', encode, decode)
     call.on('error', () => {})

@@ -211,7 +211,7 @@ it('a call that is reset in its opening packet leaves no state behind, whatever 
   })
   await responded
   expect((await call(session, 'Echo', [frame('x')])).status).toBe('0')
-  expect(server.unreadReplyBytes).toBe(0)
+  expect(server.unreadResponseBytes).toBe(0)
   socket.destroy()
 })
 
@@ -324,18 +324,18 @@ describe('a connection', () => {
     const clock = simulatedClock()
     const { server, session } = await start(clock)
     await call(session, 'Echo', [frame('x')])
-    const silent = connectSocket(server.port, '127.0.0.1')
-    silent.on('error', () => {})
-    const closed = new Promise((resolve) => silent.once('close', resolve))
-    silent.write(preface)
-    await new Promise((resolve) => silent.once('data', resolve))
+    const idleSocket = connectSocket(server.port, '127.0.0.1')
+    idleSocket.on('error', () => {})
+    const closed = new Promise((resolve) => idleSocket.once('close', resolve))
+    idleSocket.write(preface)
+    await new Promise((resolve) => idleSocket.once('data', resolve))
     const pinged = new Promise((resolve) => session.once('ping', resolve))
     await clock.advance(5000)
     await pinged
     // The ping acknowledgement reaches the server before this call does.
     await call(session, 'Echo', [frame('x')])
     await clock.advance(3000)
-    silent.resume()
+    idleSocket.resume()
     await closed
     expect(server.connectionCount).toBe(1)
     expect((await call(session, 'Echo', [frame('x')])).status).toBe('0')

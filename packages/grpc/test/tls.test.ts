@@ -136,10 +136,10 @@ describe('TLS on the shared port', () => {
     // First with curl's ALPN list, then without ALPN.
     expect((await tlsHandshake(server.port, ['h2', 'http/1.1'])).alpnProtocol).toBe('http/1.1')
     expect((await tlsHandshake(server.port, ['h2'])).alpnProtocol).toBe('h2')
-    const silent = await tlsHandshake(server.port)
-    silent.write('GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n')
+    const httpSocket = await tlsHandshake(server.port)
+    httpSocket.write('GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n')
     const chunks: Buffer[] = []
-    for await (const chunk of silent) chunks.push(chunk)
+    for await (const chunk of httpSocket) chunks.push(chunk)
     expect(Buffer.concat(chunks).toString()).toMatch(/^HTTP\/1.1 200[\s\S]*http1$/)
     const unnamed = await tlsHandshake(server.port)
     const session = connectHttp2(`https://${address}`, { createConnection: () => unnamed })

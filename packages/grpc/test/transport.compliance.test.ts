@@ -17,7 +17,7 @@ describe('stores over gRPC on loopback', () => {
         return {
           connect: (storeId) => network.connect(storeId),
           settle: () => network.settle(),
-          pass: (ms) => network.clock.advance(ms),
+          advance: (ms) => network.clock.advance(ms),
           dispose: () => network.close(),
         }
       },

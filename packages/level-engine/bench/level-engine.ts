@@ -59,7 +59,7 @@ async function withEngine(
   await engine.close()
 }
 
-async function writes(engine: KvEngine): Promise<void> {
+async function benchWrites(engine: KvEngine): Promise<void> {
   for (const callers of [1, 16, 64, 256, 1000]) {
     const total = Math.ceil((callers === 1 ? 4000 : 40_000) * scale)
     await report(`put of 1 KiB, synced, ${callers} callers`, total, () =>
@@ -146,7 +146,7 @@ async function reads(engine: KvEngine, what: string): Promise<void> {
 }
 
 /** Measures the latency of individual flow signal polls, because each one blocks the event loop. */
-async function polls(engine: KvEngine, what: string): Promise<void> {
+async function benchPolls(engine: KvEngine, what: string): Promise<void> {
   const pollCount = Math.ceil(1000 * scale)
   const times: number[] = []
   for (let poll = 0; poll < pollCount; poll++) {
@@ -157,13 +157,13 @@ async function polls(engine: KvEngine, what: string): Promise<void> {
   }
   times.sort((left, right) => left - right)
   const mean = times.reduce((sum, time) => sum + time, 0) / pollCount
-  const [high, most] = [0.99, 1].map((share) => times[Math.floor(share * (pollCount - 1))]!)
-  const summary = [mean, high!, most!].map((time) => time.toFixed(0)).join(', ')
+  const [p99, max] = [0.99, 1].map((quantile) => times[Math.floor(quantile * (pollCount - 1))]!)
+  const summary = [mean, p99!, max!].map((time) => time.toFixed(0)).join(', ')
   console.log(`${`poll of the flow signals, ${what}: mean, p99, max`.padEnd(64)}${summary} us`)
 }
 
 async function flowSignals(engine: KvEngine): Promise<void> {
-  await polls(engine, 'idle')
+  await benchPolls(engine, 'idle')
   let isPolling = true
   const load = async () => {
     for (let batch = 0; isPolling; batch++) {
@@ -174,7 +174,7 @@ async function flowSignals(engine: KvEngine): Promise<void> {
     }
   }
   const writes = load()
-  await polls(engine, 'under load')
+  await benchPolls(engine, 'under load')
   isPolling = false
   await writes
 }
@@ -200,7 +200,7 @@ console.log(
   `${cpus()[0]?.model}, ${cpus().length} CPUs, Node ${process.version}, ${keyCount} keys of ${keyBytes} B, values of ${valueBytes} B`,
 )
 try {
-  await withEngine('writes', {}, writes)
+  await withEngine('writes', {}, benchWrites)
   await withEngine('flow signals', { compression: false }, flowSignals)
   await withEngine('reads', {}, load)
   await withEngine('reads', {}, (engine) => reads(engine, 'inline'))

@@ -2,13 +2,13 @@ import { copyFile, cp, link, mkdir, readdir, readFile, rename, stat, symlink, wr
 import { join, resolve } from 'node:path'
 import { type Checksum, checkArgument, is, type KvEngine } from '@stratakv/core'
 import { ClassicLevel } from 'classic-level'
-import { checkLog, checkTable, type FileFault, markCorruptBlocks } from './file-check.ts'
+import { checkLog, checkTable, type FileCorruption, markCorruptBlocks } from './file-check.ts'
 import { openLevelEngine } from './level-engine.ts'
 import { fromLevelError } from './level-errors.ts'
-import { syncDirectory } from './write-ahead-log.ts'
+import { syncDirectory } from './wal-syncer.ts'
 
 /** A corrupt file, with the first corruption found in it. */
-export interface CorruptFile extends FileFault {
+export interface CorruptFile extends FileCorruption {
   readonly name: string
 }
 
@@ -52,8 +52,8 @@ async function inspect(
   const corrupt: CorruptFile[] = []
   for (const [index, name] of names.entries()) {
     const file = await readFile(join(path, name))
-    const fault = tablePattern.test(name) ? checkTable(checksum, file) : checkLog(checksum, file)
-    if (fault !== undefined) corrupt.push({ name, ...fault })
+    const corruption = tablePattern.test(name) ? checkTable(checksum, file) : checkLog(checksum, file)
+    if (corruption !== undefined) corrupt.push({ name, ...corruption })
     bytesDone += sizes[index]!
     onProgress(bytesDone, bytesTotal)
   }

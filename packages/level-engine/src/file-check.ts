@@ -1,11 +1,11 @@
 import { type Checksum, VarintCursor } from '@stratakv/core'
-import { decompressSnappy, SnappyFault } from './snappy.ts'
+import { decompressSnappy, SnappyDecodeError } from './snappy.ts'
 
 // Verifies the checksums of LevelDB's files without using LevelDB, which modifies and removes files on open. The
 // formats are described in doc/table_format.md and doc/log_format.md of google/leveldb.
 
 /** The first corruption in a file. */
-export interface FileFault {
+export interface FileCorruption {
   /** Offset of the corruption in the file, in bytes. */
   readonly offset: number
   readonly detail: string
@@ -35,13 +35,13 @@ interface BlockHandle {
 }
 
 /** Verifies all blocks of an SST file and returns the first corruption. */
-export function checkTable(checksum: Checksum, file: Uint8Array): FileFault | undefined {
+export function checkTable(checksum: Checksum, file: Uint8Array): FileCorruption | undefined {
   const [first] = walkTable(checksum, file)
   return first === undefined ? undefined : { offset: first.offset, detail: first.message, isTail: false }
 }
 
 /** The compression type that marks a corrupt block. It is not a valid type, so LevelDB skips the block. */
-const unusableCodec = 0x7f
+const corruptBlockCodec = 0x7f
 
 /**
  * Returns a copy of the SST file with corrupt blocks marked so that LevelDB skips them. LevelDB would not detect them,
@@ -53,40 +53,40 @@ export function markCorruptBlocks(checksum: Checksum, file: Uint8Array): Uint8Ar
   if (blocks.length === 0 || blocks.includes(undefined)) return undefined
   // Not `slice`, which returns a view if the file is a Buffer.
   const marked = new Uint8Array(file)
-  for (const { offset, size } of blocks as BlockHandle[]) marked[offset + size] = unusableCodec
+  for (const { offset, size } of blocks as BlockHandle[]) marked[offset + size] = corruptBlockCodec
   return marked
 }
 
-function walkTable(checksum: Checksum, file: Uint8Array): BlockFault[] {
+function walkTable(checksum: Checksum, file: Uint8Array): BlockCorruptionError[] {
   if (file.length < footerBytes)
-    return [new BlockFault(0, `file of ${file.length} bytes is too short for an SST footer`)]
+    return [new BlockCorruptionError(0, `file of ${file.length} bytes is too short for an SST footer`)]
   const footerStart = file.length - footerBytes
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   const magic = [view.getUint32(file.length - 8, true), view.getUint32(file.length - 4, true)]
   if (magic[0] !== tableMagic[0] || magic[1] !== tableMagic[1]) {
-    return [new BlockFault(file.length - 8, 'bad SST magic number')]
+    return [new BlockCorruptionError(file.length - 8, 'bad SST magic number')]
   }
-  const faults: BlockFault[] = []
-  const guarded = (run: () => void) => {
+  const errors: BlockCorruptionError[] = []
+  const collectErrors = (run: () => void) => {
     try {
       run()
     } catch (error) {
-      if (!(error instanceof BlockFault)) throw error
-      faults.push(error)
+      if (!(error instanceof BlockCorruptionError)) throw error
+      errors.push(error)
     }
   }
-  guarded(() => {
+  collectErrors(() => {
     const footer = new Cursor(file.subarray(footerStart, file.length - 8), footerStart)
     for (const root of [footer.handle(), footer.handle()]) {
-      for (const handle of handlesIn(readBlock(checksum, file, root), root)) {
-        guarded(() => void readBlock(checksum, file, handle, { isData: true }))
+      for (const handle of parseBlockHandles(readBlock(checksum, file, root), root)) {
+        collectErrors(() => void readBlock(checksum, file, handle, { isData: true }))
       }
     }
   })
-  return faults
+  return errors
 }
 
-class BlockFault extends Error {
+class BlockCorruptionError extends Error {
   readonly offset: number
   /**
    * The corrupt block, if LevelDB can skip it. Undefined if the corruption is in the index, which makes the file
@@ -100,7 +100,7 @@ class BlockFault extends Error {
   }
 }
 
-/** @throws BlockFault */
+/** @throws BlockCorruptionError */
 function readBlock(
   checksum: Checksum,
   file: Uint8Array,
@@ -108,31 +108,31 @@ function readBlock(
   { isData }: { readonly isData: boolean } = { isData: false },
 ): Uint8Array {
   const { offset, size } = handle
-  const fault = (detail: string) => new BlockFault(offset, detail, isData ? handle : undefined)
+  const corruption = (detail: string) => new BlockCorruptionError(offset, detail, isData ? handle : undefined)
   const end = offset + size
-  if (end + trailerBytes > file.length) throw new BlockFault(offset, 'block handle points outside the file')
+  if (end + trailerBytes > file.length) throw new BlockCorruptionError(offset, 'block handle points outside the file')
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   if (unmask(view.getUint32(end + 1, true)) !== checksum.crc32c(file.subarray(offset, end + 1))) {
-    throw fault('block checksum mismatch')
+    throw corruption('block checksum mismatch')
   }
   const stored = file.subarray(offset, end)
   const codec = file[end]
   if (codec === codecNone) return stored
-  if (codec !== codecSnappy) throw fault(`unknown block compression type ${codec}`)
+  if (codec !== codecSnappy) throw corruption(`unknown block compression type ${codec}`)
   try {
     return decompressSnappy(stored, maxBlockBytes)
   } catch (error) {
-    if (!(error instanceof SnappyFault)) throw error
-    throw fault(`failed to decompress block: ${error.message}`)
+    if (!(error instanceof SnappyDecodeError)) throw error
+    throw corruption(`failed to decompress block: ${error.message}`)
   }
 }
 
-/** Returns the block handles in an index or metaindex block. @throws BlockFault */
-function handlesIn(block: Uint8Array, { offset }: BlockHandle): BlockHandle[] {
-  if (block.length < 4) throw new BlockFault(offset, 'index block is too short')
+/** Returns the block handles in an index or metaindex block. @throws BlockCorruptionError */
+function parseBlockHandles(block: Uint8Array, { offset }: BlockHandle): BlockHandle[] {
+  if (block.length < 4) throw new BlockCorruptionError(offset, 'index block is too short')
   const view = new DataView(block.buffer, block.byteOffset, block.byteLength)
   const restartsStart = block.length - 4 - 4 * view.getUint32(block.length - 4, true)
-  if (restartsStart < 0) throw new BlockFault(offset, 'index block has too many restarts')
+  if (restartsStart < 0) throw new BlockCorruptionError(offset, 'index block has too many restarts')
   const cursor = new Cursor(block.subarray(0, restartsStart), offset)
   const handles: BlockHandle[] = []
   while (!cursor.isAtEnd) {
@@ -148,17 +148,17 @@ function handlesIn(block: Uint8Array, { offset }: BlockHandle): BlockHandle[] {
 }
 
 /** Checks the records of a WAL or MANIFEST file, which have the same format, and returns the first corruption. */
-export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | undefined {
-  const fault = (offset: number, detail: string): FileFault => ({
+export function checkLog(checksum: Checksum, file: Uint8Array): FileCorruption | undefined {
+  const corruption = (offset: number, detail: string): FileCorruption => ({
     offset,
     detail,
     isTail: !hasValidRecord(checksum, file, nextBlock(offset)),
   })
   let at = 0
   while (at < file.length) {
-    const left = logBlockBytes - (at % logBlockBytes)
-    if (left < logHeaderBytes) {
-      at += left
+    const remainingBytes = logBlockBytes - (at % logBlockBytes)
+    if (remainingBytes < logHeaderBytes) {
+      at += remainingBytes
       continue
     }
     // A record truncated by the end of the file is not corruption: a crash can leave one, and LevelDB ignores it too.
@@ -168,14 +168,17 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
     const type = view.getUint8(6)
     // Preallocated space.
     if (type === 0 && length === 0) {
-      at += left
+      at += remainingBytes
       continue
     }
-    if (length > left - logHeaderBytes) return fault(at, 'record extends past the end of its block')
+    if (length > remainingBytes - logHeaderBytes) return corruption(at, 'record extends past the end of its block')
     if (at + logHeaderBytes + length > file.length) return undefined
-    if (type > maxLogType) return fault(at, `unknown record type ${type}`)
+    if (type > maxLogType) return corruption(at, `unknown record type ${type}`)
     if (unmask(view.getUint32(0, true)) !== checksum.crc32c(file.subarray(at + 6, at + logHeaderBytes + length))) {
-      return { ...fault(at, 'record checksum mismatch'), isTail: !isFollowed(checksum, file, at, length) }
+      return {
+        ...corruption(at, 'record checksum mismatch'),
+        isTail: !isFollowedByValidRecord(checksum, file, at, length),
+      }
     }
     at += logHeaderBytes + length
   }
@@ -186,7 +189,7 @@ export function checkLog(checksum: Checksum, file: Uint8Array): FileFault | unde
  * Whether a valid record follows the record at `at`, either directly (assuming that `length` is correct) or in a later
  * block.
  */
-function isFollowed(checksum: Checksum, file: Uint8Array, at: number, length: number): boolean {
+function isFollowedByValidRecord(checksum: Checksum, file: Uint8Array, at: number, length: number): boolean {
   return isValidRecordAt(checksum, file, at + logHeaderBytes + length) || hasValidRecord(checksum, file, nextBlock(at))
 }
 
@@ -218,7 +221,7 @@ function unmask(masked: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0
 }
 
-/** Reads numbers from a block. @throws BlockFault with the block's offset in the file */
+/** Reads numbers from a block. @throws BlockCorruptionError with the block's offset in the file */
 export class Cursor extends VarintCursor {
   readonly #offset: number
 
@@ -235,7 +238,7 @@ export class Cursor extends VarintCursor {
   varint(): number {
     const value = this.next()
     if (value >= 0) return value
-    throw new BlockFault(this.#offset, 'truncated index entry')
+    throw new BlockCorruptionError(this.#offset, 'truncated index entry')
   }
 
   handle(): BlockHandle {
@@ -244,7 +247,7 @@ export class Cursor extends VarintCursor {
 
   skip(byteCount: number): void {
     if (byteCount < 0 || this.at + byteCount > this.end) {
-      throw new BlockFault(this.#offset, 'truncated index entry')
+      throw new BlockCorruptionError(this.#offset, 'truncated index entry')
     }
     this.at += byteCount
   }

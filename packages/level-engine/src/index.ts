@@ -11,6 +11,6 @@ export {
   openLevelCopy,
   repairLevelDatabase,
 } from './database-inspection.ts'
-export type { FileFault } from './file-check.ts'
+export type { FileCorruption } from './file-check.ts'
 export { openLevelEngine } from './level-engine.ts'
 export type { LevelEngineOptions, ReadMode } from './level-engine-options.ts'

@@ -5,7 +5,12 @@ import { type ColumnFamily, compareBytes } from '@stratakv/core'
  * FORMAT.md). They are ASCII letters, so that a key's column family is easy to see in a dump. Keys with the prefix `00`
  * hold the engine's own metadata.
  */
-const columnFamilyBytes: Readonly<Record<ColumnFamily, number>> = { default: 0x64, lock: 0x6c, raft: 0x72, write: 0x77 }
+const columnFamilyPrefixes: Readonly<Record<ColumnFamily, number>> = {
+  default: 0x64,
+  lock: 0x6c,
+  raft: 0x72,
+  write: 0x77,
+}
 
 /** Key of the record that stores the format version. */
 export const formatVersionKey: Uint8Array = Uint8Array.of(0x00, 0x01)
@@ -14,9 +19,9 @@ export const formatVersionKey: Uint8Array = Uint8Array.of(0x00, 0x01)
 export const formatVersion = 1
 
 /** The key under which LevelDB stores `key` of `cf`, in a new array. */
-export function diskKey(cf: ColumnFamily, key: Uint8Array): Uint8Array {
+export function toDiskKey(cf: ColumnFamily, key: Uint8Array): Uint8Array {
   const encoded = new Uint8Array(key.length + 1)
-  encoded[0] = columnFamilyBytes[cf]
+  encoded[0] = columnFamilyPrefixes[cf]
   encoded.set(key, 1)
   return encoded
 }
@@ -25,18 +30,18 @@ export function diskKey(cf: ColumnFamily, key: Uint8Array): Uint8Array {
  * The inverse of {@link toDiskKey}. Returns a view as a plain `Uint8Array`, which is three times as fast to create as a
  * `Buffer.subarray`.
  */
-export function keyOfDiskKey(encoded: Uint8Array): Uint8Array {
+export function fromDiskKey(encoded: Uint8Array): Uint8Array {
   return new Uint8Array(encoded.buffer, encoded.byteOffset + 1, encoded.length - 1)
 }
 
 /** The inclusive start of a range, as a disk key. An empty or omitted `start` means the start of `cf`. */
-export function diskStart(cf: ColumnFamily, start?: Uint8Array): Uint8Array {
-  return start === undefined ? Uint8Array.of(columnFamilyBytes[cf]) : diskKey(cf, start)
+export function toDiskLowerBound(cf: ColumnFamily, start?: Uint8Array): Uint8Array {
+  return start === undefined ? Uint8Array.of(columnFamilyPrefixes[cf]) : toDiskKey(cf, start)
 }
 
 /** The exclusive end of a range, as a disk key. An empty or omitted `end` means the end of `cf`. */
-export function diskEnd(cf: ColumnFamily, end?: Uint8Array): Uint8Array {
-  return end === undefined || end.length === 0 ? Uint8Array.of(columnFamilyBytes[cf] + 1) : diskKey(cf, end)
+export function toDiskUpperBound(cf: ColumnFamily, end?: Uint8Array): Uint8Array {
+  return end === undefined || end.length === 0 ? Uint8Array.of(columnFamilyPrefixes[cf] + 1) : toDiskKey(cf, end)
 }
 
 /** The smallest key greater than `key`. */
@@ -46,6 +51,6 @@ export function keyAfter(key: Uint8Array): Uint8Array {
   return next
 }
 
-export function laterKey(left: Uint8Array, right: Uint8Array): Uint8Array {
+export function maxKey(left: Uint8Array, right: Uint8Array): Uint8Array {
   return compareBytes(left, right) >= 0 ? left : right
 }

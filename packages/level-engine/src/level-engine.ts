@@ -16,14 +16,14 @@ import {
   keyChangeCheck,
   type MaybePromise,
 } from '@stratakv/core'
-import { diskEnd, diskKey, diskStart } from './key-space.ts'
+import { toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
 import { type LevelEngineOptions, levelEngineOptionsCheck, type ReadMode } from './level-engine-options.ts'
 import { fromLevelError } from './level-errors.ts'
 import type { LevelFlowSignals } from './level-flow-signals.ts'
 import { LevelIterator } from './level-iterator.ts'
 import { type LevelSnapshot, LevelVersion } from './level-version.ts'
 import { type OpenedDatabase, openDatabase } from './open-database.ts'
-import type { WriteAheadLog } from './write-ahead-log.ts'
+import type { WalSyncer } from './wal-syncer.ts'
 import { type LevelDatabase, WriteQueue } from './write-queue.ts'
 
 const batchCheck = is.arrayOf(keyChangeCheck)
@@ -35,8 +35,8 @@ const batchCheck = is.arrayOf(keyChangeCheck)
  */
 export async function openLevelEngine(options: LevelEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, levelEngineOptionsCheck)
-  const { db, log, flowSignals } = await openDatabase(options)
-  return new LevelEngine({ db, log, flowSignals }, options.path, options.reads ?? 'inline')
+  const { db, walSyncer, flowSignals } = await openDatabase(options)
+  return new LevelEngine({ db, walSyncer, flowSignals }, options.path, options.reads ?? 'inline')
 }
 
 /** The engine or a snapshot. Closing it closes its iterators. */
@@ -52,7 +52,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   readonly path: string
   readonly reads: ReadMode
   readonly flowSignals: LevelFlowSignals
-  readonly #log: WriteAheadLog
+  readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
   /** The database version (a lazy snapshot) that new readers share. Created on demand, and reset by every write. */
   #current: LevelVersion | undefined
@@ -60,15 +60,15 @@ class LevelEngine implements KvEngine, IteratorOwner {
   #isWriting = false
   #closing: Promise<void> | undefined
 
-  constructor({ db, log, flowSignals }: OpenedDatabase, path: string, reads: ReadMode) {
+  constructor({ db, walSyncer, flowSignals }: OpenedDatabase, path: string, reads: ReadMode) {
     this.db = db
     this.path = path
     this.reads = reads
     this.flowSignals = flowSignals
-    this.#log = log
+    this.#walSyncer = walSyncer
     this.#queue = new WriteQueue({
       db,
-      log,
+      walSyncer,
       path,
       beforeChange: () => this.#beforeChange(),
       afterChange: () => this.#afterChange(),
@@ -79,7 +79,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
     this.#checkOpen()
-    const encoded = diskKey(cf, key)
+    const encoded = toDiskKey(cf, key)
     if (!this.#isWriting) return read(this, encoded)
     // During a write, a read without a snapshot may already see the new data while a snapshot read does not. All
     // readers therefore share one version. Otherwise a caller could see a write with one kind of read and then miss it
@@ -109,7 +109,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => {
+    return this.#runIfOpen(() => {
       checkArgument('batch', batch, batchCheck)
       checkArgument('options', options, engineWriteOptionsCheck)
       return this.#queue.write(batch, options)
@@ -117,7 +117,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   syncWal(): Promise<void> {
-    return this.#whileOpen(() => this.#queue.write([], { sync: true }))
+    return this.#runIfOpen(() => this.#queue.write([], { sync: true }))
   }
 
   snapshot(): EngineSnapshot {
@@ -128,7 +128,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => {
+    return this.#runIfOpen(() => {
       checkArgument('cf', cf, is.columnFamily)
       checkBytes('start', start)
       checkBytes('end', end)
@@ -143,7 +143,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkBytes('end', end)
     this.#checkOpen()
     try {
-      await this.db.compactRange(diskStart(cf, start), diskEnd(cf, end))
+      await this.db.compactRange(toDiskLowerBound(cf, start), toDiskUpperBound(cf, end))
     } catch (thrown) {
       this.#checkOpen()
       throw fromLevelError(this.path, 'compact', thrown)
@@ -155,7 +155,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkBytes('start', start)
     checkBytes('end', end)
     this.#checkOpen()
-    const [first, last] = [diskStart(cf, start), diskEnd(cf, end)]
+    const [first, last] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
     if (compareBytes(first, last) >= 0) return 0
     return this.db.approximateSize(first, last)
   }
@@ -170,7 +170,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     if (this.#current === undefined) {
       this.#current = new LevelVersion(this.db)
       // While LevelDB writes, the data may change between two reads, so the version needs a real snapshot immediately.
-      if (this.#isWriting) this.#current.receiveSnapshot()
+      if (this.#isWriting) this.#current.takeSnapshot()
     }
     this.#current.acquire()
     return this.#current
@@ -196,7 +196,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   /** Calls `run` unless the engine is closed. Synchronous exceptions become rejections. */
-  #whileOpen(run: () => Promise<void>): Promise<void> {
+  #runIfOpen(run: () => Promise<void>): Promise<void> {
     try {
       this.#checkOpen()
       return run()
@@ -210,7 +210,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     for (const snapshot of [...this.snapshots]) snapshot.release()
     await this.#queue.drain()
     this.#dropVersion()
-    await this.#log.close()
+    await this.#walSyncer.close()
     await this.flowSignals.close()
     await this.db.close()
   }
@@ -229,19 +229,19 @@ class LevelEngineSnapshot implements EngineSnapshot, IteratorOwner {
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
-    return read(this.#engine, diskKey(cf, key), this.#open())
+    return read(this.#engine, toDiskKey(cf, key), this.#checkedVersion())
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
-    return readMany(this.#engine, this.#open(), cf, keys, () => {})
+    return readMany(this.#engine, this.#checkedVersion(), cf, keys, () => {})
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
-    const version = this.#open()
+    const version = this.#checkedVersion()
     version.acquire()
     return createIterator(this.#engine, this, version, cf, options)
   }
@@ -254,23 +254,23 @@ class LevelEngineSnapshot implements EngineSnapshot, IteratorOwner {
     this.#engine.snapshots.delete(this)
   }
 
-  #open(): LevelVersion {
+  #checkedVersion(): LevelVersion {
     if (this.#version === undefined) throw new ClosedError('engine snapshot')
     return this.#version
   }
 }
 
 /** The members of the engine that a read needs. */
-type Source = Pick<LevelEngine, 'db' | 'path' | 'reads'>
+type ReadContext = Pick<LevelEngine, 'db' | 'path' | 'reads'>
 
 /**
  * Reads a value. The caller may release `version` immediately, because LevelDB keeps the snapshot of a running read.
  */
-function read(source: Source, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
+function read(source: ReadContext, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
   return source.reads === 'inline' ? readInline(source, encoded, version) : readThreaded(source, encoded, version)
 }
 
-function readInline(source: Source, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
+function readInline(source: ReadContext, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
   const snapshot = version?.snapshot
   try {
     // abstract-level is faster without an options object.
@@ -285,7 +285,7 @@ function readInline(source: Source, encoded: Uint8Array, version?: LevelVersion)
  * write.
  */
 async function readThreaded(
-  source: Source,
+  source: ReadContext,
   encoded: Uint8Array,
   version?: LevelVersion,
 ): Promise<Uint8Array | undefined> {
@@ -298,7 +298,7 @@ async function readThreaded(
 
 /** Reads several values. `done` is called when the version is no longer needed. */
 function readMany(
-  source: Source,
+  source: ReadContext,
   version: LevelVersion,
   cf: ColumnFamily,
   keys: readonly Uint8Array[],
@@ -306,19 +306,19 @@ function readMany(
 ): MaybePromise<(Uint8Array | undefined)[]> {
   if (source.reads === 'threaded') return readManyThreaded(source, version, cf, keys).finally(done)
   try {
-    return keys.map((key) => readInline(source, diskKey(cf, key), version))
+    return keys.map((key) => readInline(source, toDiskKey(cf, key), version))
   } finally {
     done()
   }
 }
 
 async function readManyThreaded(
-  source: Source,
+  source: ReadContext,
   version: LevelVersion,
   cf: ColumnFamily,
   keys: readonly Uint8Array[],
 ): Promise<(Uint8Array | undefined)[]> {
-  const encoded = keys.map((key) => diskKey(cf, key))
+  const encoded = keys.map((key) => toDiskKey(cf, key))
   try {
     return await source.db.getMany(encoded, readOptions(version.snapshot))
   } catch (thrown) {
@@ -339,7 +339,7 @@ function readOptions(snapshot: LevelSnapshot | undefined): ViewOptions {
 }
 
 function createIterator(
-  source: Source,
+  source: ReadContext,
   owner: IteratorOwner,
   version: LevelVersion,
   cf: ColumnFamily,

@@ -14,10 +14,10 @@ interface LevelError extends Error {
  */
 export function fromLevelError(path: string, operation: string, thrown: unknown): StrataError {
   if (thrown instanceof StrataError) return thrown
-  const error = innermost(thrown)
+  const error = rootCause(thrown)
   switch (error.code) {
     case 'LEVEL_CORRUPTION':
-      return corruptionOf(path, error)
+      return toCorruptionError(path, error)
     case 'LEVEL_LOCKED':
       return new FileLockedError(path, undefined, { cause: thrown })
     default:
@@ -29,23 +29,23 @@ export function fromLevelError(path: string, operation: string, thrown: unknown)
 }
 
 /** Creates an EngineCorruptionError whose message includes recovery steps. */
-export function corruption(path: string, detail: string, cause?: unknown): EngineCorruptionError {
+export function createCorruptionError(path: string, detail: string, cause?: unknown): EngineCorruptionError {
   const advice =
     'stop the node, back up the directory, and restart the store empty so that its regions are restored from their ' +
     'other replicas; without replicas, restore a backup, or run `stratakv doctor --repair` to salvage the readable data'
   return new EngineCorruptionError(path, `${detail}; ${advice}`, cause === undefined ? undefined : { cause })
 }
 
-function innermost(thrown: unknown): LevelError {
+function rootCause(thrown: unknown): LevelError {
   let error = thrown instanceof Error ? (thrown as LevelError) : new Error(String(thrown))
   while (error.cause instanceof Error) error = error.cause
   return error
 }
 
-function corruptionOf(path: string, error: LevelError): EngineCorruptionError {
+function toCorruptionError(path: string, error: LevelError): EngineCorruptionError {
   // Some LevelDB messages name the corrupt file. The name is only displayed; no logic depends on it.
   const file = /(?:MANIFEST-|CURRENT)\d*|\d+\.(?:ldb|sst|log)/.exec(error.message)?.[0]
-  return corruption(file === undefined ? path : `${path}/${file}`, error.message, error)
+  return createCorruptionError(file === undefined ? path : `${path}/${file}`, error.message, error)
 }
 
 /**

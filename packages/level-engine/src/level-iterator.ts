@@ -11,7 +11,7 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import type { Iterator } from 'classic-level'
-import { diskEnd, diskKey, diskStart, keyAfter, keyOfDiskKey, laterKey } from './key-space.ts'
+import { fromDiskKey, keyAfter, maxKey, toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
 import { fromLevelError } from './level-errors.ts'
 import type { LevelVersion } from './level-version.ts'
 import type { LevelDatabase } from './write-queue.ts'
@@ -87,8 +87,8 @@ export class LevelIterator implements EngineIterator {
     this.#cf = cf
     this.#options = options
     this.#firstReadCount = this.#expectedCount
-    this.#start = diskStart(cf, options.lowerBound)
-    this.#end = diskEnd(cf, options.upperBound)
+    this.#start = toDiskLowerBound(cf, options.lowerBound)
+    this.#end = toDiskUpperBound(cf, options.upperBound)
   }
 
   get valid(): boolean {
@@ -96,7 +96,7 @@ export class LevelIterator implements EngineIterator {
   }
 
   get key(): Uint8Array {
-    return keyOfDiskKey(this.#current()[0])
+    return fromDiskKey(this.#current()[0])
   }
 
   get value(): Uint8Array {
@@ -107,14 +107,14 @@ export class LevelIterator implements EngineIterator {
   seek(key: Uint8Array): MaybePromise<boolean> {
     checkBytes('key', key)
     this.#checkOpen()
-    const target = laterKey(diskKey(this.#cf, key), this.#start)
+    const target = maxKey(toDiskKey(this.#cf, key), this.#start)
     return this.#seekWithin(target) || this.#seekForward(target)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
     checkBytes('key', key)
     this.#checkOpen()
-    const target = diskKey(this.#cf, key)
+    const target = toDiskKey(this.#cf, key)
     if (compareBytes(target, this.#end) >= 0) return this.#seekBackward(this.#end, false)
     return this.#seekBackward(target, true)
   }
@@ -199,14 +199,14 @@ export class LevelIterator implements EngineIterator {
   #seekForward(target: Uint8Array): MaybePromise<boolean> {
     this.#restart('forward')
     if (compareBytes(target, this.#end) >= 0) return false
-    const reusable = this.#reusable(this.#forward)
+    const reusable = this.#iteratorIfReusable(this.#forward)
     if (reusable !== undefined && compareBytes(target, this.#forwardFrom) >= 0) {
       reusable.seek(target)
       return this.#read(reusable)
     }
     void this.#forward?.close()
     // The range begins at the target, so that the first read, which runs on another thread, also does the seek.
-    this.#forward = this.#native({ gte: target, lt: this.#end })
+    this.#forward = this.#createNativeIterator({ gte: target, lt: this.#end })
     this.#forwardFrom = target
     return this.#read(this.#forward)
   }
@@ -215,13 +215,13 @@ export class LevelIterator implements EngineIterator {
   #seekBackward(target: Uint8Array, inclusive: boolean): MaybePromise<boolean> {
     this.#restart('backward')
     if (compareBytes(target, this.#start) < 0) return false
-    const reusable = this.#reusable(this.#backward)
+    const reusable = this.#iteratorIfReusable(this.#backward)
     if (reusable !== undefined && compareBytes(target, this.#backwardFrom) < 0) {
       reusable.seek(target)
       return this.#read(reusable, inclusive ? undefined : target)
     }
     void this.#backward?.close()
-    this.#backward = this.#native({
+    this.#backward = this.#createNativeIterator({
       reverse: true,
       gte: this.#start,
       ...(inclusive ? { lte: target } : { lt: target }),
@@ -234,7 +234,7 @@ export class LevelIterator implements EngineIterator {
    * Returns the LevelDB iterator if it may be reused for another seek. Reuse avoids creating an iterator, but the seek
    * then blocks the event loop, so it is allowed only in `inline` mode.
    */
-  #reusable(native: NativeIterator | undefined): NativeIterator | undefined {
+  #iteratorIfReusable(native: NativeIterator | undefined): NativeIterator | undefined {
     return this.#deps.reads === 'inline' ? native : undefined
   }
 
@@ -251,7 +251,7 @@ export class LevelIterator implements EngineIterator {
     this.#readCount = 0
   }
 
-  #native(range: object): NativeIterator {
+  #createNativeIterator(range: object): NativeIterator {
     const snapshot = this.#deps.version.snapshot
     return this.#deps.db.iterator<Uint8Array, Uint8Array>({
       ...range,

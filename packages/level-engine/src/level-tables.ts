@@ -3,10 +3,10 @@ import { Cursor, logBlockBytes, logHeaderBytes } from './file-check.ts'
 import { type LevelSize, levelCount } from './level-sizes.ts'
 
 /** Record fragment types. An unfragmented record has the type `full`. */
-const partType = { full: 1, last: 4 } as const
+const recordType = { full: 1, last: 4 } as const
 
 /** Field tags of a MANIFEST record; see LevelDB's db/version_edit.cc. */
-const field = {
+const fieldTag = {
   comparator: 1,
   logNumber: 2,
   nextFileNumber: 3,
@@ -37,7 +37,7 @@ export class LevelTables {
    */
   apply(bytes: Uint8Array, offset: number): number {
     let end = 0
-    let parts: Uint8Array[] = []
+    let fragments: Uint8Array[] = []
     for (let at = 0; ; ) {
       const left = logBlockBytes - ((offset + at) % logBlockBytes)
       if (left < logHeaderBytes) at += left
@@ -45,11 +45,11 @@ export class LevelTables {
       const next = at + logHeaderBytes + bytes[at + 4]! + 256 * bytes[at + 5]!
       if (next > bytes.length) break
       const type = bytes[at + 6]!
-      parts.push(bytes.subarray(at + logHeaderBytes, next))
+      fragments.push(bytes.subarray(at + logHeaderBytes, next))
       at = next
-      if (type !== partType.full && type !== partType.last) continue
-      this.#applyRecord(new Cursor(concatBytes(...parts), offset + end))
-      parts = []
+      if (type !== recordType.full && type !== recordType.last) continue
+      this.#applyRecord(new Cursor(concatBytes(...fragments), offset + end))
+      fragments = []
       end = at
     }
     return offset + end
@@ -57,32 +57,32 @@ export class LevelTables {
 
   #applyRecord(record: Cursor): void {
     while (!record.isAtEnd) {
-      const number = record.varint()
-      switch (number) {
-        case field.comparator:
+      const tag = record.varint()
+      switch (tag) {
+        case fieldTag.comparator:
           record.skip(record.varint())
           break
-        case field.logNumber:
-        case field.nextFileNumber:
-        case field.lastSequence:
-        case field.previousLogNumber:
+        case fieldTag.logNumber:
+        case fieldTag.nextFileNumber:
+        case fieldTag.lastSequence:
+        case fieldTag.previousLogNumber:
           record.varint()
           break
-        case field.compactPointer:
+        case fieldTag.compactPointer:
           record.varint()
           record.skip(record.varint())
           break
-        case field.deletedTable:
+        case fieldTag.deletedTable:
           this.#setBytes(record.varint(), record.varint(), 0)
           break
-        case field.newTable:
+        case fieldTag.newTable:
           this.#setBytes(record.varint(), record.varint(), record.varint())
           // Skip the smallest and the largest key.
           record.skip(record.varint())
           record.skip(record.varint())
           break
         default:
-          throw new Error(`unknown MANIFEST field tag ${number}`)
+          throw new Error(`unknown MANIFEST field tag ${tag}`)
       }
     }
   }

@@ -29,7 +29,7 @@ export class LevelVersion {
   }
 
   /** Takes the LevelDB snapshot immediately. Needed if the version is created during a write. */
-  receiveSnapshot(): void {
+  takeSnapshot(): void {
     this.#snapshot ??= this.#db.snapshot()
   }
 
@@ -38,7 +38,7 @@ export class LevelVersion {
    * and the version must not be used again.
    */
   pin(): boolean {
-    if (this.#refCount > 0) this.receiveSnapshot()
+    if (this.#refCount > 0) this.takeSnapshot()
     return this.#refCount > 0
   }
 

@@ -4,9 +4,9 @@ import { MiB } from '@stratakv/core'
 import { ClassicLevel } from 'classic-level'
 import { formatVersion, formatVersionKey } from './key-space.ts'
 import type { LevelEngineOptions } from './level-engine-options.ts'
-import { corruption, fromLevelError } from './level-errors.ts'
+import { createCorruptionError, fromLevelError } from './level-errors.ts'
 import { LevelFlowSignals } from './level-flow-signals.ts'
-import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
+import { syncDirectory, WalSyncer } from './wal-syncer.ts'
 import type { LevelDatabase } from './write-queue.ts'
 
 /**
@@ -18,7 +18,7 @@ const tableFileBytes = MiB(8)
 /** An open database with its WAL syncer and flow control signals. */
 export interface OpenedDatabase {
   readonly db: LevelDatabase
-  readonly log: WriteAheadLog
+  readonly walSyncer: WalSyncer
   readonly flowSignals: LevelFlowSignals
 }
 
@@ -42,7 +42,7 @@ export async function openDatabase(options: LevelEngineOptions): Promise<OpenedD
   }
   try {
     await checkFormat(db, path)
-    return { db, log: await WriteAheadLog.watch(path), flowSignals: await LevelFlowSignals.watch(path) }
+    return { db, walSyncer: await WalSyncer.watch(path), flowSignals: await LevelFlowSignals.watch(path) }
   } catch (thrown) {
     await db.close()
     throw fromLevelError(path, 'open', thrown)
@@ -79,18 +79,19 @@ async function checkManifest(path: string): Promise<void> {
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code !== 'ENOENT') throw fromLevelError(path, 'open', thrown)
     const orphan = (await readdir(path)).find((name) => /^\d+\.(?:ldb|sst|log)$/.test(name))
-    if (orphan !== undefined) throw corruption(join(path, 'CURRENT'), `file is missing, but ${orphan} exists`, thrown)
+    if (orphan !== undefined)
+      throw createCorruptionError(join(path, 'CURRENT'), `file is missing, but ${orphan} exists`, thrown)
     return
   }
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1]
   if (name === undefined)
-    throw corruption(
+    throw createCorruptionError(
       join(path, 'CURRENT'),
       `file contains ${JSON.stringify(current.slice(0, 40))} instead of a MANIFEST name`,
     )
   const manifest = join(path, name)
   await access(manifest).catch((cause: unknown) => {
-    throw corruption(manifest, 'CURRENT refers to it, but it is missing', cause)
+    throw createCorruptionError(manifest, 'CURRENT refers to it, but it is missing', cause)
   })
 }
 
@@ -98,9 +99,13 @@ async function checkFormat(db: LevelDatabase, path: string): Promise<void> {
   const written = await db.get(formatVersionKey)
   if (written === undefined) {
     const [entry] = await db.iterator({ limit: 1 }).all()
-    if (entry !== undefined) throw corruption(path, 'it is a LevelDB database, but was not created by this engine')
+    if (entry !== undefined)
+      throw createCorruptionError(path, 'it is a LevelDB database, but was not created by this engine')
     await db.put(formatVersionKey, Uint8Array.of(formatVersion), { sync: true })
   } else if (written.length !== 1 || written[0] !== formatVersion) {
-    throw corruption(path, `its format is version ${written.join(' ')}, but this engine supports only ${formatVersion}`)
+    throw createCorruptionError(
+      path,
+      `its format is version ${written.join(' ')}, but this engine supports only ${formatVersion}`,
+    )
   }
 }

@@ -8,9 +8,9 @@ import {
   type StrataError,
 } from '@stratakv/core'
 import type { ClassicLevel } from 'classic-level'
-import { diskEnd, diskKey, diskStart } from './key-space.ts'
+import { toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
 import { fromLevelError } from './level-errors.ts'
-import type { WriteAheadLog } from './write-ahead-log.ts'
+import type { WalSyncer } from './wal-syncer.ts'
 
 export type LevelDatabase = ClassicLevel<Uint8Array, Uint8Array>
 
@@ -25,7 +25,7 @@ const maxGroupBytes = MiB(1)
 
 export interface WriteQueueDeps {
   readonly db: LevelDatabase
-  readonly log: WriteAheadLog
+  readonly walSyncer: WalSyncer
   readonly path: string
   /** Called immediately before a change that readers without a snapshot could see. */
   beforeChange(): void
@@ -67,7 +67,7 @@ export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #waiting: (Group | RangeDeletion)[] = []
   /** The last group in `#waiting`, if it can accept more batches. */
-  #open: Group | undefined
+  #currentGroup: Group | undefined
   #running: Promise<void> | undefined
   /** True if there are writes that have not been synced yet. */
   #unsynced = false
@@ -82,7 +82,7 @@ export class WriteQueue {
     for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     const group = this.#openGroup()
     for (const change of batch) {
-      const key = diskKey(change.cf, change.key)
+      const key = toDiskKey(change.cf, change.key)
       group.bytes += key.length
       if (change.type === 'put') {
         group.batch.put(key, change.value)
@@ -92,21 +92,21 @@ export class WriteQueue {
       }
     }
     group.sync ||= options.sync
-    return this.#await(group)
+    return this.#waitFor(group)
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    this.#open = undefined
+    this.#currentGroup = undefined
     const deletion: RangeDeletion = {
       kind: 'range deletion',
       cf,
-      start: diskStart(cf, start),
-      end: diskEnd(cf, end),
+      start: toDiskLowerBound(cf, start),
+      end: toDiskUpperBound(cf, end),
       sync: options.sync,
       waiters: [],
     }
     this.#waiting.push(deletion)
-    return this.#await(deletion)
+    return this.#waitFor(deletion)
   }
 
   /** Resolves when no write is queued or in flight. */
@@ -115,15 +115,20 @@ export class WriteQueue {
   }
 
   #openGroup(): Group {
-    const open = this.#open
-    if (open !== undefined && open.batch.length < maxGroupChangeCount && open.bytes < maxGroupBytes) return open
+    const currentGroup = this.#currentGroup
+    if (
+      currentGroup !== undefined &&
+      currentGroup.batch.length < maxGroupChangeCount &&
+      currentGroup.bytes < maxGroupBytes
+    )
+      return currentGroup
     const group: Group = { kind: 'group', batch: this.#deps.db.batch(), waiters: [], bytes: 0, sync: false }
-    this.#open = group
+    this.#currentGroup = group
     this.#waiting.push(group)
     return group
   }
 
-  #await(item: Group | RangeDeletion): Promise<void> {
+  #waitFor(item: Group | RangeDeletion): Promise<void> {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
@@ -134,7 +139,7 @@ export class WriteQueue {
 
   async #run(): Promise<void> {
     for (let item = this.#waiting.shift(); item !== undefined; item = this.#waiting.shift()) {
-      if (item === this.#open) this.#open = undefined
+      if (item === this.#currentGroup) this.#currentGroup = undefined
       try {
         if (this.#poison !== undefined) {
           if (item.kind === 'group') await item.batch.close()
@@ -153,8 +158,8 @@ export class WriteQueue {
     if (group.batch.length === 0) {
       await group.batch.close()
     } else {
-      await this.#change('write', () => group.batch.write({ sync: group.sync }))
-      this.#deps.log.noteWrite()
+      await this.#applyWrite('write', () => group.batch.write({ sync: group.sync }))
+      this.#deps.walSyncer.onWrite()
     }
     if (group.sync) await this.#makeDurable(group.batch.length > 0)
   }
@@ -162,12 +167,12 @@ export class WriteQueue {
   async #runDeletion(deletion: RangeDeletion): Promise<void> {
     // LevelDB deletes the keys on another thread, in batches of 16 KiB of keys. That is eight times as fast as
     // scanning and deleting them in JavaScript.
-    await this.#change('delete range', () => this.#deps.db.clear({ gte: deletion.start, lt: deletion.end }))
-    this.#deps.log.noteManyWrites()
+    await this.#applyWrite('delete range', () => this.#deps.db.clear({ gte: deletion.start, lt: deletion.end }))
+    this.#deps.walSyncer.onMultipleWrites()
     if (deletion.sync) await this.#makeDurable(false)
   }
 
-  async #change(operation: string, run: () => Promise<void>): Promise<void> {
+  async #applyWrite(operation: string, run: () => Promise<void>): Promise<void> {
     this.#unsynced = true
     this.#deps.beforeChange()
     try {
@@ -182,7 +187,7 @@ export class WriteQueue {
   async #makeDurable(newestIsSynced: boolean): Promise<void> {
     if (!this.#unsynced) return
     try {
-      await this.#deps.log.makeDurable(newestIsSynced)
+      await this.#deps.walSyncer.makeDurable(newestIsSynced)
     } catch (thrown) {
       throw this.#poisonWith('sync', thrown)
     }

@@ -5,7 +5,7 @@ import { openLevelEngine } from '@stratakv/level-engine'
 import { createChecksum, createKernels } from '@stratakv/wasm'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { checkLog, checkTable, markCorruptBlocks } from '../src/file-check.ts'
-import { decompressSnappy, SnappyFault } from '../src/snappy.ts'
+import { decompressSnappy, SnappyDecodeError } from '../src/snappy.ts'
 
 const checksum = createChecksum({ kernels: createKernels() })
 let table: Uint8Array
@@ -92,7 +92,7 @@ describe('decompressSnappy', () => {
       [1, 0x04, 0x61, 0x62],
     ]
     for (const packed of rejected) {
-      expect(() => decompressSnappy(Uint8Array.from(packed), 100), String(packed)).toThrow(SnappyFault)
+      expect(() => decompressSnappy(Uint8Array.from(packed), 100), String(packed)).toThrow(SnappyDecodeError)
     }
   })
 })

@@ -1,14 +1,14 @@
 import type { FuzzTarget } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
-import { checkLog, checkTable, type FileFault } from '../src/file-check.ts'
-import { decompressSnappy, SnappyFault } from '../src/snappy.ts'
+import { checkLog, checkTable, type FileCorruption } from '../src/file-check.ts'
+import { decompressSnappy, SnappyDecodeError } from '../src/snappy.ts'
 
 const checksum = createReferenceChecksum()
 const maxPlainBytes = 1 << 16
 
 export const snappyTarget: FuzzTarget<Uint8Array> = {
   name: 'level-engine/snappy',
-  expectedErrors: [SnappyFault],
+  expectedErrors: [SnappyDecodeError],
   seeds: () => [
     // "aaaaaaaaab": a literal, a copy that overlaps itself, a literal.
     Uint8Array.of(10, 0x00, 0x61, 0x11, 0x01, 0x00, 0x62),
@@ -19,14 +19,14 @@ export const snappyTarget: FuzzTarget<Uint8Array> = {
   decode: (input) => decompressSnappy(input, maxPlainBytes),
 }
 
-export const logCheckTarget: FuzzTarget<FileFault | undefined> = {
+export const logCheckTarget: FuzzTarget<FileCorruption | undefined> = {
   name: 'level-engine/log-check',
   expectedErrors: [],
   seeds: () => [new Uint8Array(7), new Uint8Array(100).fill(1), new Uint8Array(0)],
   decode: (input) => checkLog(checksum, input),
 }
 
-export const tableCheckTarget: FuzzTarget<FileFault | undefined> = {
+export const tableCheckTarget: FuzzTarget<FileCorruption | undefined> = {
   name: 'level-engine/table-check',
   expectedErrors: [],
   seeds: () => {

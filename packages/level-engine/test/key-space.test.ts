@@ -5,7 +5,7 @@ import { columnFamilies, toHex } from '@stratakv/core'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { ClassicLevel } from 'classic-level'
 import { expect, it } from 'vitest'
-import { diskEnd, diskKey, diskStart, keyAfter, keyOfDiskKey } from '../src/key-space.ts'
+import { fromDiskKey, keyAfter, toDiskKey, toDiskLowerBound, toDiskUpperBound } from '../src/key-space.ts'
 
 it('writes the bytes that FORMAT.md shows', async () => {
   const path = await mkdtemp(join(tmpdir(), 'level-format-'))
@@ -37,17 +37,17 @@ it('writes the bytes that FORMAT.md shows', async () => {
 })
 
 it('bounds a column family by its byte and the next', () => {
-  expect(toHex(diskStart('lock'))).toBe('6C')
-  expect(toHex(diskStart('lock', new Uint8Array(0)))).toBe('6C')
-  expect(toHex(diskEnd('lock'))).toBe('6D')
-  expect(toHex(diskEnd('lock', new Uint8Array(0)))).toBe('6D')
-  expect(toHex(diskStart('raft', Uint8Array.of(0)))).toBe('7200')
-  expect(toHex(diskEnd('raft', Uint8Array.of(0xff)))).toBe('72FF')
+  expect(toHex(toDiskLowerBound('lock'))).toBe('6C')
+  expect(toHex(toDiskLowerBound('lock', new Uint8Array(0)))).toBe('6C')
+  expect(toHex(toDiskUpperBound('lock'))).toBe('6D')
+  expect(toHex(toDiskUpperBound('lock', new Uint8Array(0)))).toBe('6D')
+  expect(toHex(toDiskLowerBound('raft', Uint8Array.of(0)))).toBe('7200')
+  expect(toHex(toDiskUpperBound('raft', Uint8Array.of(0xff)))).toBe('72FF')
 })
 
 it('extracts the user key at any buffer offset', () => {
   const page = new Uint8Array(10)
-  page.set(diskKey('write', Uint8Array.of(1, 2, 3)), 5)
-  expect(toHex(keyOfDiskKey(page.subarray(5, 9)))).toBe('010203')
+  page.set(toDiskKey('write', Uint8Array.of(1, 2, 3)), 5)
+  expect(toHex(fromDiskKey(page.subarray(5, 9)))).toBe('010203')
   expect(toHex(keyAfter(Uint8Array.of(0xff)))).toBe('FF00')
 })

@@ -1,7 +1,7 @@
 import { MiB, type Random, randomBelow } from '@stratakv/core'
-import type { DiskMeter } from './disk-meter.ts'
+import type { DiskUsage } from './disk-usage.ts'
 import { PagedBytes, pageBytes, pageCount } from './paged-bytes.ts'
-import { pickOutcomes, type WriteOutcome } from './power-cut.ts'
+import { pickOutcomes, type WriteOutcome } from './power-failure.ts'
 
 /** The unit that a disk writes atomically. */
 const sectorBytes = 512
@@ -36,11 +36,11 @@ export class DiskFile {
   #usedPages = 0
   /** Number of hard links and open handles. */
   #refCount = 0
-  readonly #meter: DiskMeter
+  readonly #usage: DiskUsage
 
-  constructor(meter: DiskMeter, content = new PagedBytes()) {
-    this.#meter = meter
-    this.#usedPages = content.pagesHeld(0, pageCount(content.sizeBytes))
+  constructor(usage: DiskUsage, content = new PagedBytes()) {
+    this.#usage = usage
+    this.#usedPages = content.countAllocatedPages(0, pageCount(content.sizeBytes))
     this.#durable = content
     this.#live = content.clone()
   }
@@ -56,12 +56,12 @@ export class DiskFile {
 
   /** Adds a reference for a new link or handle. */
   retain(): void {
-    if (this.#refCount++ === 0) this.#meter.usedPages += this.#usedPages
+    if (this.#refCount++ === 0) this.#usage.usedPages += this.#usedPages
   }
 
   /** Drops a reference. Dropping the last one frees the file's space. */
   release(): void {
-    if (--this.#refCount === 0) this.#meter.usedPages -= this.#usedPages
+    if (--this.#refCount === 0) this.#usage.usedPages -= this.#usedPages
   }
 
   read(target: Uint8Array, offset: number): number {
@@ -73,7 +73,7 @@ export class DiskFile {
     if (lengthBytes === 0) return 0
     const start = Math.max(this.#reservedPages, Math.floor(offset / pageBytes))
     const end = pageCount(offset + lengthBytes)
-    return end <= start ? 0 : end - start - this.#live.pagesHeld(start, end)
+    return end <= start ? 0 : end - start - this.#live.countAllocatedPages(start, end)
   }
 
   /** Writes `data`, taking ownership of it. The caller must have checked for free space with {@link pagesForWrite}. */
@@ -89,7 +89,9 @@ export class DiskFile {
   /** Number of additional pages that {@link reserve} would use. */
   pagesForReserve(endBytes: number): number {
     const end = pageCount(endBytes)
-    return end <= this.#reservedPages ? 0 : end - this.#reservedPages - this.#live.pagesHeld(this.#reservedPages, end)
+    return end <= this.#reservedPages
+      ? 0
+      : end - this.#reservedPages - this.#live.countAllocatedPages(this.#reservedPages, end)
   }
 
   /** Reserves all pages below `endBytes`, and makes the file at least that long. */
@@ -104,7 +106,9 @@ export class DiskFile {
     this.#live.resize(sizeBytes)
     const pages = pageCount(sizeBytes)
     this.#reservedPages = Math.min(this.#reservedPages, pages)
-    this.#addUsedPages(this.#reservedPages + this.#live.pagesHeld(this.#reservedPages, pages) - this.#usedPages)
+    this.#addUsedPages(
+      this.#reservedPages + this.#live.countAllocatedPages(this.#reservedPages, pages) - this.#usedPages,
+    )
     this.#record({ type: 'resize', sizeBytes })
   }
 
@@ -122,17 +126,17 @@ export class DiskFile {
    * Returns one possible state of the file after a power failure at this point. `usage` belongs to the new disk.
    * Preallocated pages are not kept.
    */
-  afterPowerCut(random: Random, meter: DiskMeter): DiskFile {
+  afterPowerFailure(random: Random, usage: DiskUsage): DiskFile {
     const content = this.#durable.clone()
     const outcomes = pickOutcomes(this.#pending.length, random)
     for (const [index, change] of this.#pending.entries()) applyOutcome(content, change, outcomes[index]!, random)
-    return new DiskFile(meter, content)
+    return new DiskFile(usage, content)
   }
 
   /** Counts pages as used, or as freed if `pages` is negative. */
   #addUsedPages(pages: number): void {
     this.#usedPages += pages
-    this.#meter.usedPages += pages
+    this.#usage.usedPages += pages
   }
 
   #record(change: ContentChange): void {
@@ -154,7 +158,7 @@ export class DiskFile {
     const persisted = this.#pending.splice(0, count)
     for (const change of persisted) if (change.type === 'write') this.#pendingBytes -= change.data.length
     if (this.#pending.length > 0) {
-      for (const change of persisted) applyWhole(this.#durable, change)
+      for (const change of persisted) applyChange(this.#durable, change)
       return
     }
     // No change is pending any more, so both contents are equal. They share their pages instead of keeping all bytes twice.
@@ -170,7 +174,7 @@ export class DiskFile {
   }
 }
 
-function applyWhole(content: PagedBytes, change: ContentChange): void {
+function applyChange(content: PagedBytes, change: ContentChange): void {
   if (change.type === 'resize') content.resize(change.sizeBytes)
   else content.write(change.data, change.offset)
 }
@@ -178,7 +182,7 @@ function applyWhole(content: PagedBytes, change: ContentChange): void {
 function applyOutcome(content: PagedBytes, change: ContentChange, outcome: WriteOutcome, random: Random): void {
   if (outcome === 'lost') return
   if (outcome === 'kept' || change.type === 'resize') {
-    applyWhole(content, change)
+    applyChange(content, change)
     return
   }
   const end = change.offset + change.data.length

@@ -1,6 +1,6 @@
 import type { Random } from '@stratakv/core'
 import type { DiskFile } from './disk-file.ts'
-import { pickOutcomes } from './power-cut.ts'
+import { pickOutcomes } from './power-failure.ts'
 
 /** Maximum number of unsynced directory changes. Beyond it the oldest become durable, as on a real file system. */
 const maxPendingCount = 65_536
@@ -22,7 +22,7 @@ export class DiskDirectory {
 export type DiskNode = DiskFile | DiskDirectory
 
 /** A new value for one entry of a directory. An undefined `node` removes the name. */
-export interface Slot {
+export interface DirectoryEntryUpdate {
   readonly directory: DiskDirectory
   readonly name: string
   readonly node: DiskNode | undefined
@@ -33,12 +33,12 @@ export interface Slot {
  * on do, such as changes to the same name. A change depends on every earlier change whose `writeSet` intersects its
  * `dependencies`.
  */
-interface NameChange {
+interface NamespaceChange {
   /** Sequence number of the change on this disk, starting at 0. */
   readonly seq: number
-  readonly slots: readonly Slot[]
-  readonly touches: ReadonlySet<string>
-  readonly needs: ReadonlySet<string>
+  readonly updates: readonly DirectoryEntryUpdate[]
+  readonly writeSet: ReadonlySet<string>
+  readonly dependencies: ReadonlySet<string>
 }
 
 /**
@@ -47,7 +47,7 @@ interface NameChange {
  */
 export class DiskNamespace {
   readonly root: DiskDirectory
-  #pending: NameChange[] = []
+  #pending: NamespaceChange[] = []
   #changeCount = 0
   #directoryCount = 0
 
@@ -66,45 +66,45 @@ export class DiskNamespace {
   }
 
   /** Links a node, durably and immediately. Only for a new disk that is not in use yet. */
-  restore({ directory, name, node }: Slot & { readonly node: DiskNode }): void {
+  restore({ directory, name, node }: DirectoryEntryUpdate & { readonly node: DiskNode }): void {
     directory.entries.set(name, node)
     directory.durable.set(name, node)
     if (node.kind === 'file') node.retain()
   }
 
   /** Links a node under a name, or unlinks the name. */
-  set(slot: Slot): void {
-    const replaced = slot.directory.entries.get(slot.name)
-    const needs = [slotKey(slot)]
+  set(update: DirectoryEntryUpdate): void {
+    const replaced = update.directory.entries.get(update.name)
+    const dependencies = [entryKey(update)]
     // Removing a directory depends on all changes inside it. Otherwise a file that was moved out of it could lose both names.
-    if (slot.node === undefined && replaced?.kind === 'directory') needs.push(insideKey(replaced))
-    this.#record([slot], needs, [slotKey(slot)])
+    if (update.node === undefined && replaced?.kind === 'directory') dependencies.push(contentsKey(replaced))
+    this.#record([update], dependencies, [entryKey(update)])
   }
 
   /**
    * Moves a node from one name to another. `newDirectories` are the directories on the path to the new name that are not on the path to the old
    * one.
    */
-  move(from: Slot, to: Slot, newDirectories: readonly DiskDirectory[]): void {
-    const needs = [slotKey(from), slotKey(to)]
+  move(from: DirectoryEntryUpdate, to: DirectoryEntryUpdate, newDirectories: readonly DiskDirectory[]): void {
+    const dependencies = [entryKey(from), entryKey(to)]
     // The move depends on the changes that linked these directories: if one of them were lost, the node would have
     // neither its old nor its new name. This also prevents a cycle after a crash, when directory A is moved out of B
     // and then B into A.
-    for (const directory of newDirectories) needs.push(nameKey(directory))
+    for (const directory of newDirectories) dependencies.push(nameKey(directory))
     const replaced = to.directory.entries.get(to.name)
-    if (replaced?.kind === 'directory') needs.push(insideKey(replaced))
-    this.#record([{ ...from, node: undefined }, to], needs, [slotKey(from), slotKey(to)])
+    if (replaced?.kind === 'directory') dependencies.push(contentsKey(replaced))
+    this.#record([{ ...from, node: undefined }, to], dependencies, [entryKey(from), entryKey(to)])
   }
 
   /** Makes the entries of `directory` durable as of `changeSeq`, along with all changes that they depend on. */
   makeDurable(directory: DiskDirectory, changeSeq: number): void {
-    const needed = new Set([insideKey(directory)])
-    const persisted: NameChange[] = []
-    const rest: NameChange[] = []
+    const needed = new Set([contentsKey(directory)])
+    const persisted: NamespaceChange[] = []
+    const rest: NamespaceChange[] = []
     for (let index = this.#pending.length - 1; index >= 0; index--) {
       const change = this.#pending[index]!
-      if (change.seq < changeSeq && intersects(change.touches, needed)) {
-        for (const key of change.needs) needed.add(key)
+      if (change.seq < changeSeq && intersects(change.writeSet, needed)) {
+        for (const key of change.dependencies) needed.add(key)
         persisted.push(change)
       } else {
         rest.push(change)
@@ -118,17 +118,17 @@ export class DiskNamespace {
    * Returns one possible set of entries for each directory after a power failure at this point. Directories that are
    * missing from the result keep their durable entries.
    */
-  afterPowerCut(random: Random): Map<DiskDirectory, Map<string, DiskNode>> {
+  afterPowerFailure(random: Random): Map<DiskDirectory, Map<string, DiskNode>> {
     const survivors = new Map<DiskDirectory, Map<string, DiskNode>>()
     const lost = new Set<string>()
     const outcomes = pickOutcomes(this.#pending.length, random)
     for (const [index, change] of this.#pending.entries()) {
       // A directory change is atomic, so a torn one counts as lost.
-      if (outcomes[index] !== 'kept' || intersects(change.needs, lost)) {
-        for (const key of change.touches) lost.add(key)
+      if (outcomes[index] !== 'kept' || intersects(change.dependencies, lost)) {
+        for (const key of change.writeSet) lost.add(key)
         continue
       }
-      for (const { directory, name, node } of change.slots) {
+      for (const { directory, name, node } of change.updates) {
         const entries = survivors.get(directory) ?? new Map(directory.durable)
         survivors.set(directory, entries)
         if (node === undefined) entries.delete(name)
@@ -138,10 +138,10 @@ export class DiskNamespace {
     return survivors
   }
 
-  #record(slots: readonly Slot[], needs: readonly string[], keys: readonly string[]): void {
-    const touches = new Set(keys)
-    for (const { directory, name, node } of slots) {
-      touches.add(insideKey(directory))
+  #record(updates: readonly DirectoryEntryUpdate[], dependencies: readonly string[], keys: readonly string[]): void {
+    const writeSet = new Set(keys)
+    for (const { directory, name, node } of updates) {
+      writeSet.add(contentsKey(directory))
       const replaced = directory.entries.get(name)
       if (replaced?.kind === 'file') replaced.release()
       if (node === undefined) {
@@ -150,18 +150,18 @@ export class DiskNamespace {
       }
       directory.entries.set(name, node)
       if (node.kind === 'file') node.retain()
-      else touches.add(nameKey(node))
+      else writeSet.add(nameKey(node))
     }
-    this.#pending.push({ seq: this.#changeCount++, slots, touches, needs: new Set(needs) })
+    this.#pending.push({ seq: this.#changeCount++, updates, writeSet, dependencies: new Set(dependencies) })
     if (this.#pending.length > maxPendingCount) persistChange(this.#pending.shift()!)
   }
 }
 
-function slotKey({ directory, name }: Slot): string {
+function entryKey({ directory, name }: DirectoryEntryUpdate): string {
   return `slot ${directory.id}/${name}`
 }
 
-function insideKey(directory: DiskDirectory): string {
+function contentsKey(directory: DiskDirectory): string {
   return `inside ${directory.id}`
 }
 
@@ -169,8 +169,8 @@ function nameKey(directory: DiskDirectory): string {
   return `name of ${directory.id}`
 }
 
-function persistChange(change: NameChange): void {
-  for (const { directory, name, node } of change.slots) {
+function persistChange(change: NamespaceChange): void {
+  for (const { directory, name, node } of change.updates) {
     if (node === undefined) directory.durable.delete(name)
     else directory.durable.set(name, node)
   }

@@ -10,11 +10,11 @@ export function createMemoryClusterRecords(): ClusterRecords {
       const found = [...records.values()].filter(({ name }) => name.startsWith(prefix))
       return found.sort((left, right) => (left.name < right.name ? -1 : 1))
     },
-    async replace(name, known, text) {
+    async replace(name, expectedRevision, text) {
       checkArgument('name', name, is.string)
-      checkArgument('expectedRevision', known, is.anyNumber)
+      checkArgument('expectedRevision', expectedRevision, is.anyNumber)
       if (text !== undefined) checkArgument('text', text, is.string)
-      if ((records.get(name)?.revision ?? 0) !== known) return false
+      if ((records.get(name)?.revision ?? 0) !== expectedRevision) return false
       revision++
       if (text === undefined) records.delete(name)
       else records.set(name, { name, text, revision })

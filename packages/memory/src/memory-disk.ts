@@ -19,12 +19,12 @@ import {
   type Random,
 } from '@stratakv/core'
 import { DiskFile } from './disk-file.ts'
-import { DiskMeter } from './disk-meter.ts'
 import { type DiskDirectory, DiskNamespace, type DiskNode } from './disk-namespace.ts'
+import { DiskUsage } from './disk-usage.ts'
 import { type FileHost, MemoryFile } from './memory-file.ts'
 
 export interface MemoryDiskDeps {
-  /** The default RNG for `clonePowerCut`. */
+  /** The default RNG for `cloneAfterPowerFailure`. */
   readonly random: Random
 }
 
@@ -63,7 +63,7 @@ export interface MemoryDisk extends FileSystem {
    * Each unsynced write is independently kept, lost, or torn at 512-byte sectors. Each unsynced directory change is
    * kept or lost; a rename is atomic. The new disk has no locks. This disk and its open files are unaffected.
    */
-  clonePowerCut(random?: Random): MemoryDisk
+  cloneAfterPowerFailure(random?: Random): MemoryDisk
   /**
    * Calls `listener` synchronously before and after every sync; it may clone the disk at that point. Returns an
    * unsubscribe function.
@@ -91,7 +91,7 @@ interface ResolvedPath {
 
 class SimulatedDisk implements MemoryDisk, FileHost {
   readonly supports: FileSystemSupports = { link: true, allocate: true }
-  readonly meter: DiskMeter
+  readonly usage: DiskUsage
   readonly #deps: MemoryDiskDeps
   readonly #options: MemoryDiskOptions
   readonly #namespace = new DiskNamespace()
@@ -102,7 +102,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   constructor(deps: MemoryDiskDeps, options: MemoryDiskOptions) {
     this.#deps = deps
     this.#options = options
-    this.meter = new DiskMeter(options.capacityBytes ?? GiB(4))
+    this.usage = new DiskUsage(options.capacityBytes ?? GiB(4))
   }
 
   get syncs(): SyncCounts {
@@ -118,7 +118,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     if (node?.kind === 'directory') throw new FileIoError(path, 'open', 'EISDIR')
     if (node !== undefined) return new MemoryFile(path, node, this, mode !== 'read')
     if (mode === 'read' || mode === 'write') throw new FileNotFoundError(path)
-    const created = new DiskFile(this.meter)
+    const created = new DiskFile(this.usage)
     this.#namespace.set({ directory, name, node: created })
     return new MemoryFile(path, created, this, true)
   }
@@ -237,13 +237,13 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     await undefined
     if (this.#find(path) === undefined) throw new FileNotFoundError(path)
-    return this.meter.space
+    return this.usage.space
   }
 
-  clonePowerCut(random: Random = this.#deps.random): MemoryDisk {
+  cloneAfterPowerFailure(random: Random = this.#deps.random): MemoryDisk {
     checkArgument('random', random, is.random)
     const clone = new SimulatedDisk(this.#deps, this.#options)
-    const survivors = this.#namespace.afterPowerCut(random)
+    const survivors = this.#namespace.afterPowerFailure(random)
     const files = new Map<DiskFile, DiskFile>()
     const copy = (source: DiskDirectory, target: DiskDirectory): void => {
       for (const [name, node] of survivors.get(source) ?? source.durable) {
@@ -253,7 +253,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
           copy(node, cloned)
         } else {
           // A hard-linked file is copied only once, and the copy keeps all links.
-          cloned = files.get(node) ?? node.afterPowerCut(random, clone.meter)
+          cloned = files.get(node) ?? node.afterPowerFailure(random, clone.usage)
           files.set(node, cloned)
         }
         clone.#namespace.restore({ directory: target, name, node: cloned })

@@ -38,19 +38,19 @@ export function createMemoryEngine(): KvEngine {
  * not keep a list of its children. `name` is used in the ClosedError.
  */
 interface Lifetime {
-  ended: boolean
+  isClosed: boolean
   readonly parent: Lifetime | undefined
-  readonly what: string
+  readonly name: string
 }
 
-function checkAlive(lifetime: Lifetime): void {
+function checkOpen(lifetime: Lifetime): void {
   for (let at: Lifetime | undefined = lifetime; at !== undefined; at = at.parent) {
-    if (at.ended) throw new ClosedError(at.what)
+    if (at.isClosed) throw new ClosedError(at.name)
   }
 }
 
-function isAlive(lifetime: Lifetime): boolean {
-  for (let at: Lifetime | undefined = lifetime; at !== undefined; at = at.parent) if (at.ended) return false
+function isOpen(lifetime: Lifetime): boolean {
+  for (let at: Lifetime | undefined = lifetime; at !== undefined; at = at.parent) if (at.isClosed) return false
   return true
 }
 
@@ -64,19 +64,19 @@ class MemoryEngine implements KvEngine {
     write: new CopyOnWriteTree(),
     raft: new CopyOnWriteTree(),
   }
-  readonly #lifetime: Lifetime = { ended: false, parent: undefined, what: 'engine' }
+  readonly #lifetime: Lifetime = { isClosed: false, parent: undefined, name: 'engine' }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     return findValue(this.#trees[cf].root, key)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): (Uint8Array | undefined)[] {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     const root = this.#trees[cf].root
     return keys.map((key) => findValue(root, key))
   }
@@ -84,21 +84,21 @@ class MemoryEngine implements KvEngine {
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     return new MemoryIterator(this.#trees[cf].freeze(), options, this.#lifetime)
   }
 
   async write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
     checkArgument('batch', batch, batchCheck)
     checkArgument('options', options, engineWriteOptionsCheck)
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     // All keys are checked first, so that a bad key does not leave half of the batch written.
     for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     for (const change of batch) {
       const tree = this.#trees[change.cf]
       switch (change.type) {
         case 'put':
-          tree.put(copyOf(change.key), copyOf(change.value))
+          tree.put(copyBytes(change.key), copyBytes(change.value))
           break
         case 'delete':
           tree.remove(change.key)
@@ -110,11 +110,11 @@ class MemoryEngine implements KvEngine {
   }
 
   async syncWal(): Promise<void> {
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
   }
 
   snapshot(): EngineSnapshot {
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     const roots = {} as Record<ColumnFamily, TreeNode>
     for (const cf of columnFamilies) roots[cf] = this.#trees[cf].freeze()
     return new MemorySnapshot(roots, this.#lifetime)
@@ -125,7 +125,7 @@ class MemoryEngine implements KvEngine {
     checkBytes('start', start)
     checkBytes('end', end)
     checkArgument('options', options, engineWriteOptionsCheck)
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     this.#trees[cf].removeRange(start, end)
   }
 
@@ -133,19 +133,19 @@ class MemoryEngine implements KvEngine {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('start', start)
     checkBytes('end', end)
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     const root = this.#trees[cf].root
     const before = bytesBefore(root, start)
     return Math.max(0, (end.length === 0 ? root.bytes : bytesBefore(root, end)) - before)
   }
 
   async close(): Promise<void> {
-    this.#lifetime.ended = true
+    this.#lifetime.isClosed = true
   }
 }
 
 /** Copies bytes. `slice()` would not: for a Buffer it returns a view. `set` is faster than `new Uint8Array(bytes)`. */
-function copyOf(bytes: Uint8Array): Uint8Array {
+function copyBytes(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length)
   copy.set(bytes)
   return copy
@@ -157,7 +157,7 @@ class MemorySnapshot implements EngineSnapshot {
 
   constructor(roots: Record<ColumnFamily, TreeNode>, parent: Lifetime) {
     this.#roots = roots
-    this.#lifetime = { ended: false, parent, what: 'engine snapshot' }
+    this.#lifetime = { isClosed: false, parent, name: 'engine snapshot' }
   }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
@@ -180,12 +180,12 @@ class MemorySnapshot implements EngineSnapshot {
   }
 
   release(): void {
-    this.#lifetime.ended = true
+    this.#lifetime.isClosed = true
     this.#roots = undefined
   }
 
   #root(cf: ColumnFamily): TreeNode {
-    checkAlive(this.#lifetime)
+    checkOpen(this.#lifetime)
     return this.#roots![cf]
   }
 }
@@ -203,67 +203,67 @@ class MemoryIterator implements EngineIterator {
     this.#lower = options.lowerBound === undefined ? emptyBytes : new Uint8Array(options.lowerBound)
     this.#upper = options.upperBound === undefined ? emptyBytes : new Uint8Array(options.upperBound)
     this.#keysOnly = options.keysOnly ?? false
-    this.#lifetime = { ended: false, parent, what: 'engine iterator' }
+    this.#lifetime = { isClosed: false, parent, name: 'engine iterator' }
     this.#cursor = new TreeCursor(root)
   }
 
   get valid(): boolean {
-    return this.#isInBounds && isAlive(this.#lifetime)
+    return this.#isInBounds && isOpen(this.#lifetime)
   }
 
   get key(): Uint8Array {
-    return this.#positioned().key
+    return this.#validCursor().key
   }
 
   get value(): Uint8Array {
-    const cursor = this.#positioned()
+    const cursor = this.#validCursor()
     return this.#keysOnly ? emptyBytes : cursor.value
   }
 
   seek(key: Uint8Array): boolean {
     checkBytes('key', key)
-    const cursor = this.#open()
+    const cursor = this.#openCursor()
     return this.#updateValid(cursor.seek(compareBytes(key, this.#lower) < 0 ? this.#lower : key))
   }
 
   seekForPrev(key: Uint8Array): boolean {
     checkBytes('key', key)
-    const cursor = this.#open()
+    const cursor = this.#openCursor()
     const bounded = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
-    return this.#updateValid(bounded ? cursor.seekBack(this.#upper, false) : cursor.seekBack(key, true))
+    return this.#updateValid(bounded ? cursor.seekForPrev(this.#upper, false) : cursor.seekForPrev(key, true))
   }
 
   seekToFirst(): boolean {
-    const cursor = this.#open()
+    const cursor = this.#openCursor()
     return this.#updateValid(this.#lower.length > 0 ? cursor.seek(this.#lower) : cursor.seekToFirst())
   }
 
   seekToLast(): boolean {
-    const cursor = this.#open()
-    return this.#updateValid(this.#upper.length > 0 ? cursor.seekBack(this.#upper, false) : cursor.seekToLast())
+    const cursor = this.#openCursor()
+    return this.#updateValid(this.#upper.length > 0 ? cursor.seekForPrev(this.#upper, false) : cursor.seekToLast())
   }
 
   next(): boolean {
-    return this.#updateValid(this.#positioned().next())
+    return this.#updateValid(this.#validCursor().next())
   }
 
   prev(): boolean {
-    return this.#updateValid(this.#positioned().previous())
+    return this.#updateValid(this.#validCursor().previous())
   }
 
   close(): void {
-    this.#lifetime.ended = true
+    this.#lifetime.isClosed = true
     this.#isInBounds = false
     this.#cursor = undefined
   }
 
-  #open(): TreeCursor {
-    checkAlive(this.#lifetime)
+  #openCursor(): TreeCursor {
+    checkOpen(this.#lifetime)
     return this.#cursor!
   }
 
-  #positioned(): TreeCursor {
-    const cursor = this.#open()
+  #validCursor(): TreeCursor {
+    const cursor = this.#openCursor()
     assert(this.#isInBounds, 'iterator must be valid')
     return cursor
   }

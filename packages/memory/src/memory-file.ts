@@ -1,10 +1,10 @@
 import { assert, ClosedError, checkArgument, checkBytes, concatBytes, type File, FileIoError, is } from '@stratakv/core'
 import type { DiskFile } from './disk-file.ts'
-import type { DiskMeter } from './disk-meter.ts'
+import type { DiskUsage } from './disk-usage.ts'
 
 /** The part of the disk that an open file uses. */
 export interface FileHost {
-  readonly meter: DiskMeter
+  readonly usage: DiskUsage
   /** Counts a sync and notifies the listeners before and after `persist`, which makes the changes durable. */
   runSync(path: string, persist: () => void): void
 }
@@ -71,7 +71,7 @@ export class MemoryFile implements File {
     assertOffset(offset)
     assertOffset(offset + lengthBytes)
     await this.#begin('allocate')
-    this.#host.meter.assertFreeSpace(this.#file.pagesForReserve(offset + lengthBytes), this.path)
+    this.#host.usage.assertFreeSpace(this.#file.pagesForReserve(offset + lengthBytes), this.path)
     this.#file.reserve(offset + lengthBytes)
   }
 
@@ -102,14 +102,14 @@ export class MemoryFile implements File {
    * Prologue of every call. Validates synchronously; the caller's `await` then yields for one microtask.
    * `writeOperation` is the name of the operation if it modifies the file.
    */
-  async #begin(change?: string): Promise<void> {
+  async #begin(writeOperation?: string): Promise<void> {
     if (this.#closed) throw new ClosedError(`file ${this.path}`)
-    if (change !== undefined && !this.#writable) throw new FileIoError(this.path, change, 'EBADF')
+    if (writeOperation !== undefined && !this.#writable) throw new FileIoError(this.path, writeOperation, 'EBADF')
   }
 
   #write(chunks: readonly Uint8Array[], offset: number): void {
     const data = concatBytes(...chunks)
-    this.#host.meter.assertFreeSpace(this.#file.pagesForWrite(offset, data.length), this.path)
+    this.#host.usage.assertFreeSpace(this.#file.pagesForWrite(offset, data.length), this.path)
     this.#file.write(data, offset)
   }
 }

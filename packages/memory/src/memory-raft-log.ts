@@ -61,7 +61,7 @@ class MemoryRaftLog implements RaftLogEngine {
     let writtenBytes = 0
     for (const change of changes) {
       const log = lookup(change.regionId)
-      const next = applied(log, change)
+      const next = applyChange(log, change)
       writtenBytes += sizeOf(change)
       if (next !== log) changed.set(change.regionId, next)
     }
@@ -174,12 +174,12 @@ class MemoryRaftLog implements RaftLogEngine {
 }
 
 /** The region's log after a change. `undefined` means that the region does not exist. */
-function applied(log: RegionLog | undefined, change: RaftLogChange): RegionLog | undefined {
+function applyChange(log: RegionLog | undefined, change: RaftLogChange): RegionLog | undefined {
   switch (change.type) {
     case 'clean':
       return undefined
     case 'append':
-      return change.entries.length === 0 ? log : appended(log ?? emptyLog, change)
+      return change.entries.length === 0 ? log : applyAppend(log ?? emptyLog, change)
     case 'compact': {
       const dropCount = log === undefined ? 0 : Math.min(log.entries.length, change.index - log.firstIndex)
       if (log === undefined || dropCount <= 0) return log
@@ -201,7 +201,7 @@ function applied(log: RegionLog | undefined, change: RaftLogChange): RegionLog |
   }
 }
 
-function appended(log: RegionLog, { regionId, firstIndex, entries }: RaftLogChange & { type: 'append' }): RegionLog {
+function applyAppend(log: RegionLog, { regionId, firstIndex, entries }: RaftLogChange & { type: 'append' }): RegionLog {
   const copies = entries.map((entry) => new Uint8Array(entry))
   if (log.entries.length === 0) return { ...log, firstIndex, entries: copies }
   if (firstIndex < log.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, log.firstIndex)

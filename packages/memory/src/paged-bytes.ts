@@ -82,7 +82,7 @@ export class PagedBytes {
   }
 
   /** Returns the number of allocated pages with indexes in `[start, end)`. */
-  pagesHeld(start: number, end: number): number {
+  countAllocatedPages(start: number, end: number): number {
     // Iterate over the range or over all pages, whichever is shorter.
     let count = 0
     if (end - start <= this.#pages.size) {

@@ -44,12 +44,12 @@ export class TreeCursor {
   }
 
   /** Moves to the last key <= `key` if `inclusive`, else to the last key < `key`. */
-  seekBack(key: Uint8Array, inclusive: boolean): boolean {
+  seekForPrev(key: Uint8Array, inclusive: boolean): boolean {
     this.#descend(key)
     const index = lowerBound(this.#leaf.keys, key)
     const found = this.#leaf.keys[index]
-    const taken = inclusive && found !== undefined && compareBytes(found, key) === 0
-    this.#index = taken ? index : index - 1
+    const isExactMatch = inclusive && found !== undefined && compareBytes(found, key) === 0
+    this.#index = isExactMatch ? index : index - 1
     return this.#index >= 0 || this.#toPreviousLeaf()
   }
 

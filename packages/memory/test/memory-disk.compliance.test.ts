@@ -8,21 +8,21 @@ const t = { describe, it, expect }
 describe('a memory disk', () => {
   fileSystemCompliance(t, {
     create: async () => mounted(createMemoryDisk({ random: seededRng(1) })),
-    ownDisk: true,
-    powerCuts: true,
+    exclusiveDisk: true,
+    supportsPowerFailure: true,
   })
 })
 
 describe('a memory disk after a power failure', () => {
   fileSystemCompliance(t, {
-    create: async () => mounted(createMemoryDisk({ random: seededRng(2) }).clonePowerCut()),
-    ownDisk: true,
-    powerCuts: true,
+    create: async () => mounted(createMemoryDisk({ random: seededRng(2) }).cloneAfterPowerFailure()),
+    exclusiveDisk: true,
+    supportsPowerFailure: true,
   })
 })
 
 async function mounted(fs: MemoryDisk) {
   await fs.createDirectory('/data')
   await fs.syncDirectory('/')
-  return { fs, root: '/data', dispose: async () => {}, powerCut: async () => fs.clonePowerCut() }
+  return { fs, root: '/data', dispose: async () => {}, simulatePowerFailure: async () => fs.cloneAfterPowerFailure() }
 }

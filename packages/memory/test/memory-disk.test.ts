@@ -27,9 +27,9 @@ it('can be cloned at every sync: data is uncertain before it and durable after i
   const file = await disk.open('/a', 'create-new')
   await disk.syncDirectory('/')
   await file.append([Uint8Array.of(1)])
-  const clones = { before: Array.of<ReturnType<typeof disk.clonePowerCut>>(), after: Array.of<typeof disk>() }
+  const clones = { before: Array.of<ReturnType<typeof disk.cloneAfterPowerFailure>>(), after: Array.of<typeof disk>() }
   disk.onSync(({ phase }) => {
-    for (let cut = 0; cut < 30; cut++) clones[phase].push(disk.clonePowerCut())
+    for (let cut = 0; cut < 30; cut++) clones[phase].push(disk.cloneAfterPowerFailure())
   })
   await file.sync('data')
   const sizes = (disks: readonly (typeof disk)[]) =>
@@ -44,7 +44,7 @@ it('is independent of its clones', async () => {
   await file.append([new Uint8Array(9000).fill(1)])
   await file.sync('all')
   await disk.syncDirectory('/')
-  const clone = disk.clonePowerCut()
+  const clone = disk.cloneAfterPowerFailure()
   await file.writeAt([new Uint8Array(9000).fill(2)], 0)
   const cloned = await clone.open('/a', 'write')
   await cloned.writeAt([new Uint8Array(10).fill(3)], 8990)
@@ -98,6 +98,6 @@ it('exposes a caller that reuses its buffer before the write has resolved', asyn
 it('releases its locks in a power failure', async () => {
   const disk = createMemoryDisk({ random: seededRng(6) })
   await disk.lock('/LOCK')
-  const lock = await disk.clonePowerCut().lock('/LOCK')
+  const lock = await disk.cloneAfterPowerFailure().lock('/LOCK')
   await lock.release()
 })

@@ -52,7 +52,7 @@ it('takes no memory for holes', () => {
   const pages = new PagedBytes()
   pages.write(Uint8Array.of(1), 2 ** 40)
   pages.resize(2 ** 45)
-  expect(pages.pagesHeld(0, 2 ** 40)).toBe(1)
+  expect(pages.countAllocatedPages(0, 2 ** 40)).toBe(1)
 })
 
 function contents(pages: PagedBytes): Uint8Array {

@@ -122,7 +122,7 @@ await report(
 )
 
 let startTs = physical + 2000n
-const timestamps = { maxTs: () => 0n, updateMaxTs() {}, guard() {} }
+const timestamps = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
 const properties = {
   primary: new Uint8Array(20),
   lockTtlMs: 3000,

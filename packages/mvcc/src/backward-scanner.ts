@@ -1,10 +1,10 @@
 import { compareBytes, type EngineReader, isPromise, type MaybePromise, maxTimestamp } from '@stratakv/core'
 import { isAtOrBelow, isVersionOf, keyOf } from './key.ts'
-import { checkNewest } from './point-get.ts'
+import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
-import { runSteps, type Steps, settle, wait } from './steps.ts'
+import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import type { ValueHolder } from './value.ts'
-import { descendTo, seekVersion, timestampSuffix, visiblePut } from './version-cursor.ts'
+import { findVisiblePut, seekVersion, skipNewerVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite, isFenced } from './write-record.ts'
 
 /**
@@ -19,12 +19,12 @@ const stepsBeforeSeekBackward = 16
  * newest visible one.
  */
 export class BackwardScanner extends Scanner {
-  private readonly suffix: Uint8Array
-  private leaving: Uint8Array | undefined
+  private readonly readTsSuffix: Uint8Array
+  private keyToSkip: Uint8Array | undefined
 
   constructor(source: EngineReader, options: ScanOptions) {
     super(source, options)
-    this.suffix = timestampSuffix(options.readTs)
+    this.readTsSuffix = timestampSuffix(options.readTs)
   }
 
   protected override *start(): Steps<void> {
@@ -32,27 +32,27 @@ export class BackwardScanner extends Scanner {
     if (this.locks !== undefined) yield* wait(this.locks.seekToLast())
   }
 
-  protected override settleWrites(): MaybePromise<unknown> {
-    const key = this.leaving
-    this.leaving = undefined
+  protected override advanceWriteCursor(): MaybePromise<unknown> {
+    const key = this.keyToSkip
+    this.keyToSkip = undefined
     // Usually the search for the visible version has already taken the cursor past the key.
-    return key === undefined || this.isBelow(key) ? undefined : runSteps(this.leave(key))
+    return key === undefined || this.isCursorBefore(key) ? undefined : runSteps(this.skipVersions(key))
   }
 
-  private *leave(key: Uint8Array): Steps<void> {
+  private *skipVersions(key: Uint8Array): Steps<void> {
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
       // After a seek, the cursor may be beyond the last version of `key`. Stepping back from there would pass all of its versions.
       if (!this.writes.valid || !isVersionOf(this.writes.key, key)) break
       const moved = this.writes.prev()
-      if (isPromise(moved)) yield* settle(moved)
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
-    if (this.isBelow(key)) return
+    if (this.isCursorBefore(key)) return
     // An encoded key sorts before all of its own versions and after all versions of lesser keys.
     const found = this.writes.seekForPrev(key)
-    if (isPromise(found)) yield* settle(found)
+    if (isPromise(found)) yield* awaitPromise(found)
   }
 
-  private isBelow(key: Uint8Array): boolean {
+  private isCursorBefore(key: Uint8Array): boolean {
     return this.writes.valid && compareBytes(this.writes.key, key) < 0
   }
 
@@ -64,13 +64,13 @@ export class BackwardScanner extends Scanner {
     return compareBytes(right, left)
   }
 
-  protected override *visible(key: Uint8Array): Steps<ValueHolder | undefined> {
-    this.leaving = key
+  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined> {
+    this.keyToSkip = key
     const writes = this.writes
     let newest: ValueHolder | undefined
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
       if (!writes.valid || !isVersionOf(writes.key, key)) return newest
-      if (!isAtOrBelow(writes.key, this.suffix)) {
+      if (!isAtOrBelow(writes.key, this.readTsSuffix)) {
         if (this.options.isolation === 'rc-check-ts') break
         return newest
       }
@@ -79,24 +79,24 @@ export class BackwardScanner extends Scanner {
       if (isFenced(write, this.options.readTs) || write.kind === 'delete') newest = undefined
       else if (write.kind === 'put') newest = write
       const moved = writes.prev()
-      if (isPromise(moved)) yield* settle(moved)
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
-    return yield* this.visibleFromTop(key)
+    return yield* this.seekVisibleVersion(key)
   }
 
-  private *visibleFromTop(key: Uint8Array): Steps<ValueHolder | undefined> {
+  private *seekVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined> {
     const checksNewest = this.options.isolation === 'rc-check-ts'
     const found = seekVersion(this.writes, key, checksNewest ? maxTimestamp : this.options.readTs)
-    if (isPromise(found)) yield* settle(found)
+    if (isPromise(found)) yield* awaitPromise(found)
     if (checksNewest) {
-      checkNewest(this.writes, key, this.options)
-      yield* descendTo(this.writes, key, this.suffix)
+      checkNoNewerVersion(this.writes, key, this.options)
+      yield* skipNewerVersions(this.writes, key, this.readTsSuffix)
     }
-    return yield* visiblePut(this.writes, key, this.options.readTs)
+    return yield* findVisiblePut(this.writes, key, this.options.readTs)
   }
 
   protected override skip(key: Uint8Array): void {
-    this.leaving = key
+    this.keyToSkip = key
   }
 
   protected override nextLock(): MaybePromise<boolean> {

@@ -5,7 +5,7 @@ import type { LockInfo } from './lock-info.ts'
  * Formats bytes as `[1, 2, 3]`, like TiKV's error messages. TiDB relies on the brackets to extract the key from a
  * `TxnLockNotFound` message.
  */
-function list(bytes: Uint8Array): string {
+function formatBytes(bytes: Uint8Array): string {
   return `[${bytes.join(', ')}]`
 }
 
@@ -28,7 +28,9 @@ export class KeyIsLockedError extends MvccError {
   readonly lockInfo: LockInfo
 
   constructor(lockInfo: LockInfo) {
-    super(`KeyIsLocked { key: ${list(lockInfo.key)}, lock_version: ${lockInfo.startTs}, ttl: ${lockInfo.ttlMs} }`)
+    super(
+      `KeyIsLocked { key: ${formatBytes(lockInfo.key)}, lock_version: ${lockInfo.startTs}, ttl: ${lockInfo.ttlMs} }`,
+    )
     this.lockInfo = lockInfo
   }
 }
@@ -41,7 +43,7 @@ export class PrimaryMismatchError extends MvccError {
 
   constructor(lockInfo: LockInfo) {
     super(
-      `PrimaryMismatch { key: ${list(lockInfo.key)}, lock_version: ${lockInfo.startTs}, primary_lock: ${list(lockInfo.primary)} }`,
+      `PrimaryMismatch { key: ${formatBytes(lockInfo.key)}, lock_version: ${lockInfo.startTs}, primary_lock: ${formatBytes(lockInfo.primary)} }`,
     )
     this.lockInfo = lockInfo
   }
@@ -66,7 +68,7 @@ export class WriteConflictError extends MvccError {
     primary: Uint8Array,
   ) {
     super(
-      `WriteConflict { start_ts: TimeStamp(${startTs}), conflict_start_ts: TimeStamp(${conflictStartTs}), conflict_commit_ts: TimeStamp(${conflictCommitTs}), key: ${list(key)}, primary: ${list(primary)} }`,
+      `WriteConflict { start_ts: TimeStamp(${startTs}), conflict_start_ts: TimeStamp(${conflictStartTs}), conflict_commit_ts: TimeStamp(${conflictCommitTs}), key: ${formatBytes(key)}, primary: ${formatBytes(primary)} }`,
     )
     this.startTs = startTs
     this.conflictStartTs = conflictStartTs
@@ -83,7 +85,7 @@ export class AlreadyExistError extends MvccError {
   readonly key: Uint8Array
 
   constructor(key: Uint8Array) {
-    super(`AlreadyExist { key: ${list(key)} }`)
+    super(`AlreadyExist { key: ${formatBytes(key)} }`)
     this.key = key
   }
 }
@@ -100,7 +102,9 @@ export class TxnLockNotFoundError extends MvccError {
   readonly key: Uint8Array
 
   constructor(startTs: Timestamp, commitTs: Timestamp, key: Uint8Array) {
-    super(`TxnLockNotFound { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: ${list(key)} }`)
+    super(
+      `TxnLockNotFound { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: ${formatBytes(key)} }`,
+    )
     this.startTs = startTs
     this.commitTs = commitTs
     this.key = key
@@ -118,7 +122,7 @@ export class TxnNotFoundError extends MvccError {
   readonly key: Uint8Array
 
   constructor(startTs: Timestamp, key: Uint8Array) {
-    super(`TxnNotFound { start_ts: TimeStamp(${startTs}), key: ${list(key)} }`)
+    super(`TxnNotFound { start_ts: TimeStamp(${startTs}), key: ${formatBytes(key)} }`)
     this.startTs = startTs
     this.key = key
   }
@@ -135,7 +139,7 @@ export class CommitTsExpiredError extends MvccError {
 
   constructor(startTs: Timestamp, commitTs: Timestamp, key: Uint8Array, minCommitTs: Timestamp) {
     super(
-      `CommitTsExpired { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: ${list(key)}, min_commit_ts: TimeStamp(${minCommitTs}) }`,
+      `CommitTsExpired { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: ${formatBytes(key)}, min_commit_ts: TimeStamp(${minCommitTs}) }`,
     )
     this.startTs = startTs
     this.commitTs = commitTs
@@ -184,7 +188,7 @@ export class AssertionFailedError extends MvccError {
     existingCommitTs: Timestamp,
   ) {
     super(
-      `AssertionFailed { start_ts: TimeStamp(${startTs}), key: ${list(key)}, assertion: ${assertion === 'exist' ? 'Exist' : 'NotExist'}, existing_start_ts: TimeStamp(${existingStartTs}), existing_commit_ts: TimeStamp(${existingCommitTs}) }`,
+      `AssertionFailed { start_ts: TimeStamp(${startTs}), key: ${formatBytes(key)}, assertion: ${assertion === 'exist' ? 'Exist' : 'NotExist'}, existing_start_ts: TimeStamp(${existingStartTs}), existing_commit_ts: TimeStamp(${existingCommitTs}) }`,
     )
     this.startTs = startTs
     this.key = key
@@ -202,7 +206,7 @@ export class PessimisticLockNotFoundError extends MvccError {
   readonly key: Uint8Array
 
   constructor(startTs: Timestamp, key: Uint8Array) {
-    super(`PessimisticLockNotFound { start_ts: TimeStamp(${startTs}), key: ${list(key)} }`)
+    super(`PessimisticLockNotFound { start_ts: TimeStamp(${startTs}), key: ${formatBytes(key)} }`)
     this.startTs = startTs
     this.key = key
   }
@@ -216,7 +220,7 @@ export class PessimisticLockRolledBackError extends MvccError {
   readonly key: Uint8Array
 
   constructor(startTs: Timestamp, key: Uint8Array) {
-    super(`PessimisticLockRolledBack { start_ts: TimeStamp(${startTs}), key: ${list(key)} }`)
+    super(`PessimisticLockRolledBack { start_ts: TimeStamp(${startTs}), key: ${formatBytes(key)} }`)
     this.startTs = startTs
     this.key = key
   }
@@ -243,9 +247,11 @@ export class DeadlockError extends MvccError {
     heldKeyHash: bigint,
     chain: readonly WaitForEdge[],
   ) {
-    const edges = chain.map(({ startTs, waitsForTs, key }) => `${startTs} waits for ${waitsForTs} on ${list(key)}`)
+    const edges = chain.map(
+      ({ startTs, waitsForTs, key }) => `${startTs} waits for ${waitsForTs} on ${formatBytes(key)}`,
+    )
     super(
-      `Deadlock { start_ts: TimeStamp(${startTs}), lock_ts: TimeStamp(${lockTs}), lock_key: ${list(key)}, deadlock_key_hash: ${heldKeyHash}, wait_chain: [${edges.join(', ')}] }`,
+      `Deadlock { start_ts: TimeStamp(${startTs}), lock_ts: TimeStamp(${lockTs}), lock_key: ${formatBytes(key)}, deadlock_key_hash: ${heldKeyHash}, wait_chain: [${edges.join(', ')}] }`,
     )
     this.startTs = startTs
     this.lockTs = lockTs
@@ -265,7 +271,7 @@ export class LockTypeNotMatchError extends MvccError {
   readonly pessimistic: boolean
 
   constructor(startTs: Timestamp, key: Uint8Array, pessimistic: boolean) {
-    super(`LockTypeNotMatch { start_ts: TimeStamp(${startTs}), key: ${list(key)}, pessimistic: ${pessimistic} }`)
+    super(`LockTypeNotMatch { start_ts: TimeStamp(${startTs}), key: ${formatBytes(key)}, pessimistic: ${pessimistic} }`)
     this.startTs = startTs
     this.key = key
     this.pessimistic = pessimistic
@@ -283,7 +289,7 @@ export class CommittedError extends MvccError {
   readonly key: Uint8Array
 
   constructor(startTs: Timestamp, commitTs: Timestamp, key: Uint8Array) {
-    super(`Committed { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: ${list(key)} }`)
+    super(`Committed { start_ts: TimeStamp(${startTs}), commit_ts: TimeStamp(${commitTs}), key: ${formatBytes(key)} }`)
     this.startTs = startTs
     this.commitTs = commitTs
     this.key = key
@@ -298,7 +304,7 @@ export class DefaultNotFoundError extends MvccError {
   readonly startTs: Timestamp
 
   constructor(key: Uint8Array, startTs: Timestamp) {
-    super(`DefaultNotFound { key: ${list(key)}, start_ts: TimeStamp(${startTs}) }`)
+    super(`DefaultNotFound { key: ${formatBytes(key)}, start_ts: TimeStamp(${startTs}) }`)
     this.key = key
     this.startTs = startTs
   }

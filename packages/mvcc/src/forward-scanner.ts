@@ -1,19 +1,25 @@
 import { chain, compareBytes, type EngineReader, type MaybePromise } from '@stratakv/core'
 import { isAtOrBelow, isVersionOf, keyOf } from './key.ts'
-import { checkNewest } from './point-get.ts'
+import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
 import { runSteps, type Steps, wait } from './steps.ts'
 import type { ValueHolder } from './value.ts'
-import { descendTo, leaveForward, plainPut, timestampSuffix, visiblePut } from './version-cursor.ts'
+import {
+  findVisiblePut,
+  peekUnfencedPut,
+  skipNewerVersions,
+  skipRemainingVersions,
+  timestampSuffix,
+} from './version-cursor.ts'
 
 /** Scans keys in ascending order. The write cursor reaches the newest version of a key first. */
 export class ForwardScanner extends Scanner {
-  private readonly suffix: Uint8Array
-  private leaving: Uint8Array | undefined
+  private readonly readTsSuffix: Uint8Array
+  private keyToSkip: Uint8Array | undefined
 
   constructor(source: EngineReader, options: ScanOptions) {
     super(source, options)
-    this.suffix = timestampSuffix(options.readTs)
+    this.readTsSuffix = timestampSuffix(options.readTs)
   }
 
   protected override *start(): Steps<void> {
@@ -21,14 +27,14 @@ export class ForwardScanner extends Scanner {
     if (this.locks !== undefined) yield* wait(this.locks.seekToFirst())
   }
 
-  protected override settleWrites(): MaybePromise<unknown> {
-    const key = this.leaving
+  protected override advanceWriteCursor(): MaybePromise<unknown> {
+    const key = this.keyToSkip
     if (key === undefined || !this.writes.valid || !isVersionOf(this.writes.key, key)) return undefined
-    this.leaving = undefined
+    this.keyToSkip = undefined
     // For most keys a single `next` reaches the following key, so the slower generator runs only if there are more
     // versions.
     return chain(this.writes.next(), (valid) =>
-      valid && isVersionOf(this.writes.key, key) ? runSteps(leaveForward(this.writes, key)) : undefined,
+      valid && isVersionOf(this.writes.key, key) ? runSteps(skipRemainingVersions(this.writes, key)) : undefined,
     )
   }
 
@@ -40,15 +46,15 @@ export class ForwardScanner extends Scanner {
     return compareBytes(left, right)
   }
 
-  protected override *visible(key: Uint8Array): Steps<ValueHolder | undefined> {
-    this.leaving = key
-    if (this.options.isolation === 'rc-check-ts') checkNewest(this.writes, key, this.options)
-    if (!isAtOrBelow(this.writes.key, this.suffix)) yield* descendTo(this.writes, key, this.suffix)
-    return plainPut(this.writes, key) ?? (yield* visiblePut(this.writes, key, this.options.readTs))
+  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined> {
+    this.keyToSkip = key
+    if (this.options.isolation === 'rc-check-ts') checkNoNewerVersion(this.writes, key, this.options)
+    if (!isAtOrBelow(this.writes.key, this.readTsSuffix)) yield* skipNewerVersions(this.writes, key, this.readTsSuffix)
+    return peekUnfencedPut(this.writes, key) ?? (yield* findVisiblePut(this.writes, key, this.options.readTs))
   }
 
   protected override skip(key: Uint8Array): void {
-    this.leaving = key
+    this.keyToSkip = key
   }
 
   protected override nextLock(): MaybePromise<boolean> {

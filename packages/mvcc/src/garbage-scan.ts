@@ -9,8 +9,8 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { isVersionOf, keyOf } from './key.ts'
-import { runSteps, type Steps, settle, wait } from './steps.ts'
-import { descendTo, leaveForward, timestampSuffix } from './version-cursor.ts'
+import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
+import { skipNewerVersions, skipRemainingVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite } from './write-record.ts'
 
 export interface GarbageScan {
@@ -72,13 +72,13 @@ function* garbageScanSteps(source: EngineReader, scan: GarbageScan): Steps<Garba
     for (let keyCount = 0; cursor.valid; keyCount++) {
       const key = keyOf(cursor.key)
       if (keyCount === maxKeyCount) return { keys, next: key }
-      yield* descendTo(cursor, key, suffix)
+      yield* skipNewerVersions(cursor, key, suffix)
       if (cursor.valid && isVersionOf(cursor.key, key)) {
         const newest = cursor.value
         const moved = cursor.next()
-        if (isPromise(moved)) yield* settle(moved)
+        if (isPromise(moved)) yield* awaitPromise(moved)
         if (!versions.isLive(newest) || (cursor.valid && isVersionOf(cursor.key, key))) keys.push(key)
-        yield* leaveForward(cursor, key)
+        yield* skipRemainingVersions(cursor, key)
       }
     }
     return { keys, next: undefined }

@@ -26,8 +26,8 @@ export {
   type CommitKind,
   type CommitTimestamps,
   type KeyMutation,
-  later,
   type MutationKind,
+  maxTimestampOf,
   mutationKindCheck,
   type PrewriteMode,
   type PrewriteProperties,
@@ -120,7 +120,7 @@ export {
 } from './record-cache/record-cache.ts'
 export { openScanner } from './scan.ts'
 export type { ScanEntry, ScanLimits, Scanner, ScanOptions } from './scanner.ts'
-export { runSteps, type Steps, settle, wait } from './steps.ts'
+export { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 export { isExpired } from './time-to-live.ts'
 export type { ValueHolder } from './value.ts'
 export {

@@ -8,14 +8,14 @@ import { checkArgument, checkBytes, is } from '@stratakv/core'
 export function hashKey(key: Uint8Array, length: number = key.length): number {
   checkBytes('key', key)
   checkArgument('length', length, is.anyNumber)
-  const whole = length & ~3
+  const alignedLength = length & ~3
   let hash = length
-  for (let at = 0; at < whole; at += 4) {
+  for (let at = 0; at < alignedLength; at += 4) {
     hash = mix(hash, key[at]! | (key[at + 1]! << 8) | (key[at + 2]! << 16) | (key[at + 3]! << 24))
   }
-  if (whole < length) {
+  if (alignedLength < length) {
     let rest = 0
-    for (let at = length - 1; at >= whole; at--) rest = (rest << 8) | key[at]!
+    for (let at = length - 1; at >= alignedLength; at--) rest = (rest << 8) | key[at]!
     hash = mix(hash, rest)
   }
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)

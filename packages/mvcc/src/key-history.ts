@@ -11,7 +11,7 @@ import {
 import { keyOf, tsOf, versionsEnd } from './key.ts'
 import type { Lock } from './lock-record.ts'
 import { MvccReader } from './reader.ts'
-import { runSteps, type Steps, settle, wait } from './steps.ts'
+import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { decodeWrite, type VersionedWrite } from './write-record.ts'
 
 /** Everything stored for one key: the response to the MvccGetByKey debug request. */
@@ -58,7 +58,7 @@ function* visitVersions(
     while (cursor.valid) {
       visit(cursor.key, cursor.value)
       const moved = cursor.next()
-      if (isPromise(moved)) yield* settle(moved)
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
   } finally {
     cursor.close()
@@ -82,7 +82,7 @@ function* findSteps(source: EngineReader, startTs: Timestamp): Steps<Uint8Array 
     while (cursor.valid) {
       if (decodeWrite(cursor.value).startTs === startTs) return keyOf(cursor.key)
       const moved = cursor.next()
-      if (isPromise(moved)) yield* settle(moved)
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
     return undefined
   } finally {

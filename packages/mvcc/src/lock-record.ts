@@ -189,8 +189,8 @@ export function decodeLock(record: Uint8Array): Lock {
   let useAsyncCommit = false
   let secondaries: Uint8Array[] = []
   let rollbackTs: Timestamp[] = []
-  let known = true
-  while (known && !reader.isAtEnd) {
+  let isKnownTag = true
+  while (isKnownTag && !reader.isAtEnd) {
     switch (reader.byte()) {
       case shortValueTag:
         shortValue = reader.bytes(reader.byte())
@@ -217,7 +217,7 @@ export function decodeLock(record: Uint8Array): Lock {
         break
       }
       default:
-        known = false
+        isKnownTag = false
     }
   }
   return {

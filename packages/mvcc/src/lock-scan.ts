@@ -10,7 +10,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
-import { runSteps, type Steps, settle, wait } from './steps.ts'
+import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 
 export interface LockScan {
   /** Encoded key, inclusive; empty is unbounded. */
@@ -76,14 +76,14 @@ export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks
       // Below 0: the next lock is on disk. Above 0: it is in memory.
       const order = next.done ? -1 : cursor.valid ? compareBytes(cursor.key, next.value.key) : 1
       const onDisk = order <= 0 ? { key: cursor.key, lock: decodeLock(cursor.value) } : undefined
-      const found = newerOf(onDisk, order >= 0 ? next.value : undefined)
+      const found = effectiveLock(onDisk, order >= 0 ? next.value : undefined)
       if (found.lock.startTs <= scan.maxTs && (scan.accepts === undefined || scan.accepts(found.lock))) {
         locks.push(found)
       }
       if (order >= 0) next = inMemory.next()
       if (order > 0) continue
       const moved = cursor.next()
-      if (isPromise(moved)) yield* settle(moved)
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
     return { locks, hasMore: false }
   } finally {
@@ -110,7 +110,7 @@ function* locksInMemory(memoryLocks: MemoryLocks, { start, end }: LockScan): Gen
  * disk may lock it again in memory. When it prewrites the key, the new lock reaches the disk shortly before the
  * in-memory one is removed.
  */
-function newerOf(onDisk: LockedKey | undefined, inMemory: LockedKey | undefined): LockedKey {
+function effectiveLock(onDisk: LockedKey | undefined, inMemory: LockedKey | undefined): LockedKey {
   if (onDisk === undefined) return inMemory!
   return inMemory === undefined || onDisk.lock.kind !== 'pessimistic' ? onDisk : inMemory
 }

@@ -14,9 +14,16 @@ import { MvccError, WriteConflictError } from './errors.ts'
 import { checkLockConflict, type IsolationLevel, type ReadView, readViewCheck } from './isolation.ts'
 import { decodeKey, timestampBytes, versionsEnd } from './key.ts'
 import { decodeLock } from './lock-record.ts'
-import { runSteps, type Steps, settle, wait } from './steps.ts'
+import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { loadValue } from './value.ts'
-import { descendTo, plainPut, seekVersion, timestampSuffix, versionAt, visiblePut } from './version-cursor.ts'
+import {
+  findVisiblePut,
+  peekUnfencedPut,
+  seekVersion,
+  skipNewerVersions,
+  timestampSuffix,
+  versionAt,
+} from './version-cursor.ts'
 
 /**
  * Reads the value of one key at `view.readTs`; `undefined` when there is none.
@@ -40,9 +47,9 @@ function* readLocked(
   view: ReadView,
 ): Steps<Uint8Array | undefined> {
   const lock = decodeLock(record)
-  const verdict = checkLockConflict(key, lock, view)
-  if (verdict === 'ignore') return yield* wait(readNewest(source, key, view))
-  if (verdict !== 'read-through') throw verdict
+  const conflict = checkLockConflict(key, lock, view)
+  if (conflict === 'ignore') return yield* wait(readNewest(source, key, view))
+  if (conflict !== 'read-through') throw conflict
   return lock.kind === 'delete' ? undefined : yield* wait(loadValue(source, key, lock))
 }
 
@@ -58,7 +65,7 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
   })
   let result: MaybePromise<Uint8Array | undefined>
   try {
-    result = runSteps(readWith(cursor, source, key, view))
+    result = runSteps(readWithCursor(cursor, source, key, view))
   } catch (error) {
     cursor.close()
     throw error
@@ -73,19 +80,19 @@ function startTimestamp(view: ReadView): bigint {
   return view.isolation === 'rc-check-ts' ? maxTimestamp : view.readTs
 }
 
-function* readWith(
+function* readWithCursor(
   cursor: EngineIterator,
   source: EngineReader,
   key: Uint8Array,
   view: ReadView,
 ): Steps<Uint8Array | undefined> {
   const found = seekVersion(cursor, key, startTimestamp(view))
-  if (isPromise(found)) yield* settle(found)
+  if (isPromise(found)) yield* awaitPromise(found)
   if (view.isolation === 'rc-check-ts') {
-    checkNewest(cursor, key, view)
-    yield* descendTo(cursor, key, timestampSuffix(view.readTs))
+    checkNoNewerVersion(cursor, key, view)
+    yield* skipNewerVersions(cursor, key, timestampSuffix(view.readTs))
   }
-  const write = plainPut(cursor, key) ?? (yield* visiblePut(cursor, key, view.readTs))
+  const write = peekUnfencedPut(cursor, key) ?? (yield* findVisiblePut(cursor, key, view.readTs))
   return write === undefined ? undefined : yield* wait(loadValue(source, key, write))
 }
 
@@ -94,7 +101,7 @@ function* readWith(
  * timestamp. The cursor must be at that record.
  * @throws WriteConflictError
  */
-export function checkNewest(cursor: EngineIterator, key: Uint8Array, view: ReadView): void {
+export function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, view: ReadView): void {
   const newest = versionAt(cursor, key)
   if (newest === undefined || newest.commitTs <= view.readTs) return
   throw new WriteConflictError(view.readTs, newest.write.startTs, newest.commitTs, decodeKey(key), new Uint8Array(0))
@@ -122,7 +129,7 @@ export function batchGet(
 }
 
 function* batchSteps(source: EngineReader, keys: readonly Uint8Array[], view: ReadView): Steps<readonly ReadOutcome[]> {
-  const locks = locksMatter(view.isolation) ? yield* wait(source.getMany('lock', keys)) : []
+  const locks = checksLocks(view.isolation) ? yield* wait(source.getMany('lock', keys)) : []
   const order = [...keys.keys()].sort((left, right) => compareBytes(keys[left]!, keys[right]!))
   const outcomes = new Array<ReadOutcome>(keys.length).fill(undefined)
   const cursor = source.iterate('write', {
@@ -137,9 +144,9 @@ function* batchSteps(source: EngineReader, keys: readonly Uint8Array[], view: Re
       const record = locks[index]
       try {
         const lock = record === undefined ? undefined : decodeLock(record)
-        const verdict = lock === undefined ? 'ignore' : checkLockConflict(key, lock, view)
-        if (verdict === 'ignore') outcomes[index] = yield* readWith(cursor, source, key, view)
-        else if (verdict !== 'read-through') outcomes[index] = verdict
+        const conflict = lock === undefined ? 'ignore' : checkLockConflict(key, lock, view)
+        if (conflict === 'ignore') outcomes[index] = yield* readWithCursor(cursor, source, key, view)
+        else if (conflict !== 'read-through') outcomes[index] = conflict
         else if (lock?.kind === 'put') outcomes[index] = yield* wait(loadValue(source, key, lock))
       } catch (error) {
         if (!(error instanceof MvccError)) throw error
@@ -152,6 +159,6 @@ function* batchSteps(source: EngineReader, keys: readonly Uint8Array[], view: Re
   return outcomes
 }
 
-function locksMatter(isolation: IsolationLevel): boolean {
+function checksLocks(isolation: IsolationLevel): boolean {
   return isolation !== 'rc'
 }

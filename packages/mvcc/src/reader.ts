@@ -13,9 +13,9 @@ import {
 } from '@stratakv/core'
 import { timestampBytes } from './key.ts'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
-import { runSteps, type Steps, settle } from './steps.ts'
+import { awaitPromise, runSteps, type Steps } from './steps.ts'
 import { loadValue, type ValueHolder, valueHolderCheck } from './value.ts'
-import { decidingWrite, seekVersion, versionAt } from './version-cursor.ts'
+import { findDataWrite, seekVersion, versionAt } from './version-cursor.ts'
 import { isFenced, type VersionedWrite, versionedWriteCheck, type Write } from './write-record.ts'
 
 /** The outcome of one transaction on one key. */
@@ -76,14 +76,14 @@ export class MvccReader {
   seekWrite(key: Uint8Array, timestamp: Timestamp): MaybePromise<VersionedWrite | undefined> {
     checkBytes('key', key)
     checkArgument('timestamp', timestamp, is.bigint)
-    const cursor = this.writes()
+    const cursor = this.writeCursor()
     return chain(seekVersion(cursor, key, timestamp), () => versionAt(cursor, key))
   }
 
   /** The next older record of `key`. The previous call must have been `seekWrite` or `nextWrite` for the same key. */
   nextWrite(key: Uint8Array): MaybePromise<VersionedWrite | undefined> {
     checkBytes('key', key)
-    const cursor = this.writes()
+    const cursor = this.writeCursor()
     if (!cursor.valid) return undefined
     return chain(cursor.next(), () => versionAt(cursor, key))
   }
@@ -102,10 +102,10 @@ export class MvccReader {
   *dataWriteSteps(key: Uint8Array, timestamp: Timestamp): Steps<VersionedWrite | undefined> {
     checkBytes('key', key)
     checkArgument('timestamp', timestamp, is.bigint)
-    const cursor = this.writes()
+    const cursor = this.writeCursor()
     const found = seekVersion(cursor, key, timestamp)
-    if (isPromise(found)) yield* settle(found)
-    return yield* decidingWrite(cursor, key, timestamp)
+    if (isPromise(found)) yield* awaitPromise(found)
+    return yield* findDataWrite(cursor, key, timestamp)
   }
 
   /**
@@ -139,9 +139,9 @@ export class MvccReader {
   *commitRecordSteps(key: Uint8Array, startTs: Timestamp): Steps<CommitRecord> {
     checkBytes('key', key)
     checkArgument('startTs', startTs, is.bigint)
-    const cursor = this.writes()
+    const cursor = this.writeCursor()
     const found = seekVersion(cursor, key, maxTimestamp)
-    if (isPromise(found)) yield* settle(found)
+    if (isPromise(found)) yield* awaitPromise(found)
     let gcFence: Timestamp = 0n
     for (;;) {
       const version = versionAt(cursor, key)
@@ -155,7 +155,7 @@ export class MvccReader {
       }
       if (write.kind === 'put' || write.kind === 'delete') gcFence = commitTs
       const moved = cursor.next()
-      if (isPromise(moved)) yield* settle(moved)
+      if (isPromise(moved)) yield* awaitPromise(moved)
     }
   }
 
@@ -176,7 +176,7 @@ export class MvccReader {
     this.cursor = undefined
   }
 
-  private writes(): EngineIterator {
+  private writeCursor(): EngineIterator {
     this.cursor ??= this.source.iterate('write', { expectedCount: 1, versionBytes: timestampBytes })
     return this.cursor
   }
@@ -191,10 +191,10 @@ export function withReader<T>(
   checkArgument('source', source, is.engineReader)
   if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   checkArgument('body', body, is.function)
-  return runSteps(closing(new MvccReader(source, memoryLocks), body))
+  return runSteps(runAndClose(new MvccReader(source, memoryLocks), body))
 }
 
-function* closing<T>(reader: MvccReader, body: (reader: MvccReader) => Steps<T>): Steps<T> {
+function* runAndClose<T>(reader: MvccReader, body: (reader: MvccReader) => Steps<T>): Steps<T> {
   try {
     return yield* body(reader)
   } finally {

@@ -8,7 +8,7 @@ import { join, readUint64 } from './uint64.ts'
 export class RecordReader {
   private readonly source: Uint8Array
   private readonly record: RecordKind
-  private at = 0
+  private offset = 0
 
   constructor(source: Uint8Array, record: RecordKind) {
     this.source = source
@@ -16,7 +16,7 @@ export class RecordReader {
   }
 
   get isAtEnd(): boolean {
-    return this.at >= this.source.length
+    return this.offset >= this.source.length
   }
 
   corrupted(detail: string): MvccCorruptionError {
@@ -24,21 +24,21 @@ export class RecordReader {
   }
 
   byte(): number {
-    if (this.at >= this.source.length) throw this.corrupted('truncated')
-    return this.source[this.at++]!
+    if (this.offset >= this.source.length) throw this.corrupted('truncated')
+    return this.source[this.offset++]!
   }
 
   bytes(length: number): Uint8Array {
-    if (length > this.source.length - this.at) throw this.corrupted('truncated')
-    const view = this.source.subarray(this.at, this.at + length)
-    this.at += length
+    if (length > this.source.length - this.offset) throw this.corrupted('truncated')
+    const view = this.source.subarray(this.offset, this.offset + length)
+    this.offset += length
     return view
   }
 
   uint64(): bigint {
-    if (this.source.length - this.at < 8) throw this.corrupted('truncated')
-    const value = readUint64(this.source, this.at)
-    this.at += 8
+    if (this.source.length - this.offset < 8) throw this.corrupted('truncated')
+    const value = readUint64(this.source, this.offset)
+    this.offset += 8
     return value
   }
 

@@ -3,7 +3,7 @@ import { KeyIsLockedError, type MvccError } from './errors.ts'
 import { checkLockConflict, isolationLevelCheck, type ReadView } from './isolation.ts'
 import { decodeKey } from './key.ts'
 import { decodeLock } from './lock-record.ts'
-import { runSteps, type Steps, settle, wait } from './steps.ts'
+import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { loadValue, type ValueHolder } from './value.ts'
 
 export interface ScanOptions extends ReadView {
@@ -96,14 +96,14 @@ export abstract class Scanner {
       yield* this.start()
     }
     for (;;) {
-      const settled = this.settleWrites()
-      if (isPromise(settled)) yield* settle(settled)
-      const versions = this.currentKey()
-      const locked = this.locks?.valid ? this.locks.key : undefined
-      if (versions === undefined && locked === undefined) return undefined
+      const advanced = this.advanceWriteCursor()
+      if (isPromise(advanced)) yield* awaitPromise(advanced)
+      const writeKey = this.currentKey()
+      const lockKey = this.locks?.valid ? this.locks.key : undefined
+      if (writeKey === undefined && lockKey === undefined) return undefined
       // Negative: the key has versions and no lock. Zero: both. Positive: a lock and no versions.
-      const order = locked === undefined ? -1 : versions === undefined ? 1 : this.compare(versions, locked)
-      const key = (order <= 0 ? versions : locked)!
+      const order = lockKey === undefined ? -1 : writeKey === undefined ? 1 : this.compare(writeKey, lockKey)
+      const key = (order <= 0 ? writeKey : lockKey)!
       const entry = order >= 0 ? yield* this.readLocked(key, order === 0) : yield* this.readUnlocked(key)
       if (entry !== undefined) return entry
     }
@@ -113,25 +113,25 @@ export abstract class Scanner {
     const locks = this.locks!
     const lock = decodeLock(locks.value)
     const moved = this.nextLock()
-    if (isPromise(moved)) yield* settle(moved)
-    const verdict = checkLockConflict(key, lock, this.options)
-    if (verdict === 'ignore') return hasVersions ? yield* this.readUnlocked(key) : undefined
+    if (isPromise(moved)) yield* awaitPromise(moved)
+    const conflict = checkLockConflict(key, lock, this.options)
+    if (conflict === 'ignore') return hasVersions ? yield* this.readUnlocked(key) : undefined
     if (hasVersions) this.skip(key)
-    if (verdict === 'read-through') {
+    if (conflict === 'read-through') {
       if (lock.kind === 'delete') return undefined
       const value = this.options.keysOnly ? noValue : yield* wait(loadValue(this.source, key, lock))
       return { key: decodeKey(key), value }
     }
-    if (!(verdict instanceof KeyIsLockedError)) throw verdict
-    return { key: decodeKey(key), error: verdict }
+    if (!(conflict instanceof KeyIsLockedError)) throw conflict
+    return { key: decodeKey(key), error: conflict }
   }
 
   private *readUnlocked(key: Uint8Array): Steps<ScanEntry | undefined> {
-    const write = yield* this.visible(key)
+    const write = yield* this.findVisibleVersion(key)
     if (write === undefined) return undefined
     if (this.options.keysOnly) return { key: decodeKey(key), value: noValue }
     const value = loadValue(this.source, key, write)
-    return { key: decodeKey(key), value: isPromise(value) ? yield* settle(value) : value }
+    return { key: decodeKey(key), value: isPromise(value) ? yield* awaitPromise(value) : value }
   }
 
   /** Puts both cursors at the first entry in scan order. */
@@ -140,8 +140,8 @@ export abstract class Scanner {
    * Moves the write cursor past the key that was read last. This happens only before the next read, so that
    * the last entry costs no extra step.
    */
-  protected abstract settleWrites(): MaybePromise<unknown>
-  /** The encoded key at the write cursor; `undefined` at the end. Called only after `settleWrites`. */
+  protected abstract advanceWriteCursor(): MaybePromise<unknown>
+  /** The encoded key at the write cursor; `undefined` at the end. Called only after `advanceWriteCursor`. */
   protected abstract currentKey(): Uint8Array | undefined
   /** Compares two encoded keys: negative when `left` comes first in scan order. */
   protected abstract compare(left: Uint8Array, right: Uint8Array): number
@@ -149,8 +149,8 @@ export abstract class Scanner {
    * Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also marks
    * the key as done, like `skip`.
    */
-  protected abstract visible(key: Uint8Array): Steps<ValueHolder | undefined>
-  /** Marks `key` as done, so that `settleWrites` moves past it. */
+  protected abstract findVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined>
+  /** Marks `key` as done, so that `advanceWriteCursor` moves past it. */
   protected abstract skip(key: Uint8Array): void
   protected abstract nextLock(): MaybePromise<boolean>
 }

@@ -12,7 +12,7 @@ export type Steps<T> = Generator<Promise<unknown>, T, unknown>
  * The equivalent of `await promise` in a {@link Steps} generator. On hot paths, check `isPromise` first to avoid
  * creating a generator.
  */
-export function* settle<T>(promise: Promise<T>): Steps<T> {
+export function* awaitPromise<T>(promise: Promise<T>): Steps<T> {
   return (yield promise) as T
 }
 
@@ -27,10 +27,10 @@ export function* wait<T>(value: MaybePromise<T>): Steps<T> {
  */
 export function runSteps<T>(steps: Steps<T>): MaybePromise<T> {
   const first = steps.next()
-  return first.done ? first.value : finish(steps, first.value)
+  return first.done ? first.value : runStepsAsync(steps, first.value)
 }
 
-async function finish<T>(steps: Steps<T>, first: Promise<unknown>): Promise<T> {
+async function runStepsAsync<T>(steps: Steps<T>, first: Promise<unknown>): Promise<T> {
   let pending = first
   for (;;) {
     let result: IteratorResult<Promise<unknown>, T>

@@ -1,6 +1,6 @@
 import { type EngineIterator, isPromise, type MaybePromise, type Timestamp } from '@stratakv/core'
 import { appendTs, isAtOrBelow, isVersionOf, timestampBytes, tsOf, versionsEnd } from './key.ts'
-import { type Steps, settle } from './steps.ts'
+import { awaitPromise, type Steps } from './steps.ts'
 import { decodeWrite, isFenced, type VersionedWrite, type Write } from './write-record.ts'
 
 /**
@@ -18,35 +18,35 @@ export function timestampSuffix(timestamp: Timestamp): Uint8Array {
  * Advances the cursor over the versions of `key` until it reaches a timestamp at or below the one in `suffix`, or
  * another key.
  */
-export function* descendTo(cursor: EngineIterator, key: Uint8Array, suffix: Uint8Array): Steps<void> {
+export function* skipNewerVersions(cursor: EngineIterator, key: Uint8Array, suffix: Uint8Array): Steps<void> {
   for (let step = 0; step < stepsBeforeSeek; step++) {
     if (!cursor.valid || !isVersionOf(cursor.key, key) || isAtOrBelow(cursor.key, suffix)) return
     const moved = cursor.next()
-    if (isPromise(moved)) yield* settle(moved)
+    if (isPromise(moved)) yield* awaitPromise(moved)
   }
   const target = new Uint8Array(key.length + timestampBytes)
   target.set(key)
   target.set(suffix, key.length)
   const found = cursor.seek(target)
-  if (isPromise(found)) yield* settle(found)
+  if (isPromise(found)) yield* awaitPromise(found)
 }
 
 /** Advances the cursor past all remaining versions of `key`. */
-export function* leaveForward(cursor: EngineIterator, key: Uint8Array): Steps<void> {
+export function* skipRemainingVersions(cursor: EngineIterator, key: Uint8Array): Steps<void> {
   for (let step = 0; step < stepsBeforeSeek; step++) {
     if (!cursor.valid || !isVersionOf(cursor.key, key)) return
     const moved = cursor.next()
-    if (isPromise(moved)) yield* settle(moved)
+    if (isPromise(moved)) yield* awaitPromise(moved)
   }
   const found = cursor.seek(versionsEnd(key))
-  if (isPromise(found)) yield* settle(found)
+  if (isPromise(found)) yield* awaitPromise(found)
 }
 
 /**
  * Finds the put or delete that a read at `readTs` sees; `undefined` when there is none. The cursor must be at the newest
  * version of `key` at or below `readTs`, and moves on to older ones. A fenced record ends the search: see {@link isFenced}.
  */
-export function* decidingWrite(
+export function* findDataWrite(
   cursor: EngineIterator,
   key: Uint8Array,
   readTs: Timestamp,
@@ -56,7 +56,7 @@ export function* decidingWrite(
     if (isFenced(write, readTs)) return undefined
     if (write.kind === 'put' || write.kind === 'delete') return { commitTs: tsOf(cursor.key), write }
     const moved = cursor.next()
-    if (isPromise(moved)) yield* settle(moved)
+    if (isPromise(moved)) yield* awaitPromise(moved)
   }
   return undefined
 }
@@ -65,20 +65,20 @@ export function* decidingWrite(
  * Fast path for {@link findVisiblePut}: returns the record at the cursor if it is a put of `key` without a GC fence.
  * Most reads find such a record, which saves creating a generator.
  */
-export function plainPut(cursor: EngineIterator, key: Uint8Array): Write | undefined {
+export function peekUnfencedPut(cursor: EngineIterator, key: Uint8Array): Write | undefined {
   if (!cursor.valid || !isVersionOf(cursor.key, key)) return undefined
   const write = decodeWrite(cursor.value)
   return write.kind === 'put' && write.gcFence === undefined ? write : undefined
 }
 
-/** Same as {@link decidingWrite}, but a delete also returns `undefined`. */
-export function* visiblePut(cursor: EngineIterator, key: Uint8Array, readTs: Timestamp): Steps<Write | undefined> {
+/** Same as {@link findDataWrite}, but a delete also returns `undefined`. */
+export function* findVisiblePut(cursor: EngineIterator, key: Uint8Array, readTs: Timestamp): Steps<Write | undefined> {
   while (cursor.valid && isVersionOf(cursor.key, key)) {
     const write = decodeWrite(cursor.value)
     if (write.kind === 'delete' || isFenced(write, readTs)) return undefined
     if (write.kind === 'put') return write
     const moved = cursor.next()
-    if (isPromise(moved)) yield* settle(moved)
+    if (isPromise(moved)) yield* awaitPromise(moved)
   }
   return undefined
 }

@@ -142,8 +142,8 @@ export function decodeWrite(record: Uint8Array): Write {
   let shortValue: Uint8Array | undefined
   let hasOverlappedRollback = false
   let gcFence: Timestamp | undefined
-  let known = true
-  while (known && !reader.isAtEnd) {
+  let isKnownTag = true
+  while (isKnownTag && !reader.isAtEnd) {
     switch (reader.byte()) {
       case shortValueTag:
         shortValue = reader.bytes(reader.byte())
@@ -155,7 +155,7 @@ export function decodeWrite(record: Uint8Array): Write {
         gcFence = reader.uint64()
         break
       default:
-        known = false
+        isKnownTag = false
     }
   }
   return { kind, startTs, shortValue, hasOverlappedRollback, gcFence }

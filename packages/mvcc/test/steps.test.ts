@@ -1,6 +1,6 @@
 import { isPromise } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { runSteps, type Steps, settle, wait } from '../src/index.ts'
+import { awaitPromise, runSteps, type Steps, wait } from '../src/index.ts'
 
 function* sum(...values: (number | Promise<number>)[]): Steps<number> {
   let total = 0
@@ -32,12 +32,12 @@ describe('steps', () => {
     const log: string[] = []
     const careful = function* (): Steps<string> {
       try {
-        yield* settle(Promise.reject(new Error('first')))
+        yield* awaitPromise(Promise.reject(new Error('first')))
       } catch (error) {
         log.push((error as Error).message)
       }
       try {
-        yield* settle(Promise.reject(new Error('second')))
+        yield* awaitPromise(Promise.reject(new Error('second')))
       } finally {
         log.push('cleaned up')
       }

@@ -94,18 +94,18 @@ export const isStoreStats = is.having<StoreStats>({
 })
 
 /** Creates a check for an object that has exactly the given properties. */
-export const isExactly = is.object<Record<string, unknown>>
+export const isExactObject = is.object<Record<string, unknown>>
 
 /** Creates a check for a tagged union: the property `tag` selects one of `shapes`. */
-function tagged(tag: string, shapes: Record<string, Record<string, Check>>): Check {
+function isTaggedUnion(tag: string, shapes: Record<string, Record<string, Check>>): Check {
   const hasTag = is.having({ [tag]: is.oneOf(...Object.keys(shapes)) })
   return (value) =>
-    hasTag(value) ?? isExactly({ [tag]: is.string, ...shapes[(value as Record<string, string>)[tag]!] })(value)
+    hasTag(value) ?? isExactObject({ [tag]: is.string, ...shapes[(value as Record<string, string>)[tag]!] })(value)
 }
 
 export const isEtcdRange = is.having({ key: is.bytes, rangeEnd: is.bytes })
 const isEtcdOperations = is.arrayOf(
-  tagged('kind', {
+  isTaggedUnion('kind', {
     range: { range: isEtcdRange, limit: isFiniteNumber },
     put: { key: is.bytes, value: is.bytes },
     delete: { range: isEtcdRange },
@@ -113,12 +113,12 @@ const isEtcdOperations = is.arrayOf(
 )
 const numeric = { value: isFiniteNumber }
 
-export const isEtcdTransaction = isExactly({
+export const isEtcdTransaction = isExactObject({
   comparisons: is.arrayOf(
-    isExactly({
+    isExactObject({
       key: is.bytes,
       result: is.oneOf('equal', 'greater', 'less', 'not-equal'),
-      target: tagged('field', {
+      target: isTaggedUnion('field', {
         version: numeric,
         createRevision: numeric,
         modRevision: numeric,

@@ -63,7 +63,7 @@ export class ClusterRegistry {
   constructor(deps: ClusterRegistryDeps) {
     const { values } = deps
     this.#deps = deps
-    this.#bootstrapTimeMs = values.count(metadataKeys.bootstrapTime)
+    this.#bootstrapTimeMs = values.safeInteger(metadataKeys.bootstrapTime)
     this.#version = parseVersion(values.text(metadataKeys.clusterVersion) ?? 'none')
     for (const meta of values.decodeAll(metadataKeys.storePrefix, decodeStore)) this.stores.put(meta)
     for (const { id, settings } of values.decodeAll(metadataKeys.storeSettingsPrefix, decodeStoreSettings))
@@ -95,14 +95,14 @@ export class ClusterRegistry {
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     if (this.#bootstrapTimeMs !== undefined) return 'already-bootstrapped'
     checkBootstrap(store, region)
-    const meta = this.stores.planPut(store, this.#version)
+    const meta = this.stores.validatePut(store, this.#version)
     const now = this.#deps.clock.unixMs()
     const version = this.stores.lowestVersion(meta)
     await this.#deps.metadata.commit([
       { key: metadataKeys.bootstrapTime, value: encodeDecimal(now) },
       { key: metadataKeys.store(meta.id), value: encodeStore(meta) },
       { key: metadataKeys.region(region.id), value: encodeRegion(region) },
-      ...versionChange(version),
+      ...toVersionChanges(version),
     ])
     this.#bootstrapTimeMs = now
     this.#version = version
@@ -117,13 +117,13 @@ export class ClusterRegistry {
    */
   async putStore(store: StoreMeta): Promise<void> {
     this.checkBootstrapped()
-    const meta = this.stores.planPut(store, this.#version)
+    const meta = this.stores.validatePut(store, this.#version)
     this.#checkLabels(meta)
     const lowest = this.stores.lowestVersion(meta)
     const raised = lowest !== undefined && (this.#version === undefined || compareVersions(lowest, this.#version) > 0)
     await this.#deps.metadata.commit([
       { key: metadataKeys.store(meta.id), value: encodeStore(meta) },
-      ...versionChange(raised ? lowest : undefined),
+      ...toVersionChanges(raised ? lowest : undefined),
     ])
     this.stores.put(meta)
     if (raised) this.#version = lowest
@@ -145,7 +145,7 @@ export class ClusterRegistry {
       )
     }
     const offline: StoreMeta = { ...meta, state: 'offline' }
-    const settings = { ...settingsOf(record), isDestroyed: options.force }
+    const settings = { ...getStoreSettings(record), isDestroyed: options.force }
     await this.#deps.metadata.commit([
       { key: metadataKeys.store(id), value: encodeStore(offline) },
       { key: metadataKeys.storeSettings(id), value: encodeJson(settings) },
@@ -192,14 +192,14 @@ export class ClusterRegistry {
       const reason = `would prevent stores of version ${formatVersion(lowest)} from restarting: upgrade them first`
       throw new InvalidVersionError(formatVersion(version), reason)
     }
-    await this.#deps.metadata.commit(versionChange(version))
+    await this.#deps.metadata.commit(toVersionChanges(version))
     this.#version = version
   }
 
   /** Atomically changes the settings of the given stores. */
   async configureStores(ids: readonly StoreId[], change: (old: StoreSettings) => StoreSettings): Promise<void> {
     this.checkBootstrapped()
-    const changed = ids.map((id) => ({ id, settings: change(settingsOf(this.liveStore(id))) }))
+    const changed = ids.map((id) => ({ id, settings: change(getStoreSettings(this.liveStore(id))) }))
     if (changed.length === 0) return
     await this.#deps.metadata.commit(
       changed.map(({ id, settings }) => ({ key: metadataKeys.storeSettings(id), value: encodeJson(settings) })),
@@ -252,10 +252,10 @@ export class ClusterRegistry {
   }
 }
 
-function settingsOf({ weights, limits, isDestroyed }: StoreRecord): StoreSettings {
+function getStoreSettings({ weights, limits, isDestroyed }: StoreRecord): StoreSettings {
   return { weights, limits, isDestroyed }
 }
 
-function versionChange(version: SemanticVersion | undefined): MetadataChange[] {
+function toVersionChanges(version: SemanticVersion | undefined): MetadataChange[] {
   return version === undefined ? [] : [{ key: metadataKeys.clusterVersion, value: encodeText(formatVersion(version)) }]
 }

@@ -7,7 +7,7 @@ import type { StoreId, Timestamp } from '@stratakv/core'
  */
 export class ClusterResolvedTs {
   readonly #reports = new Map<StoreId, Timestamp>()
-  #lowest: Timestamp = 0n
+  #minResolvedTs: Timestamp = 0n
 
   /** @param timestamp 0 if the store has no resolved timestamp for some of its replicas */
   report(storeId: StoreId, timestamp: Timestamp): void {
@@ -19,13 +19,13 @@ export class ClusterResolvedTs {
    * @param leaderStoreIds the stores that have a region leader. Other stores are ignored, because they accept no
    * writes.
    */
-  lowest(leadingIds: readonly StoreId[]): Timestamp {
-    let lowest: Timestamp | undefined
-    for (const id of leadingIds) {
+  minResolvedTs(leaderStoreIds: readonly StoreId[]): Timestamp {
+    let minResolvedTs: Timestamp | undefined
+    for (const id of leaderStoreIds) {
       const reported = this.#reports.get(id) ?? 0n
-      if (lowest === undefined || reported < lowest) lowest = reported
+      if (minResolvedTs === undefined || reported < minResolvedTs) minResolvedTs = reported
     }
-    if (lowest !== undefined && lowest > this.#lowest) this.#lowest = lowest
-    return this.#lowest
+    if (minResolvedTs !== undefined && minResolvedTs > this.#minResolvedTs) this.#minResolvedTs = minResolvedTs
+    return this.#minResolvedTs
   }
 }

@@ -2,7 +2,13 @@ import { checkArgument, compareBytes, fromHex, is, toHex } from '@stratakv/core'
 import { isEtcdRange, isEtcdTransaction, isFiniteNumber } from './argument-checks.ts'
 import { InvalidEtcdRequestError, PdLimitError } from './errors.ts'
 import type { Metadata, MetadataChange } from './metadata.ts'
-import { encodeDecimal, encodeJson, isCount, metadataKeys, type PersistedValues } from './persisted-values.ts'
+import {
+  encodeDecimal,
+  encodeJson,
+  isNonNegativeInteger,
+  metadataKeys,
+  type PersistedValues,
+} from './persisted-values.ts'
 import type { SerialQueue } from './serial-queue.ts'
 
 /** A key-value pair with etcd's revision fields. */
@@ -75,14 +81,14 @@ export class EtcdKv {
   readonly #queue: SerialQueue
   readonly #entries = new Map<string, EtcdKeyValue>()
   /** Cache of the sorted, hex-encoded keys. Invalidated by writes. */
-  #ordered: string[] | undefined
+  #sortedKeys: string[] | undefined
   #revision: number
 
   /** @param queue serializes these writes with other metadata changes */
   constructor(metadata: Metadata, values: PersistedValues, queue: SerialQueue) {
     this.#metadata = metadata
     this.#queue = queue
-    this.#revision = values.count(metadataKeys.etcdRevision) ?? 1
+    this.#revision = values.safeInteger(metadataKeys.etcdRevision) ?? 1
     for (const entry of values.decodeAll(metadataKeys.etcdPrefix, decodeEntry))
       this.#entries.set(toHex(entry.key), entry)
   }
@@ -101,7 +107,7 @@ export class EtcdKv {
   range(range: EtcdRange, limit: number): EtcdRangeResponse {
     checkArgument('range', range, isEtcdRange)
     checkArgument('limit', limit, isFiniteNumber)
-    return rangeOf(this.#matching(range, new Map()), limit)
+    return toRangeResponse(this.#entriesInRange(range, new Map()), limit)
   }
 
   /** @throws PdLimitError, and errors of the metadata store */
@@ -160,7 +166,7 @@ export class EtcdKv {
         if (entry === undefined) this.#entries.delete(hex)
         else this.#entries.set(hex, entry)
       }
-      this.#ordered = undefined
+      this.#sortedKeys = undefined
       this.#revision = revision
     }
     return { succeeded, responses, revision: this.#revision }
@@ -169,7 +175,7 @@ export class EtcdKv {
   #stage(operation: EtcdOperation, staged: Map<string, EtcdKeyValue | undefined>, revision: number): EtcdResponse {
     switch (operation.kind) {
       case 'range':
-        return { kind: 'range', ...rangeOf(this.#matching(operation.range, staged), operation.limit) }
+        return { kind: 'range', ...toRangeResponse(this.#entriesInRange(operation.range, staged), operation.limit) }
       case 'put': {
         if (operation.key.length === 0) throw new InvalidEtcdRequestError('key is not provided')
         const hex = toHex(operation.key)
@@ -184,7 +190,7 @@ export class EtcdKv {
         return { kind: 'put', previous }
       }
       case 'delete': {
-        const previous = this.#matching(operation.range, staged)
+        const previous = this.#entriesInRange(operation.range, staged)
         for (const entry of previous) staged.set(toHex(entry.key), undefined)
         return { kind: 'delete', previous }
       }
@@ -192,7 +198,7 @@ export class EtcdKv {
   }
 
   /** The entries in the range, in key order, as they will be when `staged` is applied. */
-  #matching({ key, rangeEnd }: EtcdRange, staged: ReadonlyMap<string, EtcdKeyValue | undefined>): EtcdKeyValue[] {
+  #entriesInRange({ key, rangeEnd }: EtcdRange, staged: ReadonlyMap<string, EtcdKeyValue | undefined>): EtcdKeyValue[] {
     if (key.length === 0) throw new InvalidEtcdRequestError('key is not provided')
     const current = (hex: string) => (staged.has(hex) ? staged.get(hex) : this.#entries.get(hex))
     if (rangeEnd.length === 0) {
@@ -202,8 +208,9 @@ export class EtcdKv {
     const unbounded = rangeEnd.length === 1 && rangeEnd[0] === 0
     const start = toHex(key)
     const end = toHex(rangeEnd)
-    this.#ordered ??= [...this.#entries.keys()].sort()
-    const candidates = staged.size === 0 ? this.#ordered : [...new Set([...this.#ordered, ...staged.keys()])].sort()
+    this.#sortedKeys ??= [...this.#entries.keys()].sort()
+    const candidates =
+      staged.size === 0 ? this.#sortedKeys : [...new Set([...this.#sortedKeys, ...staged.keys()])].sort()
     return candidates
       .filter((hex) => hex >= start && (unbounded || hex < end))
       .map(current)
@@ -234,8 +241,8 @@ export class EtcdKv {
   }
 }
 
-function rangeOf(matching: readonly EtcdKeyValue[], limit: number): EtcdRangeResponse {
-  return { entries: limit > 0 ? matching.slice(0, limit) : matching, count: matching.length }
+function toRangeResponse(entriesInRange: readonly EtcdKeyValue[], limit: number): EtcdRangeResponse {
+  return { entries: limit > 0 ? entriesInRange.slice(0, limit) : entriesInRange, count: entriesInRange.length }
 }
 
 function checkSize({ comparisons, success, failure }: EtcdTransaction): void {
@@ -271,7 +278,8 @@ function encodeEntry(entry: EtcdKeyValue): Uint8Array {
 
 /** @throws TypeError, InvalidHexError */
 export function decodeEntry(json: EntryJson, hexKey: string): EtcdKeyValue {
-  if (![json.create, json.mod, json.version].every(isCount)) throw new TypeError('its revisions are not numbers')
+  if (![json.create, json.mod, json.version].every(isNonNegativeInteger))
+    throw new TypeError('its revisions are not numbers')
   return {
     key: fromHex(hexKey),
     value: fromHex(json.value),

@@ -60,7 +60,7 @@ export const neverExpires = 2n ** 63n - 1n
 export const gcWorkerServiceId = 'gc_worker'
 /** Key in etcd under which TiDB and TiKV clients look up the transaction safe point, as a decimal string. */
 export const savedSafePointKey: Uint8Array = encodeText('/tidb/store/gcworker/saved_safe_point')
-const externalKey = encodeText(externalGcRecord)
+const externalGcKey = encodeText(externalGcRecord)
 /** How far a safe point may be ahead of PD's clock. Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
 /** Maximum number of service safe points and barriers combined. */
@@ -113,7 +113,7 @@ export class GcSafePoints {
 
   /** True once an application has set a safe point. Built-in GC can then no longer advance the GC safe point. */
   get isExternal(): boolean {
-    return this.#deps.etcd.get(externalKey) !== undefined
+    return this.#deps.etcd.get(externalGcKey) !== undefined
   }
 
   /**
@@ -168,16 +168,16 @@ export class GcSafePoints {
     return this.#deps.queue.run(async () => {
       checkServiceId(serviceId)
       const now = this.#unixSeconds()
-      const staged = this.#withoutExpired(now)
+      const staged = this.#copyUnexpired(now)
       if (ttlSeconds <= 0n) {
         if (serviceId === gcWorkerServiceId) throw new InvalidServiceError(serviceId, 'it cannot be removed')
         staged.delete(serviceId)
       }
       if (!staged.has(gcWorkerServiceId)) {
-        const safePoint = lowestOf(staged)?.safePoint ?? 0n
+        const safePoint = minServiceSafePoint(staged)?.safePoint ?? 0n
         staged.set(gcWorkerServiceId, { serviceId: gcWorkerServiceId, safePoint, expiresAt: neverExpires })
       }
-      if (ttlSeconds > 0n && safePoint >= lowestOf(staged)!.safePoint) {
+      if (ttlSeconds > 0n && safePoint >= minServiceSafePoint(staged)!.safePoint) {
         const expiresAt = ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
         if (serviceId === gcWorkerServiceId && expiresAt !== neverExpires) {
           throw new InvalidServiceError(serviceId, 'its safe point must not expire')
@@ -185,8 +185,8 @@ export class GcSafePoints {
         staged.set(serviceId, { serviceId, safePoint, expiresAt })
       }
       await this.#saveServices(staged)
-      const lowest = lowestOf(staged)!
-      return { lowest, ttlSeconds: remaining(lowest.expiresAt, now) }
+      const lowest = minServiceSafePoint(staged)!
+      return { lowest, ttlSeconds: remainingTtlSeconds(lowest.expiresAt, now) }
     })
   }
 
@@ -272,11 +272,11 @@ export class GcSafePoints {
         )
       }
       const now = this.#unixSeconds()
-      const staged = this.#withoutExpired(now)
+      const staged = this.#copyUnexpired(now)
       const expiresAt = ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
       staged.set(id, { serviceId: id, safePoint: timestamp, expiresAt })
       await this.#saveServices(staged)
-      return { id, timestamp, ttlSeconds: remaining(expiresAt, now) }
+      return { id, timestamp, ttlSeconds: remainingTtlSeconds(expiresAt, now) }
     })
   }
 
@@ -286,7 +286,7 @@ export class GcSafePoints {
     return this.#deps.queue.run(async () => {
       checkBarrierId(id)
       const barrier = this.#barriers().find((known) => known.id === id)
-      const staged = this.#withoutExpired(this.#unixSeconds())
+      const staged = this.#copyUnexpired(this.#unixSeconds())
       staged.delete(id)
       await this.#saveServices(staged)
       return barrier
@@ -300,15 +300,15 @@ export class GcSafePoints {
       .map(({ serviceId, safePoint, expiresAt }) => ({
         id: serviceId,
         timestamp: safePoint,
-        ttlSeconds: remaining(expiresAt, now),
+        ttlSeconds: remainingTtlSeconds(expiresAt, now),
       }))
   }
 
   async #saveExternal(isExternal: boolean): Promise<void> {
     if (isExternal === this.isExternal) return
     const change = isExternal
-      ? ({ kind: 'put', key: externalKey, value: encodeText('true') } as const)
-      : ({ kind: 'delete', range: { key: externalKey, rangeEnd: emptyBytes } } as const)
+      ? ({ kind: 'put', key: externalGcKey, value: encodeText('true') } as const)
+      : ({ kind: 'delete', range: { key: externalGcKey, rangeEnd: emptyBytes } } as const)
     await this.#deps.etcd.commitInQueue({ comparisons: [], success: [change], failure: [] })
   }
 
@@ -317,7 +317,7 @@ export class GcSafePoints {
     this.#gcSafePoint = safePoint
   }
 
-  #withoutExpired(now: bigint): Map<string, ServiceSafePointRecord> {
+  #copyUnexpired(now: bigint): Map<string, ServiceSafePointRecord> {
     return new Map([...this.#services].filter(([, { expiresAt }]) => expiresAt > now))
   }
 
@@ -360,7 +360,9 @@ function checkBarrierId(id: string): void {
  * Returns the minimum service safe point. Ties are broken by service id, so that the result does not depend on
  * insertion order.
  */
-function lowestOf(services: ReadonlyMap<string, ServiceSafePointRecord>): ServiceSafePointRecord | undefined {
+function minServiceSafePoint(
+  services: ReadonlyMap<string, ServiceSafePointRecord>,
+): ServiceSafePointRecord | undefined {
   let lowest: ServiceSafePointRecord | undefined
   for (const service of services.values()) {
     if (
@@ -374,7 +376,7 @@ function lowestOf(services: ReadonlyMap<string, ServiceSafePointRecord>): Servic
   return lowest
 }
 
-function remaining(expiresAt: bigint, now: bigint): bigint {
+function remainingTtlSeconds(expiresAt: bigint, now: bigint): bigint {
   return expiresAt === neverExpires ? neverExpires : expiresAt - now
 }
 

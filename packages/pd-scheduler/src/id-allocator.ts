@@ -5,7 +5,7 @@ import { InvalidCountError } from './errors.ts'
  * Number of ids in an allocation window (PD's `allocStep`). Each window costs one disk write, and a crash skips at most
  * this many ids.
  */
-const idWindowCount = 1000
+const idAllocStep = 1000
 /** Maximum number of ids per call. */
 const maxIdCount = 1_000_000
 
@@ -51,7 +51,7 @@ export class IdAllocator {
     // Reserved before the first `await`, so that two callers never see the same `#next`.
     const first = this.#next
     const last = first + count - 1
-    assert(Number.isSafeInteger(last + idWindowCount), 'the id space is not exhausted')
+    assert(Number.isSafeInteger(last + idAllocStep), 'the id space is not exhausted')
     this.#next = last + 1
     while (last > this.#savedEnd) await (this.#saving ?? this.#extend())
     return first
@@ -59,7 +59,7 @@ export class IdAllocator {
 
   #extend(): Promise<void> {
     // Extend by enough whole windows to cover all waiting callers.
-    const end = this.#savedEnd + Math.ceil((this.#next - 1 - this.#savedEnd) / idWindowCount) * idWindowCount
+    const end = this.#savedEnd + Math.ceil((this.#next - 1 - this.#savedEnd) / idAllocStep) * idAllocStep
     this.#saving = this.#saveEnd(end).then(
       () => {
         this.#saving = undefined

@@ -49,7 +49,7 @@ export type {
   EtcdTransaction,
 } from './etcd-kv.ts'
 export { etcdRecords } from './etcd-records.ts'
-export type { RegionRoutes } from './former-regions.ts'
+export type { RegionRoutes } from './fallback-region-routes.ts'
 export {
   type GcBarrier,
   type GcSafePoints,
@@ -98,17 +98,17 @@ export type {
 } from './placement-driver.ts'
 export type { RegionList } from './region-list.ts'
 export type { RegionBuckets, RegionState } from './region-state.ts'
-export type { AcceptedReport, RegionLookup, StoreLoad } from './regions-info.ts'
+export type { RegionHeartbeatResult, RegionLookup, StoreLoad } from './regions-info.ts'
 export type { CheckerController, CheckerName, CheckResult } from './schedule/checker-controller.ts'
 export type { SchedulerSettings } from './schedule/cluster-scheduler.ts'
 export type { ClusterView, StoreInfluence, StoreView } from './schedule/cluster-view.ts'
 export type { Coordinator } from './schedule/coordinator.ts'
 export type { Flow, FlowKind, FlowRole, FlowStats, HotRegion, RegionFlows } from './schedule/flow/region-flows.ts'
 export type { HeartbeatStream, HeartbeatStreams } from './schedule/heartbeat-streams.ts'
-export type { Influences } from './schedule/influences.ts'
 export type { Operator, OperatorRecord, OperatorStatus } from './schedule/operator.ts'
 export type { OperatorMove } from './schedule/operator-brief.ts'
 export type { OperatorController } from './schedule/operator-controller.ts'
+export type { OperatorInfluence } from './schedule/operator-influence.ts'
 export type { OperatorKind, OperatorPlan } from './schedule/operator-plan.ts'
 export type { OperatorStep, StepPeer } from './schedule/operator-step.ts'
 export type {

@@ -20,7 +20,7 @@ export function keyspaceLabelRule(id: number): RegionLabelRule {
     id: keyspaceLabelRuleId(id),
     index: 0,
     labels: [label],
-    ranges: [rangeOf(modes.raw, id), rangeOf(modes.txn, id)],
+    ranges: [keyspaceRange(modes.raw, id), keyspaceRange(modes.txn, id)],
   }
 }
 
@@ -28,12 +28,12 @@ export function keyspaceLabelRuleId(id: number): string {
   return `keyspaces/${id}`
 }
 
-function rangeOf(mode: number, id: number): RegionRange {
-  const endKey = id === maxKeyspaceId ? boundary(mode + 1, 0) : boundary(mode, id + 1)
-  return { startKey: boundary(mode, id), endKey }
+function keyspaceRange(mode: number, id: number): RegionRange {
+  const endKey = id === maxKeyspaceId ? encodeKeyspacePrefix(mode + 1, 0) : encodeKeyspacePrefix(mode, id + 1)
+  return { startKey: encodeKeyspacePrefix(mode, id), endKey }
 }
 
 /** The four-byte keyspace prefix in memcomparable encoding, which region boundaries use. */
-function boundary(mode: number, id: number): Uint8Array {
+function encodeKeyspacePrefix(mode: number, id: number): Uint8Array {
   return Uint8Array.of(mode, id >>> 16, (id >>> 8) & 0xff, id & 0xff, 0, 0, 0, 0, groupMarker)
 }

@@ -1,5 +1,5 @@
 import { maxKeyspaceId } from './keyspace-boundaries.ts'
-import { isCount } from './persisted-values.ts'
+import { isNonNegativeInteger } from './persisted-values.ts'
 
 /**
  * Clients check the state when they connect, and use only enabled keyspaces. An archived keyspace is waiting for its
@@ -32,7 +32,7 @@ export function parseKeyspaceState(text: string): KeyspaceState | undefined {
 /** Decodes a persisted keyspace. @throws TypeError */
 export function decodeKeyspace(json: Keyspace): Keyspace {
   const isValid =
-    [json.id, json.createdAt, json.stateChangedAt].every(isCount) &&
+    [json.id, json.createdAt, json.stateChangedAt].every(isNonNegativeInteger) &&
     json.id <= maxKeyspaceId &&
     typeof json.name === 'string' &&
     keyspaceStates.includes(json.state) &&

@@ -1,5 +1,5 @@
 import { type Clock, checkArgument, is } from '@stratakv/core'
-import { isExactly, isNumber } from './argument-checks.ts'
+import { isExactObject, isNumber } from './argument-checks.ts'
 import { PdLimitError } from './errors.ts'
 import { keyspaceLabelRule, keyspaceLabelRuleId, maxKeyspaceId } from './keyspace-boundaries.ts'
 import {
@@ -77,25 +77,25 @@ export type KeyspaceConfigChange = ReadonlyMap<string, string | undefined>
 export class Keyspaces {
   readonly #deps: KeyspacesDeps
   readonly #byId: Map<number, Keyspace>
-  readonly #idOfName = new Map<string, number>()
+  readonly #idByName = new Map<string, number>()
   readonly #listeners = new Set<(changed: Keyspace) => void>()
   /** Cache sorted by id; reset on each change. */
   #sorted: readonly Keyspace[] | undefined
   /** Lower bound for the next free id. All smaller ids are in use. */
-  #freeFrom = defaultId + 1
+  #nextIdHint = defaultId + 1
 
   /** @throws MetadataValueError */
   constructor(deps: KeyspacesDeps) {
     this.#deps = deps
     const saved = deps.values.decodeAll(metadataKeys.keyspacePrefix, decodeKeyspace)
     this.#byId = new Map(saved.map((keyspace) => [keyspace.id, keyspace]))
-    for (const { id, name } of saved) this.#idOfName.set(name, id)
-    this.#idOfName.set(defaultName, defaultId)
+    for (const { id, name } of saved) this.#idByName.set(name, id)
+    this.#idByName.set(defaultName, defaultId)
   }
 
   /** Returns all keyspaces, sorted by id. */
   all(): readonly Keyspace[] {
-    this.#sorted ??= [this.#default(), ...this.#byId.values()]
+    this.#sorted ??= [this.#defaultKeyspace(), ...this.#byId.values()]
       .filter((keyspace, at) => at === 0 || keyspace.id !== defaultId)
       .sort((left, right) => left.id - right.id)
     return this.#sorted
@@ -103,13 +103,13 @@ export class Keyspaces {
 
   byName(name: string): Keyspace | undefined {
     checkArgument('name', name, is.string)
-    const id = this.#idOfName.get(name)
+    const id = this.#idByName.get(name)
     return id === undefined ? undefined : this.byId(id)
   }
 
   byId(id: number): Keyspace | undefined {
     checkArgument('id', id, isNumber)
-    return id === defaultId ? this.#default() : this.#byId.get(id)
+    return id === defaultId ? this.#defaultKeyspace() : this.#byId.get(id)
   }
 
   /**
@@ -127,7 +127,7 @@ export class Keyspaces {
     checkArgument(
       'keyspace',
       keyspace,
-      isExactly({ name: is.string, id: is.optional(isNumber), config: is.optional(isConfig) }),
+      isExactObject({ name: is.string, id: is.optional(isNumber), config: is.optional(isConfig) }),
     )
     const { name, id, config = {} } = keyspace
     return this.#deps.queue.run(async () => {
@@ -137,7 +137,7 @@ export class Keyspaces {
       if (this.#byId.size >= maxKeyspaces) throw new PdLimitError('keyspaces', maxKeyspaces, maxKeyspaces + 1)
       const createdAt = this.#unixSeconds()
       const created: Keyspace = {
-        id: id === undefined ? this.#freeId() : this.#checkFree(id),
+        id: id === undefined ? this.#nextFreeId() : this.#checkIdAvailable(id),
         name,
         state: 'enabled',
         createdAt,
@@ -216,7 +216,7 @@ export class Keyspaces {
     const removed = state === 'tombstone' ? [keyspaceLabelRuleId(id)] : []
     await this.#addBoundaries(isNew ? [defaultId, id] : [], removed, record)
     this.#byId.set(id, keyspace)
-    this.#idOfName.set(name, id)
+    this.#idByName.set(name, id)
     this.#sorted = undefined
     for (const listener of this.#listeners) listener(keyspace)
   }
@@ -231,10 +231,10 @@ export class Keyspaces {
   async #addBoundaries(
     ids: readonly number[],
     removed: readonly string[],
-    others: readonly MetadataChange[],
+    extraChanges: readonly MetadataChange[],
   ): Promise<void> {
     const rules = ids.filter((id) => !this.#hasBoundaries(id)).map(keyspaceLabelRule)
-    await this.#deps.labels.changeInQueue(rules, removed, others)
+    await this.#deps.labels.changeInQueue(rules, removed, extraChanges)
     const first = rules[0]?.ranges[0]
     if (first !== undefined) this.#deps.onBoundariesAdded(first.startKey)
   }
@@ -244,7 +244,7 @@ export class Keyspaces {
   }
 
   /** `DEFAULT` has a record only if its config has been changed. */
-  #default(): Keyspace {
+  #defaultKeyspace(): Keyspace {
     const saved = this.#byId.get(defaultId)
     if (saved !== undefined) return saved
     const createdAt = Math.floor(this.#deps.clusterCreatedAtMs() / 1000)
@@ -257,12 +257,12 @@ export class Keyspaces {
     return found
   }
 
-  #freeId(): number {
-    while (this.#byId.has(this.#freeFrom)) this.#freeFrom++
-    return this.#freeFrom
+  #nextFreeId(): number {
+    while (this.#byId.has(this.#nextIdHint)) this.#nextIdHint++
+    return this.#nextIdHint
   }
 
-  #checkFree(id: number): number {
+  #checkIdAvailable(id: number): number {
     if (!Number.isInteger(id) || id < 0 || id > maxKeyspaceId)
       throw new InvalidKeyspaceError(`its id must be an integer from 0 to ${maxKeyspaceId}, got ${id}`)
     if (this.byId(id) !== undefined) throw new KeyspaceExistsError(id)

@@ -46,9 +46,9 @@ export function changeBytes(change: MetadataChange): number {
 
 /** Encodes one record. It must be appended in one write, so that it is recovered atomically. */
 export function encodeRecord(sequence: bigint, changes: readonly MetadataChange[]): Uint8Array {
-  let bound = recordHeaderBytes
-  for (const change of changes) bound += changeBytes(change)
-  const record = new Uint8Array(bound)
+  let maxBytes = recordHeaderBytes
+  for (const change of changes) maxBytes += changeBytes(change)
+  const record = new Uint8Array(maxBytes)
   const view = new DataView(record.buffer)
   let at = recordHeaderBytes
   for (const { key, value } of changes) {
@@ -64,9 +64,9 @@ export function encodeRecord(sequence: bigint, changes: readonly MetadataChange[
   }
   view.setUint32(4, at - recordHeaderBytes, true)
   view.setBigUint64(8, sequence, true)
-  const sealed = record.subarray(0, at)
-  view.setUint32(0, crc32(sealed.subarray(4)), true)
-  return sealed
+  const encoded = record.subarray(0, at)
+  view.setUint32(0, crc32(encoded.subarray(4)), true)
+  return encoded
 }
 
 /** The content of a metadata file. */

@@ -60,7 +60,7 @@ export async function readPlacementDriverRecords(
   }
   return {
     clusterId: values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId)),
-    isBootstrapped: values.count(metadataKeys.bootstrapTime) !== undefined,
+    isBootstrapped: values.safeInteger(metadataKeys.bootstrapTime) !== undefined,
     stores: values.decodeAll(metadataKeys.storePrefix, decodeStore),
     regions: values.decodeAll(metadataKeys.regionPrefix, decodeRegion),
     gcSafePoint: values.decimal(metadataKeys.gcSafePoint) ?? 0n,

@@ -27,11 +27,11 @@ export interface MetadataStoreOptions {
 }
 
 /** Maximum number of queued commits. Further ones fail with {@link PdBusyError}. */
-const maxWaitingCommits = 65_536
+const maxPendingCommits = 65_536
 /** Approximate size of a record in a snapshot, in bytes. Encoding one record must not block the event loop for long. */
 const snapshotRecordBytes = 1024 * 1024
 
-interface WaitingCommit {
+interface PendingCommit {
   readonly changes: readonly MetadataChange[]
   readonly sizeBytes: number
   resolve(): void
@@ -55,9 +55,9 @@ export class MetadataStore implements Metadata {
   #sequence: bigint
   #snapshotBytes: number
   #sizeBytes: number
-  readonly #waiting: WaitingCommit[] = []
+  readonly #pendingCommits: PendingCommit[] = []
   #writer: Promise<void> | undefined
-  #poison: MetadataPoisonedError | undefined
+  #poisonError: MetadataPoisonedError | undefined
   #closed = false
 
   private constructor(fs: FileSystem, options: MetadataStoreOptions, path: string, file: File, opened: OpenedMetadata) {
@@ -114,8 +114,8 @@ export class MetadataStore implements Metadata {
   commit(changes: readonly MetadataChange[]): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw new ClosedError('metadata store')
-      if (this.#poison !== undefined) throw this.#poison
-      if (this.#waiting.length >= maxWaitingCommits) throw new PdBusyError('metadata commits', maxWaitingCommits)
+      if (this.#poisonError !== undefined) throw this.#poisonError
+      if (this.#pendingCommits.length >= maxPendingCommits) throw new PdBusyError('metadata commits', maxPendingCommits)
       let sizeBytes = 0
       for (const change of changes) {
         if (change.key.length * 3 > maxKeyBytes)
@@ -124,13 +124,13 @@ export class MetadataStore implements Metadata {
       }
       const limit = maxRecordBytes - recordHeaderBytes
       if (sizeBytes > limit) throw new PdLimitError('bytes in one metadata commit', limit, sizeBytes)
-      this.#waiting.push({ changes, sizeBytes, resolve, reject })
-      this.#writer ??= this.#write()
+      this.#pendingCommits.push({ changes, sizeBytes, resolve, reject })
+      this.#writer ??= this.#runWriteLoop()
     })
   }
 
   /** No-op: this process has exclusive access to the file. */
-  checkCurrent(): void {}
+  checkLeadership(): void {}
 
   /** A copy of all entries. Later commits do not change it. */
   copy(): ReadonlyMap<string, Uint8Array> {
@@ -144,11 +144,11 @@ export class MetadataStore implements Metadata {
    */
   async replace(state: ReadonlyMap<string, Uint8Array>): Promise<void> {
     if (this.#closed) throw new ClosedError('metadata store')
-    if (this.#poison !== undefined) throw this.#poison
+    if (this.#poisonError !== undefined) throw this.#poisonError
     assert(this.#writer === undefined, 'no commit is in flight')
     this.#writer = this.#replace(new Map(state))
     await this.#writer
-    if (this.#poison !== undefined) throw this.#poison
+    if (this.#poisonError !== undefined) throw this.#poisonError
   }
 
   /** Waits for the commits in flight, then closes the file. */
@@ -159,12 +159,12 @@ export class MetadataStore implements Metadata {
     await this.#file.close()
   }
 
-  async #write(): Promise<void> {
+  async #runWriteLoop(): Promise<void> {
     // Let commits from the same tick join the first record.
     await Promise.resolve()
-    let group: WaitingCommit[] = []
+    let group: PendingCommit[] = []
     try {
-      while (this.#waiting.length > 0) {
+      while (this.#pendingCommits.length > 0) {
         group = this.#takeGroup()
         const changes = group.flatMap((commit) => commit.changes)
         const record = encodeRecord(this.#sequence + 1n, changes)
@@ -178,7 +178,7 @@ export class MetadataStore implements Metadata {
         }
         for (const commit of group) commit.resolve()
         group = []
-        if (this.#rewriteIsDue()) await this.#rewrite(this.#state)
+        if (this.#shouldRewrite()) await this.#rewrite(this.#state)
       }
     } catch (cause) {
       this.#fail(cause, group)
@@ -194,27 +194,27 @@ export class MetadataStore implements Metadata {
     } catch (cause) {
       this.#fail(cause, [])
     } finally {
-      this.#writer = this.#waiting.length === 0 ? undefined : this.#write()
+      this.#writer = this.#pendingCommits.length === 0 ? undefined : this.#runWriteLoop()
     }
   }
 
-  #fail(cause: unknown, group: readonly WaitingCommit[]): void {
-    this.#poison = new MetadataPoisonedError(this.path, { cause })
-    for (const commit of [...group, ...this.#waiting.splice(0)]) commit.reject(this.#poison)
+  #fail(cause: unknown, group: readonly PendingCommit[]): void {
+    this.#poisonError = new MetadataPoisonedError(this.path, { cause })
+    for (const commit of [...group, ...this.#pendingCommits.splice(0)]) commit.reject(this.#poisonError)
   }
 
-  #takeGroup(): WaitingCommit[] {
+  #takeGroup(): PendingCommit[] {
     let sizeBytes = recordHeaderBytes
     let count = 0
-    for (const commit of this.#waiting) {
+    for (const commit of this.#pendingCommits) {
       if (sizeBytes + commit.sizeBytes > maxRecordBytes) break
       sizeBytes += commit.sizeBytes
       count++
     }
-    return this.#waiting.splice(0, count)
+    return this.#pendingCommits.splice(0, count)
   }
 
-  #rewriteIsDue(): boolean {
+  #shouldRewrite(): boolean {
     const logBytes = this.#sizeBytes - headerBytes - this.#snapshotBytes
     return logBytes > this.#options.rewriteAfterBytes && logBytes > 2 * this.#snapshotBytes
   }

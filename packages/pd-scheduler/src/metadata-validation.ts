@@ -13,7 +13,7 @@ import {
   decodeRegion,
   decodeStore,
   decodeStoreSettings,
-  isCount,
+  isNonNegativeInteger,
   metadataKeys,
   parseDecimal,
 } from './persisted-values.ts'
@@ -21,19 +21,19 @@ import { readRegionLabelRule } from './schedule/placement/region-label-format.ts
 import { readGroup } from './schedule/placement/rule-format.ts'
 import { decodeRule } from './schedule/placement/rule-manager.ts'
 
-/** Throws if the value cannot be loaded. `keyRest` is the part of the key after its prefix. */
-type Decoder = (value: Uint8Array, keyRest: string) => unknown
+/** Throws if the value cannot be loaded. `keySuffix` is the part of the key after its prefix. */
+type Decoder = (value: Uint8Array, keySuffix: string) => unknown
 
 const utf8 = new TextDecoder()
 const decimal: Decoder = (value) => parseDecimal(utf8.decode(value))
 const count: Decoder = (value) => {
-  if (!isCount(Number(decimal(value, '')))) throw new TypeError('it exceeds 2^53 - 1')
+  if (!isNonNegativeInteger(Number(decimal(value, '')))) throw new TypeError('it exceeds 2^53 - 1')
 }
 /** For records whose loader accepts any value. */
 const opaque: Decoder = () => {}
 
-function json(decode: (json: never, keyRest: string) => unknown): Decoder {
-  return (value, keyRest) => decode(JSON.parse(utf8.decode(value)) as never, keyRest)
+function json(decode: (json: never, keySuffix: string) => unknown): Decoder {
+  return (value, keySuffix) => decode(JSON.parse(utf8.decode(value)) as never, keySuffix)
 }
 
 /**
@@ -95,12 +95,12 @@ export function validateChanges(changes: readonly MetadataChange[]): void {
 }
 
 /** Wraps `metadata` so that {@link validateChanges} runs before each commit. */
-export function validating(metadata: Metadata): Metadata {
+export function withValidation(metadata: Metadata): Metadata {
   return {
     path: metadata.path,
     get: (key) => metadata.get(key),
     entries: (prefix) => metadata.entries(prefix),
-    checkCurrent: () => metadata.checkCurrent(),
+    checkLeadership: () => metadata.checkLeadership(),
     async commit(changes) {
       validateChanges(changes)
       await metadata.commit(changes)

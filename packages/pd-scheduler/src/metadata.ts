@@ -20,5 +20,5 @@ export interface Metadata extends EntrySource {
    * cheap: it is called for each TSO request.
    * @throws PdNotLeaderError
    */
-  checkCurrent(): void
+  checkLeadership(): void
 }

@@ -1,12 +1,12 @@
 import { checkArgument, is } from '@stratakv/core'
-import { isExactly } from './argument-checks.ts'
+import { isExactObject } from './argument-checks.ts'
 import { createClusterId, createMemberId } from './cluster.ts'
 import { createDurableDirectory } from './durable-directory.ts'
 import { groupKeys } from './member/group-records.ts'
 import { GroupDirectoryError } from './member/member-errors.ts'
 import { MetadataStore } from './metadata-store.ts'
-import { validating } from './metadata-validation.ts'
-import { driverDeps, driverOptions } from './open-arguments.ts'
+import { withValidation } from './metadata-validation.ts'
+import { placementDriverDepsShape, placementDriverOptionsShape } from './open-arguments.ts'
 import { encodeDecimal, metadataKeys } from './persisted-values.ts'
 import {
   defaultRewriteAfterBytes,
@@ -14,7 +14,7 @@ import {
   type PlacementDriverDeps,
   type PlacementDriverOptions,
 } from './placement-driver.ts'
-import { placementConfig } from './schedule/placement-config.ts'
+import { resolvePlacementConfig } from './schedule/placement-config.ts'
 
 /**
  * Opens a standalone PD in `directory`, creating a new cluster if it is empty. Resolves when PD is ready to serve and
@@ -29,9 +29,9 @@ export async function openPlacementDriver(
   deps: PlacementDriverDeps,
   options: PlacementDriverOptions,
 ): Promise<EmbeddedPlacementDriver> {
-  checkArgument('deps', deps, is.having(driverDeps))
-  checkArgument('options', options, isExactly(driverOptions))
-  placementConfig(options.placement)
+  checkArgument('deps', deps, is.having(placementDriverDepsShape))
+  checkArgument('options', options, isExactObject(placementDriverOptionsShape))
+  resolvePlacementConfig(options.placement)
   const { fs, clock, random } = deps
   const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
   await createDurableDirectory(fs, directory)
@@ -39,7 +39,7 @@ export async function openPlacementDriver(
   let metadata: MetadataStore | undefined
   try {
     metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
-    if (metadata.get(groupKeys.progress) !== undefined) throw new GroupDirectoryError(directory)
+    if (metadata.get(groupKeys.applyState) !== undefined) throw new GroupDirectoryError(directory)
     if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
       // Write these in one commit, so that a file that has only some of them is known to be corrupted.
       await metadata.commit([
@@ -50,7 +50,7 @@ export async function openPlacementDriver(
       ])
     }
     const store = metadata
-    const driver = new EmbeddedPlacementDriver(deps, options, validating(store), async () => {
+    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(store), async () => {
       await store.close()
       await lock.release()
     })

@@ -16,21 +16,21 @@ export const metadataKeys = {
   /** Present once the cluster is bootstrapped. */
   bootstrapTime: 'raft/status/raft_bootstrap_time',
   clusterVersion: 'cluster_version',
-  store: (id: number) => `raft/s/${padded(id)}`,
+  store: (id: number) => `raft/s/${padId(id)}`,
   storePrefix: 'raft/s/',
   /** The weights, limits and destroyed flag of one store. */
-  storeSettings: (id: number) => `schedule/store/${padded(id)}`,
+  storeSettings: (id: number) => `schedule/store/${padId(id)}`,
   storeSettingsPrefix: 'schedule/store/',
-  region: (id: number) => `raft/r/${padded(id)}`,
+  region: (id: number) => `raft/r/${padId(id)}`,
   regionPrefix: 'raft/r/',
   gcSafePoint: 'gc/safe_point',
   serviceSafePoint: (serviceId: string) => `gc/safe_point/service/${serviceId}`,
   serviceSafePointPrefix: 'gc/safe_point/service/',
-  placementRule: (groupId: string, id: string) => `rules/${hexText(groupId)}-${hexText(id)}`,
+  placementRule: (groupId: string, id: string) => `rules/${hexEncodeName(groupId)}-${hexEncodeName(id)}`,
   placementRulePrefix: 'rules/',
-  ruleGroup: (id: string) => `rule_group/${hexText(id)}`,
+  ruleGroup: (id: string) => `rule_group/${hexEncodeName(id)}`,
   ruleGroupPrefix: 'rule_group/',
-  regionLabel: (id: string) => `region_label/${hexText(id)}`,
+  regionLabel: (id: string) => `region_label/${hexEncodeName(id)}`,
   regionLabelPrefix: 'region_label/',
   keyspace: (id: number) => `keyspaces/meta/${id.toString().padStart(8, '0')}`,
   keyspacePrefix: 'keyspaces/meta/',
@@ -91,7 +91,7 @@ export class PersistedValues {
   }
 
   /** Reads a non-negative integer below 2^53. */
-  count(key: string): number | undefined {
+  safeInteger(key: string): number | undefined {
     const value = this.decimal(key)
     if (value !== undefined && value > BigInt(Number.MAX_SAFE_INTEGER))
       throw this.#invalidEntry(key, `${value} is too large`)
@@ -117,7 +117,7 @@ export class PersistedValues {
   }
 
   /** Decodes every entry under the prefix. Errors from `decode` are wrapped in an error that names the entry. */
-  decodeAll<T>(prefix: string, decode: (json: never, keyRest: string) => T): T[] {
+  decodeAll<T>(prefix: string, decode: (json: never, keySuffix: string) => T): T[] {
     return this.#store.entries(prefix).map(([key, bytes]) => {
       try {
         return decode(JSON.parse(decoder.decode(bytes)) as never, key.slice(prefix.length))
@@ -148,7 +148,7 @@ const storeStringFields = ['address', 'peerAddress', 'statusAddress', 'version',
 /** @throws TypeError */
 export function decodeStore(json: StoreMeta): StoreMeta {
   const isValid =
-    isCount(json.id) &&
+    isNonNegativeInteger(json.id) &&
     Number.isSafeInteger(json.startTimestamp) &&
     storeStates.includes(json.state) &&
     storeStringFields.every((name) => typeof json[name] === 'string') &&
@@ -171,7 +171,7 @@ export function decodeStoreSettings(json: StoreSettings, id: string): { id: numb
 }
 
 /** True for a non-negative integer, such as an id, a version or a revision. */
-export function isCount(value: unknown): value is number {
+export function isNonNegativeInteger(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0
 }
 
@@ -201,9 +201,11 @@ const peerRoles: readonly string[] = ['voter', 'learner', 'incoming-voter', 'dem
 /** @throws TypeError, InvalidHexError */
 export function decodeRegion(json: RegionJson): Region {
   const isValid =
-    [json.id, json.version, json.confVer].every(isCount) &&
+    [json.id, json.version, json.confVer].every(isNonNegativeInteger) &&
     Array.isArray(json.peers) &&
-    json.peers.every((peer) => isCount(peer?.[0]) && isCount(peer[1]) && peerRoles.includes(peer[2]))
+    json.peers.every(
+      (peer) => isNonNegativeInteger(peer?.[0]) && isNonNegativeInteger(peer[1]) && peerRoles.includes(peer[2]),
+    )
   if (!isValid) throw new TypeError('not a valid region record')
   return {
     id: json.id,
@@ -223,12 +225,12 @@ export function checkWellFormed(name: string): void {
 }
 
 /** User-supplied names may contain any character, so they are hex-encoded. */
-function hexText(text: string): string {
+function hexEncodeName(text: string): string {
   checkWellFormed(text)
   return toHex(encodeText(text))
 }
 
 /** Zero-padded, so that the keys sort numerically. */
-function padded(id: number): string {
+function padId(id: number): string {
   return id.toString().padStart(20, '0')
 }

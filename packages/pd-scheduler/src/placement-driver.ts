@@ -27,7 +27,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import {
-  isExactly,
+  isExactObject,
   isFiniteNumber,
   isId,
   isIds,
@@ -52,7 +52,7 @@ import {
   UnknownRegionError,
 } from './errors.ts'
 import { EtcdKv } from './etcd-kv.ts'
-import type { RegionRoutes } from './former-regions.ts'
+import type { RegionRoutes } from './fallback-region-routes.ts'
 import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
 import { IdAllocator } from './id-allocator.ts'
 import {
@@ -65,9 +65,9 @@ import type { Metadata } from './metadata.ts'
 import { decodeRegion, encodeDecimal, metadataKeys, PersistedValues } from './persisted-values.ts'
 import { RegionSaver } from './region-saver.ts'
 import type { RegionBuckets, RegionState } from './region-state.ts'
-import { type AcceptedReport, checkReport, type RegionLookup, RegionsInfo } from './regions-info.ts'
+import { type RegionHeartbeatResult, type RegionLookup, RegionsInfo, validateRegionHeartbeat } from './regions-info.ts'
 import { Coordinator } from './schedule/coordinator.ts'
-import { localHeartbeats } from './schedule/heartbeat-streams.ts'
+import { openLocalHeartbeats } from './schedule/heartbeat-streams.ts'
 import { RegionLabeler } from './schedule/placement/region-labeler.ts'
 import { RuleManager } from './schedule/placement/rule-manager.ts'
 import type { PlacementConfig } from './schedule/placement-config.ts'
@@ -87,7 +87,7 @@ import {
 import { defaultTsoOptions, TsoAllocator } from './tso.ts'
 import { TsoService } from './tso-service.ts'
 
-const isStoreFilter = isExactly({ includeTombstones: is.boolean })
+const isStoreFilter = isExactObject({ includeTombstones: is.boolean })
 
 export interface PlacementDriverDeps {
   readonly fs: FileSystem
@@ -122,7 +122,7 @@ const maxSplitCount = 10_000
 /** Maximum number of queued metadata changes (bootstrap, stores, safe points, etcd writes). */
 const maxWaitingChanges = 10_000
 /** The first version that supports joint consensus. */
-const jointVersion = { major: 5, minor: 0, patch: 0, preRelease: '' }
+const minJointConsensusVersion = { major: 5, minor: 0, patch: 0, preRelease: '' }
 export const defaultRewriteAfterBytes = 4 * 1024 * 1024
 
 /**
@@ -153,15 +153,15 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly keyspaces: Keyspaces
   /** Traffic history by key range. */
   readonly keyVisualizer: KeyVisualizer
-  readonly #release: () => Promise<void>
+  readonly #releaseStorage: () => Promise<void>
   readonly #tso: TsoService
   readonly #ids: IdAllocator
   readonly #cluster: ClusterRegistry
   readonly #regions = new RegionsInfo()
   readonly #resolvedTs = new ClusterResolvedTs()
-  readonly #saver: RegionSaver
+  readonly #regionSaver: RegionSaver
   readonly #queue = new SerialQueue('PD metadata changes', maxWaitingChanges)
-  readonly #heartbeats: Counter
+  readonly #heartbeatCounter: Counter
   #clientUrls: readonly string[]
   #closing: Promise<void> | undefined
 
@@ -173,11 +173,11 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     deps: PlacementDriverDeps,
     options: PlacementDriverOptions,
     metadata: Metadata,
-    release: () => Promise<void>,
+    releaseStorage: () => Promise<void>,
   ) {
     const { clock, telemetry } = deps
     this.clock = clock
-    this.#release = release
+    this.#releaseStorage = releaseStorage
     this.#clientUrls = [...options.clientUrls]
     this.name = options.name ?? 'pd'
     this.regions = this.#regions
@@ -186,8 +186,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.settings = new PlacementSettings({ metadata, values, queue: this.#queue, clock }, options.placement ?? {})
     this.id = values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
     this.memberId = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
-    const savedIdEnd = values.required(metadataKeys.idWindowEnd, values.count(metadataKeys.idWindowEnd))
-    const savedTsoEnd = values.required(metadataKeys.tsoWindowEnd, values.count(metadataKeys.tsoWindowEnd))
+    const savedIdEnd = values.required(metadataKeys.idWindowEnd, values.safeInteger(metadataKeys.idWindowEnd))
+    const savedTsoEnd = values.required(metadataKeys.tsoWindowEnd, values.safeInteger(metadataKeys.tsoWindowEnd))
     this.#ids = new IdAllocator(savedIdEnd, (end) =>
       metadata.commit([{ key: metadataKeys.idWindowEnd, value: encodeDecimal(end) }]),
     )
@@ -195,9 +195,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       clock,
       telemetry,
       saveWindow: (endMs) => metadata.commit([{ key: metadataKeys.tsoWindowEnd, value: encodeDecimal(endMs) }]),
-      checkCurrent: () => metadata.checkCurrent(),
+      checkLeadership: () => metadata.checkLeadership(),
     })
-    this.#saver = new RegionSaver(metadata, clock)
+    this.#regionSaver = new RegionSaver(metadata, clock)
     this.etcd = new EtcdKv(metadata, values, this.#queue)
     this.gc = new GcSafePoints({
       metadata,
@@ -239,7 +239,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
         values,
         queue: this.#queue,
         supportsJointConsensus: () =>
-          this.#cluster.version !== undefined && compareVersions(this.#cluster.version, jointVersion) >= 0,
+          this.#cluster.version !== undefined && compareVersions(this.#cluster.version, minJointConsensusVersion) >= 0,
       },
       this.settings,
     )
@@ -253,7 +253,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     })
     this.keyVisualizer = new KeyVisualizer({ clock, metadata }, options.keyVisualizer ?? defaultKeyVisualizerOptions)
     for (const region of values.decodeAll(metadataKeys.regionPrefix, decodeRegion)) this.#regions.restore(region)
-    this.#heartbeats = telemetry.counter({
+    this.#heartbeatCounter = telemetry.counter({
       name: 'pd_scheduler_region_heartbeat',
       help: 'Region heartbeats by leader store and outcome.',
       labels: ['store', 'type', 'status'],
@@ -303,7 +303,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     checkArgument('text', text, is.string)
     const version = parseVersion(text)
     if (version === undefined) throw new InvalidVersionError(text)
-    await this.#change(() => this.#cluster.setVersion(version))
+    await this.#runSerialized(() => this.#cluster.setVersion(version))
   }
 
   /** Unix ms; `undefined` until the cluster is bootstrapped. */
@@ -329,7 +329,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     checkArgument('store', store, isStoreMeta)
     checkArgument('region', region, isRegion)
-    return this.#change(() => this.#cluster.bootstrap(store, region))
+    return this.#runSerialized(() => this.#cluster.bootstrap(store, region))
   }
 
   /** @throws InvalidCountError */
@@ -342,7 +342,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** @throws NotBootstrappedError, InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError */
   async putStore(store: StoreMeta): Promise<void> {
     checkArgument('store', store, isStoreMeta)
-    return this.#change(() => this.#cluster.putStore(store))
+    return this.#runSerialized(() => this.#cluster.putStore(store))
   }
 
   /**
@@ -354,8 +354,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    */
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
     checkArgument('id', id, isId)
-    checkArgument('options', options, isExactly({ force: is.boolean }))
-    return this.#change(() => this.#cluster.removeStore(id, options))
+    checkArgument('options', options, isExactObject({ force: is.boolean }))
+    return this.#runSerialized(() => this.#cluster.removeStore(id, options))
   }
 
   /**
@@ -365,7 +365,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    */
   async cancelStoreRemoval(id: StoreId): Promise<void> {
     checkArgument('id', id, isId)
-    return this.#change(() => this.#cluster.cancelStoreRemoval(id))
+    return this.#runSerialized(() => this.#cluster.cancelStoreRemoval(id))
   }
 
   /**
@@ -380,15 +380,15 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   ): Promise<void> {
     checkArgument('id', id, isId)
     checkArgument('labels', labels, isLabels)
-    checkArgument('options', options, isExactly({ replace: is.boolean }))
-    return this.#change(() => this.#cluster.setStoreLabels(id, labels, options))
+    checkArgument('options', options, isExactObject({ replace: is.boolean }))
+    return this.#runSerialized(() => this.#cluster.setStoreLabels(id, labels, options))
   }
 
   /** Sets a store's leader and region weights. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
   async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
     checkArgument('id', id, isId)
-    checkArgument('weights', weights, isExactly({ leader: isNonNegative, region: isNonNegative }))
-    return this.#change(() => this.#cluster.configureStores([id], (old) => ({ ...old, weights })))
+    checkArgument('weights', weights, isExactObject({ leader: isNonNegative, region: isNonNegative }))
+    return this.#runSerialized(() => this.#cluster.configureStores([id], (old) => ({ ...old, weights })))
   }
 
   /**
@@ -397,31 +397,34 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * @param stores `all` also applies to stores that join later
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPlacementConfigError
    */
-  async setStoreLimit(stores: readonly StoreId[] | 'all', flow: StoreLimitType, perMinute: number): Promise<void> {
+  async setStoreLimit(stores: readonly StoreId[] | 'all', limitType: StoreLimitType, perMinute: number): Promise<void> {
     if (stores !== 'all') checkArgument('stores', stores, isIds)
-    checkArgument('flow', flow, isStoreLimitType)
+    checkArgument('limitType', limitType, isStoreLimitType)
     checkArgument('perMinute', perMinute, isNonNegative)
     if (stores === 'all')
       await this.settings.change(
-        flow === 'add-peer' ? { addPeerPerMinute: perMinute } : { removePeerPerMinute: perMinute },
+        limitType === 'add-peer' ? { addPeerPerMinute: perMinute } : { removePeerPerMinute: perMinute },
       )
-    await this.#change(() => {
+    await this.#runSerialized(() => {
       const ids = stores === 'all' ? this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id) : stores
-      return this.#cluster.configureStores(ids, (old) => ({ ...old, limits: { ...old.limits, [flow]: perMinute } }))
+      return this.#cluster.configureStores(ids, (old) => ({
+        ...old,
+        limits: { ...old.limits, [limitType]: perMinute },
+      }))
     })
   }
 
   /** Returns the store limit, in replicas per minute. @throws StoreNotFoundError */
-  storeLimit(id: StoreId, flow: StoreLimitType): number {
-    checkArgument('flow', flow, isStoreLimitType)
+  storeLimit(id: StoreId, limitType: StoreLimitType): number {
+    checkArgument('limitType', limitType, isStoreLimitType)
     const record = this.storeRecord(id)
     if (record === undefined) throw new StoreNotFoundError(id)
-    return storeLimit(record, flow, this.placement)
+    return storeLimit(record, limitType, this.placement)
   }
 
   /** Deletes the records of tombstone stores. Resolves when the change is durable. @throws NotBootstrappedError */
   removeTombstones(): Promise<void> {
-    return this.#change(() => this.#cluster.removeTombstones())
+    return this.#runSerialized(() => this.#cluster.removeTombstones())
   }
 
   async store(id: StoreId): Promise<StoreMeta | undefined> {
@@ -462,7 +465,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#cluster.liveStore(report.storeId)
     this.#cluster.stores.report(report, this.clock.unixMs())
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
-    if (this.#cluster.emptyOfflineStores().length > 0) await this.#change(() => this.#cluster.tombstoneEmptyStores())
+    if (this.#cluster.emptyOfflineStores().length > 0)
+      await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
   }
 
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
@@ -478,7 +482,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** The cluster's minimum resolved timestamp; 0 if unknown. */
   get resolvedTs(): Timestamp {
     const ids = this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id)
-    return this.#resolvedTs.lowest(ids.filter((id) => this.regions.load(id).leaderCount > 0))
+    return this.#resolvedTs.minResolvedTs(ids.filter((id) => this.regions.load(id).leaderCount > 0))
   }
 
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
@@ -489,7 +493,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     checkArgument('storeId', storeId, isId)
     checkArgument('onOperator', onOperator, is.function)
     this.#checkOpen()
-    return localHeartbeats(this.coordinator.streams, storeId, onOperator, (heartbeat) =>
+    return openLocalHeartbeats(this.coordinator.streams, storeId, onOperator, (heartbeat) =>
       this.regionHeartbeat(heartbeat),
     )
   }
@@ -498,23 +502,23 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Handles a region heartbeat. The region is persisted asynchronously, within a few seconds.
    * @throws NotBootstrappedError, InvalidRegionError, StoreNotFoundError, StoreTombstoneError, StaleRegionError
    */
-  reportRegion(report: RegionHeartbeat): AcceptedReport {
+  reportRegion(report: RegionHeartbeat): RegionHeartbeatResult {
     checkArgument('report', report, isRegionHeartbeat)
     this.#checkOpen()
     this.checkBootstrapped()
     const storeId = report.leader.storeId.toString()
     try {
-      checkReport(report)
+      validateRegionHeartbeat(report)
       this.#cluster.liveStore(report.leader.storeId)
       const accepted = this.#regions.report(report)
-      if (accepted.needsPersist) this.#saver.save(report.region)
-      for (const { region } of accepted.removed) this.#saver.remove(region.id)
+      if (accepted.needsPersist) this.#regionSaver.save(report.region)
+      for (const { region } of accepted.removed) this.#regionSaver.remove(region.id)
       this.coordinator.onRegionHeartbeat(accepted)
       this.keyVisualizer.record(report.region, accepted.state, accepted.state.flowSeconds)
-      this.#heartbeats.add(1, storeId, 'report', 'ok')
+      this.#heartbeatCounter.add(1, storeId, 'report', 'ok')
       return accepted
     } catch (error) {
-      this.#heartbeats.add(1, storeId, 'report', error instanceof StaleRegionError ? 'stale' : 'err')
+      this.#heartbeatCounter.add(1, storeId, 'report', error instanceof StaleRegionError ? 'stale' : 'err')
       throw error
     }
   }
@@ -531,7 +535,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** @returns false when the region is unknown or has newer buckets */
   reportBuckets(regionId: RegionId, buckets: RegionBuckets): boolean {
     checkArgument('regionId', regionId, isId)
-    checkArgument('buckets', buckets, isExactly({ version: isId, keys: is.arrayOf(is.bytes) }))
+    checkArgument('buckets', buckets, isExactObject({ version: isId, keys: is.arrayOf(is.bytes) }))
     return this.#regions.reportBuckets(regionId, buckets)
   }
 
@@ -582,15 +586,21 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     if (!Number.isInteger(count) || count < 1 || count > maxSplitCount) {
       throw new InvalidCountError('split', count, maxSplitCount)
     }
-    const known = this.regions.byKey(region.startKey)?.region
-    if (known === undefined) throw new UnknownRegionError(region.id)
-    if (region.epoch.version < known.epoch.version || region.epoch.confVer < known.epoch.confVer) {
-      throw new StaleRegionError(region.id, region.epoch, known.id, known.epoch, 'the split request has an older epoch')
+    const cached = this.regions.byKey(region.startKey)?.region
+    if (cached === undefined) throw new UnknownRegionError(region.id)
+    if (region.epoch.version < cached.epoch.version || region.epoch.confVer < cached.epoch.confVer) {
+      throw new StaleRegionError(
+        region.id,
+        region.epoch,
+        cached.id,
+        cached.epoch,
+        'the split request has an older epoch',
+      )
     }
-    const idsEach = 1 + region.peers.length
-    const first = await this.#ids.allocate(count * idsEach)
+    const idsPerRegion = 1 + region.peers.length
+    const first = await this.#ids.allocate(count * idsPerRegion)
     const splitIds = Array.from({ length: count }, (_, index): SplitIds => {
-      const regionId = first + index * idsEach
+      const regionId = first + index * idsPerRegion
       return { regionId, peerIds: region.peers.map((_, peer) => regionId + 1 + peer) }
     })
     this.coordinator.onSplitRequested([region.id, ...splitIds.map(({ regionId }) => regionId)])
@@ -649,13 +659,13 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
     checkArgument('ttlSeconds', ttlSeconds, isFiniteNumber)
     this.#checkOpen()
-    const { lowest, ttlSeconds: left } = await this.gc.updateService(
+    const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateService(
       serviceId,
       safePoint,
       ttlSeconds === Number.POSITIVE_INFINITY ? neverExpires : BigInt(Math.ceil(ttlSeconds)),
     )
-    const ttlLeft = left === neverExpires ? Number.POSITIVE_INFINITY : Number(left)
-    return { serviceId: lowest.serviceId, safePoint: lowest.safePoint, ttlSeconds: ttlLeft }
+    const remainingSeconds = remainingTtl === neverExpires ? Number.POSITIVE_INFINITY : Number(remainingTtl)
+    return { serviceId: lowest.serviceId, safePoint: lowest.safePoint, ttlSeconds: remainingSeconds }
   }
 
   async keyspace(name: string): Promise<KeyspaceInfo | undefined> {
@@ -683,10 +693,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     await this.#tso.close()
     await this.#queue.idle()
     try {
-      await this.#saver.flush()
+      await this.#regionSaver.flush()
       await this.keyVisualizer.close()
     } finally {
-      await this.#release()
+      await this.#releaseStorage()
     }
   }
 
@@ -698,7 +708,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
    * Runs a metadata change on the serial queue, so that the state it has validated cannot change before its commit is
    * durable.
    */
-  async #change<T>(job: () => Promise<T>): Promise<T> {
+  async #runSerialized<T>(job: () => Promise<T>): Promise<T> {
     this.#checkOpen()
     return this.#queue.run(job)
   }

@@ -6,10 +6,10 @@ import { encodeRegion, metadataKeys } from './persisted-values.ts'
  * Dirty regions are flushed when their number reaches `flushBatchSize`, or `flushDelayMs` after the first change, as in
  * PD.
  */
-const batchCount = 100
-const batchDelayMs = 3000
+const flushBatchSize = 100
+const flushDelayMs = 3000
 /** Limits of one commit. They keep it far below the maximum record size, regardless of key length. */
-const commitCount = 1000
+const maxRegionsPerCommit = 1000
 const maxCommitBytes = 4 * 1024 * 1024
 
 /**
@@ -20,7 +20,7 @@ export class RegionSaver {
   readonly #metadata: Metadata
   readonly #clock: Clock
   /** The latest version of each dirty region; `undefined` if the region was removed. */
-  readonly #changed = new Map<RegionId, Region | undefined>()
+  readonly #dirty = new Map<RegionId, Region | undefined>()
   #timer: Timer | undefined
   #saving: Promise<void> | undefined
 
@@ -39,52 +39,52 @@ export class RegionSaver {
 
   /** Resolves when all pending changes are durable, and cancels the timer. @throws errors of the metadata store */
   async flush(): Promise<void> {
-    while (this.#changed.size > 0 || this.#saving !== undefined) await (this.#saving ?? this.#saveSome())
-    this.#disarm()
+    while (this.#dirty.size > 0 || this.#saving !== undefined) await (this.#saving ?? this.#saveBatch())
+    this.#cancelTimer()
   }
 
   #markDirty(id: RegionId, region: Region | undefined): void {
-    this.#changed.set(id, region)
-    if (this.#changed.size >= batchCount) this.#start()
-    else this.#arm()
+    this.#dirty.set(id, region)
+    if (this.#dirty.size >= flushBatchSize) this.#startFlush()
+    else this.#scheduleFlush()
   }
 
-  #arm(): void {
-    this.#timer ??= this.#clock.after(batchDelayMs, () => this.#start())
+  #scheduleFlush(): void {
+    this.#timer ??= this.#clock.after(flushDelayMs, () => this.#startFlush())
   }
 
-  #disarm(): void {
+  #cancelTimer(): void {
     this.#timer?.cancel()
     this.#timer = undefined
   }
 
-  #start(): void {
-    this.#disarm()
-    if (this.#saving !== undefined || this.#changed.size === 0) return
+  #startFlush(): void {
+    this.#cancelTimer()
+    if (this.#saving !== undefined || this.#dirty.size === 0) return
     // The error can be ignored here: the metadata store is poisoned by a failure, and reports it to every later
     // commit.
-    this.#saveSome().catch(() => {})
+    this.#saveBatch().catch(() => {})
   }
 
-  #saveSome(): Promise<void> {
+  #saveBatch(): Promise<void> {
     const changes: MetadataChange[] = []
     let sizeBytes = 0
-    for (const [id, region] of this.#changed) {
-      if (changes.length >= commitCount || sizeBytes >= maxCommitBytes) break
+    for (const [id, region] of this.#dirty) {
+      if (changes.length >= maxRegionsPerCommit || sizeBytes >= maxCommitBytes) break
       const value = region === undefined ? undefined : encodeRegion(region)
       changes.push({ key: metadataKeys.region(id), value })
       sizeBytes += value?.length ?? 0
-      this.#changed.delete(id)
+      this.#dirty.delete(id)
     }
     this.#saving = this.#metadata.commit(changes).then(
       () => {
         this.#saving = undefined
-        if (this.#changed.size > 0) this.#arm()
+        if (this.#dirty.size > 0) this.#scheduleFlush()
       },
       (error) => {
         // Writes are no longer possible. Drop the changes, which would only accumulate in memory.
         this.#saving = undefined
-        this.#changed.clear()
+        this.#dirty.clear()
         throw error
       },
     )

@@ -8,7 +8,7 @@ export interface HasRegion {
 /**
  * Maximum number of entries per leaf. It bounds the cost of an insertion; a million regions need about 6,000 leaves.
  */
-const maxLeafCount = 256
+const maxLeafEntries = 256
 
 /**
  * Regions that do not overlap, ordered by start key: a sorted list of sorted leaves. A lookup is two binary searches.
@@ -41,8 +41,12 @@ export class RegionTree<T extends HasRegion> {
     const entry = this.#at(position)
     if (position === undefined || entry === undefined || boundary.length === 0) return undefined
     const { leaf, index } = position
-    const beginsThere = compareBytes(entry.region.startKey, boundary) === 0
-    const before = !beginsThere ? entry : index > 0 ? this.#leaves[leaf]![index - 1] : this.#leaves[leaf - 1]?.at(-1)
+    const startsAtBoundary = compareBytes(entry.region.startKey, boundary) === 0
+    const before = !startsAtBoundary
+      ? entry
+      : index > 0
+        ? this.#leaves[leaf]![index - 1]
+        : this.#leaves[leaf - 1]?.at(-1)
     return before !== undefined && compareBytes(before.region.endKey, boundary) === 0 ? before : undefined
   }
 
@@ -114,10 +118,10 @@ export class RegionTree<T extends HasRegion> {
 
   #split(at: number): void {
     const leaf = this.#leaves[at]!
-    if (leaf.length <= maxLeafCount) return
+    if (leaf.length <= maxLeafEntries) return
     // Regions often arrive in key order, for example after a restart, so the last leaf is split unevenly to keep the
     // left half nearly full.
-    const keep = at === this.#leaves.length - 1 ? maxLeafCount - 1 : maxLeafCount >> 1
+    const keep = at === this.#leaves.length - 1 ? maxLeafEntries - 1 : maxLeafEntries >> 1
     this.#leaves.splice(at + 1, 0, leaf.splice(keep))
   }
 

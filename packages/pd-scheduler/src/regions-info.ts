@@ -8,7 +8,7 @@ import {
   type StoreId,
 } from '@stratakv/core'
 import { InvalidRegionError, StaleRegionError } from './errors.ts'
-import { FormerRegions, type RegionRoutes } from './former-regions.ts'
+import { FallbackRegionRoutes, type RegionRoutes } from './fallback-region-routes.ts'
 import { type RegionList, RegionSet } from './region-list.ts'
 import type { RegionBuckets, RegionState } from './region-state.ts'
 import { RegionTree } from './region-tree.ts'
@@ -22,7 +22,7 @@ export interface StoreLoad {
   readonly pendingPeerCount: number
 }
 
-export interface AcceptedReport {
+export interface RegionHeartbeatResult {
   readonly state: RegionState
   /** Other regions that were removed because the reported one overlaps them. */
   readonly removed: readonly RegionState[]
@@ -56,7 +56,7 @@ export interface RegionLookup {
 export class RegionsInfo implements RegionLookup {
   readonly #tree = new RegionTree<RegionState>()
   readonly #byId = new Map<RegionId, RegionState>()
-  readonly #former = new FormerRegions(this.#tree, this.#byId)
+  readonly #fallbackRoutes = new FallbackRegionRoutes(this.#tree, this.#byId)
   readonly #loads = new Map<StoreId, Mutable<StoreLoad>>()
   readonly #leaders = new Map<StoreId, RegionSet>()
   readonly #followers = new Map<StoreId, RegionSet>()
@@ -67,7 +67,7 @@ export class RegionsInfo implements RegionLookup {
 
   /** The regions used for client routing. Keys in a region hole fall back to the region that last covered them. */
   get routes(): RegionRoutes {
-    return this.#former
+    return this.#fallbackRoutes
   }
 
   byId(id: RegionId): RegionState | undefined {
@@ -111,17 +111,17 @@ export class RegionsInfo implements RegionLookup {
       this.#tree.scan(region.startKey, region.endKey, 0).some((old) => old.region.epoch.version > region.epoch.version)
     )
       return
-    this.#put({ ...unreported, region })
+    this.#put({ ...initialRegionState, region })
   }
 
   /**
-   * Applies a heartbeat that has passed {@link checkReport}.
+   * Applies a heartbeat that has passed {@link validateRegionHeartbeat}.
    * @throws StaleRegionError, in which case nothing is changed
    */
-  report(report: RegionHeartbeat): AcceptedReport {
+  report(report: RegionHeartbeat): RegionHeartbeatResult {
     const { region } = report
-    const known = this.#byId.get(region.id)
-    this.#checkNotStale(report, known)
+    const cached = this.#byId.get(region.id)
+    this.#checkNotStale(report, cached)
     const state: RegionState = {
       region,
       leader: report.leader,
@@ -133,13 +133,13 @@ export class RegionsInfo implements RegionLookup {
       keysWritten: sanitizeFlow(report.keysWritten),
       bytesRead: sanitizeFlow(report.bytesRead),
       keysRead: sanitizeFlow(report.keysRead),
-      ...sizeOf(report, known),
-      buckets: known?.buckets,
+      ...resolveApproximateSize(report, cached),
+      buckets: cached?.buckets,
     }
     return {
       state,
       removed: this.#put(state),
-      needsPersist: known === undefined || regionChanged(known.region, region),
+      needsPersist: cached === undefined || regionChanged(cached.region, region),
     }
   }
 
@@ -147,12 +147,12 @@ export class RegionsInfo implements RegionLookup {
    * Removes a region until its next heartbeat. Clients are still routed to it. @returns false if the region is unknown
    */
   remove(id: RegionId): boolean {
-    const known = this.#byId.get(id)
-    if (known === undefined) return false
-    this.#tree.remove(known)
+    const cached = this.#byId.get(id)
+    if (cached === undefined) return false
+    this.#tree.remove(cached)
     this.#byId.delete(id)
-    this.#updateStoreLoads(known, -1)
-    this.#former.replaced(known.region, [known])
+    this.#updateStoreLoads(cached, -1)
+    this.#fallbackRoutes.onRegionsReplaced(cached.region, [cached])
     return true
   }
 
@@ -161,35 +161,36 @@ export class RegionsInfo implements RegionLookup {
    * the buckets are stale
    */
   reportBuckets(id: RegionId, buckets: RegionBuckets): boolean {
-    const known = this.#byId.get(id)
-    if (known === undefined || (known.buckets !== undefined && known.buckets.version >= buckets.version)) return false
-    this.#put({ ...known, buckets })
+    const cached = this.#byId.get(id)
+    if (cached === undefined || (cached.buckets !== undefined && cached.buckets.version >= buckets.version))
+      return false
+    this.#put({ ...cached, buckets })
     return true
   }
 
-  #checkNotStale(report: RegionHeartbeat, known: RegionState | undefined): void {
+  #checkNotStale(report: RegionHeartbeat, cached: RegionState | undefined): void {
     const { region, term } = report
     // Unsafe recovery creates regions that restart at version 1, and these are accepted. The only other region with
     // that version is the bootstrap region, which covers all keys.
     const wholeRange = region.startKey.length === 0 && region.endKey.length === 0
     if (region.epoch.version === 1 && region.epoch.confVer === 1 && !wholeRange) return
-    const stale = (than: RegionState, reason: string) =>
-      new StaleRegionError(region.id, region.epoch, than.region.id, than.region.epoch, reason)
+    const staleError = (newer: RegionState, reason: string) =>
+      new StaleRegionError(region.id, region.epoch, newer.region.id, newer.region.epoch, reason)
     for (const other of this.#tree.scan(region.startKey, region.endKey, 0)) {
       if (other.region.epoch.version > region.epoch.version)
-        throw stale(other, 'an overlapping region has a newer version')
+        throw staleError(other, 'an overlapping region has a newer version')
     }
-    if (known === undefined) return
-    if (known.region.epoch.version > region.epoch.version) throw stale(known, 'its version decreased')
-    if (known.region.epoch.confVer > region.epoch.confVer) throw stale(known, 'its conf_ver decreased')
-    if (term > 0 && term < known.term) throw stale(known, `its term decreased from ${known.term} to ${term}`)
+    if (cached === undefined) return
+    if (cached.region.epoch.version > region.epoch.version) throw staleError(cached, 'its version decreased')
+    if (cached.region.epoch.confVer > region.epoch.confVer) throw staleError(cached, 'its conf_ver decreased')
+    if (term > 0 && term < cached.term) throw staleError(cached, `its term decreased from ${cached.term} to ${term}`)
   }
 
   #put(state: RegionState): RegionState[] {
-    const known = this.#byId.get(state.region.id)
-    if (known !== undefined) {
-      this.#tree.remove(known)
-      this.#updateStoreLoads(known, -1)
+    const cached = this.#byId.get(state.region.id)
+    if (cached !== undefined) {
+      this.#tree.remove(cached)
+      this.#updateStoreLoads(cached, -1)
     }
     const removed = this.#tree.replace(state)
     for (const old of removed) {
@@ -198,8 +199,8 @@ export class RegionsInfo implements RegionLookup {
     }
     this.#byId.set(state.region.id, state)
     this.#updateStoreLoads(state, 1)
-    const hasMoved = known !== undefined && !isSameRange(known.region, state.region)
-    this.#former.replaced(state.region, hasMoved ? [known, ...removed] : removed)
+    const hasRangeChanged = cached !== undefined && !isSameRange(cached.region, state.region)
+    this.#fallbackRoutes.onRegionsReplaced(state.region, hasRangeChanged ? [cached, ...removed] : removed)
     return removed
   }
 
@@ -240,7 +241,7 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 const noKey = new Uint8Array(0)
 const noRegions = new RegionSet()
 const noLoad: StoreLoad = { regionCount: 0, regionSizeMiB: 0, leaderCount: 0, leaderSizeMiB: 0, pendingPeerCount: 0 }
-const unreported: Omit<RegionState, 'region'> = {
+const initialRegionState: Omit<RegionState, 'region'> = {
   leader: undefined,
   term: 0,
   downPeers: [],
@@ -256,7 +257,7 @@ const unreported: Omit<RegionState, 'region'> = {
 }
 
 /** @throws InvalidRegionError if the heartbeat is malformed */
-export function checkReport({ region, leader }: RegionHeartbeat): void {
+export function validateRegionHeartbeat({ region, leader }: RegionHeartbeat): void {
   const check = (condition: boolean, reason: string) => {
     if (!condition) throw new InvalidRegionError(region.id, reason)
   }
@@ -278,15 +279,15 @@ function sanitizeFlow(flow: number): number {
  * new leader only estimates the size from disk usage and reports zero keys. An estimate replaces scanned values only if
  * the region has split or merged since, and a missing size (0) never replaces them. An empty region counts as 1 MiB.
  */
-function sizeOf(
+function resolveApproximateSize(
   { region, approximateSizeBytes, approximateKeyCount }: RegionHeartbeat,
-  known: RegionState | undefined,
+  cached: RegionState | undefined,
 ): Pick<RegionState, 'approximateSizeMiB' | 'approximateKeyCount'> {
   const isEstimate = approximateKeyCount === 0 && approximateSizeBytes >= MiB(1)
-  const wasScanned = known !== undefined && known.approximateKeyCount > 0
-  const isSame = known?.region.epoch.version === region.epoch.version
-  if (known !== undefined && (approximateSizeBytes === 0 || (isEstimate && wasScanned && isSame))) {
-    const { approximateSizeMiB, approximateKeyCount } = known
+  const wasScanned = cached !== undefined && cached.approximateKeyCount > 0
+  const isSameVersion = cached?.region.epoch.version === region.epoch.version
+  if (cached !== undefined && (approximateSizeBytes === 0 || (isEstimate && wasScanned && isSameVersion))) {
+    const { approximateSizeMiB, approximateKeyCount } = cached
     return { approximateSizeMiB: Math.max(1, approximateSizeMiB), approximateKeyCount }
   }
   return { approximateSizeMiB: Math.max(1, Math.floor(approximateSizeBytes / MiB(1))), approximateKeyCount }
@@ -296,10 +297,10 @@ function isSameRange(left: Region, right: Region): boolean {
   return equalBytes(left.startKey, right.startKey) && equalBytes(left.endKey, right.endKey)
 }
 
-function regionChanged(known: Region, region: Region): boolean {
+function regionChanged(cached: Region, region: Region): boolean {
   return (
-    region.epoch.version !== known.epoch.version ||
-    region.epoch.confVer !== known.epoch.confVer ||
-    region.peers.length !== known.peers.length
+    region.epoch.version !== cached.epoch.version ||
+    region.epoch.confVer !== cached.epoch.confVer ||
+    region.peers.length !== cached.peers.length
   )
 }

@@ -45,13 +45,13 @@ function comparePreReleases(left: string, right: string): number {
   // A release comes after its own pre-releases.
   if (left === '') return 1
   if (right === '') return -1
-  const lefts = left.split('.')
-  const rights = right.split('.')
-  for (let index = 0; index < Math.min(lefts.length, rights.length); index++) {
-    const difference = compareIdentifiers(lefts[index]!, rights[index]!)
+  const leftParts = left.split('.')
+  const rightParts = right.split('.')
+  for (let index = 0; index < Math.min(leftParts.length, rightParts.length); index++) {
+    const difference = compareIdentifiers(leftParts[index]!, rightParts[index]!)
     if (difference !== 0) return difference
   }
-  return lefts.length - rights.length
+  return leftParts.length - rightParts.length
 }
 
 function compareIdentifiers(left: string, right: string): number {

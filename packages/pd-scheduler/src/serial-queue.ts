@@ -5,22 +5,23 @@ import { PdBusyError } from './errors.ts'
  * check could be invalidated across an `await`.
  */
 export class SerialQueue {
-  readonly #what: string
+  readonly #description: string
   readonly #maxWaiting: number
   #waitingCount = 0
   #tail: Promise<unknown> = Promise.resolve()
 
   /** @param maxWaiting maximum number of queued jobs; further ones fail with {@link PdBusyError} */
-  constructor(what: string, maxWaiting: number) {
-    this.#what = what
+  constructor(description: string, maxWaiting: number) {
+    this.#description = description
     this.#maxWaiting = maxWaiting
   }
 
   run<T>(job: () => Promise<T> | T): Promise<T> {
-    if (this.#waitingCount >= this.#maxWaiting) return Promise.reject(new PdBusyError(this.#what, this.#maxWaiting))
+    if (this.#waitingCount >= this.#maxWaiting)
+      return Promise.reject(new PdBusyError(this.#description, this.#maxWaiting))
     this.#waitingCount++
     const result = this.#tail.then(job)
-    this.#tail = result.then(this.#done, this.#done)
+    this.#tail = result.then(this.#onJobSettled, this.#onJobSettled)
     return result
   }
 
@@ -29,7 +30,7 @@ export class SerialQueue {
     await this.#tail
   }
 
-  readonly #done = (): void => {
+  readonly #onJobSettled = (): void => {
     this.#waitingCount--
   }
 }

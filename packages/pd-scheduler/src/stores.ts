@@ -56,17 +56,17 @@ export class StoresInfo {
   }
 
   put(meta: StoreMeta): void {
-    const known = this.#records.get(meta.id)
+    const existing = this.#records.get(meta.id)
     this.#records.set(meta.id, {
-      ...(known ?? { ...defaultStoreSettings, report: undefined, lastHeartbeatMs: 0 }),
+      ...(existing ?? { ...defaultStoreSettings, report: undefined, lastHeartbeatMs: 0 }),
       meta,
     })
   }
 
   /** Replaces a store's settings. An unknown store is ignored. */
   configure(id: StoreId, settings: StoreSettings): void {
-    const known = this.#records.get(id)
-    if (known !== undefined) this.#records.set(id, { ...known, ...settings })
+    const existing = this.#records.get(id)
+    if (existing !== undefined) this.#records.set(id, { ...existing, ...settings })
   }
 
   remove(id: StoreId): void {
@@ -75,9 +75,9 @@ export class StoresInfo {
 
   /** @returns false when the store is unknown */
   report(report: StoreReport, unixMs: number): boolean {
-    const known = this.#records.get(report.storeId)
-    if (known === undefined) return false
-    this.#records.set(report.storeId, { ...known, report, lastHeartbeatMs: unixMs })
+    const existing = this.#records.get(report.storeId)
+    if (existing === undefined) return false
+    this.#records.set(report.storeId, { ...existing, report, lastHeartbeatMs: unixMs })
     return true
   }
 
@@ -86,10 +86,10 @@ export class StoresInfo {
    * that `incoming` does not mention.
    * @throws InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError
    */
-  planPut(incoming: StoreMeta, clusterVersion: SemanticVersion | undefined): StoreMeta {
+  validatePut(incoming: StoreMeta, clusterVersion: SemanticVersion | undefined): StoreMeta {
     if (!(incoming.id > 0)) throw new InvalidStoreError(incoming.id, 'the store id is zero')
-    const known = this.#records.get(incoming.id)?.meta
-    if (known?.state === 'tombstone') throw new StoreTombstoneError(incoming.id)
+    const existing = this.#records.get(incoming.id)?.meta
+    if (existing?.state === 'tombstone') throw new StoreTombstoneError(incoming.id)
     const version = parseVersion(incoming.version)
     if (version === undefined)
       throw new InvalidStoreError(incoming.id, `"${incoming.version}" is not a semantic version`)
@@ -107,8 +107,8 @@ export class StoresInfo {
     }
     return {
       ...incoming,
-      state: known?.state ?? incoming.state,
-      labels: mergeLabels(known?.labels ?? [], incoming.labels),
+      state: existing?.state ?? incoming.state,
+      labels: mergeLabels(existing?.labels ?? [], incoming.labels),
     }
   }
 
@@ -151,7 +151,7 @@ export function storeStateName(
 }
 
 /** Default store limit for TiFlash nodes: twice that of other stores. */
-const tiFlashPerMinute = 30
+const tiFlashDefaultStoreLimit = 30
 
 /**
  * Returns the effective store limit, in replicas per minute.
@@ -159,13 +159,13 @@ const tiFlashPerMinute = 30
  */
 export function storeLimit(
   { limits, meta }: StoreRecord,
-  flow: StoreLimitType,
-  forAll: { readonly addPeerPerMinute: number; readonly removePeerPerMinute: number },
+  limitType: StoreLimitType,
+  defaults: { readonly addPeerPerMinute: number; readonly removePeerPerMinute: number },
 ): number {
-  const own = limits[flow]
-  if (own !== undefined) return own
-  if (meta.labels.some(({ key, value }) => key === 'engine' && value === 'tiflash')) return tiFlashPerMinute
-  return flow === 'add-peer' ? forAll.addPeerPerMinute : forAll.removePeerPerMinute
+  const storeValue = limits[limitType]
+  if (storeValue !== undefined) return storeValue
+  if (meta.labels.some(({ key, value }) => key === 'engine' && value === 'tiflash')) return tiFlashDefaultStoreLimit
+  return limitType === 'add-peer' ? defaults.addPeerPerMinute : defaults.removePeerPerMinute
 }
 
 /** PD's rules for labels (pd v6.1.0, server/config/util.go). */
@@ -178,8 +178,8 @@ export function isLabelValue(text: unknown): text is string {
 }
 
 /** Adds `incoming` to the existing labels. Keys are compared case-insensitively. An empty value deletes the label. */
-export function mergeLabels(known: readonly StoreLabel[], incoming: readonly StoreLabel[]): StoreLabel[] {
-  const merged = [...known]
+export function mergeLabels(existing: readonly StoreLabel[], incoming: readonly StoreLabel[]): StoreLabel[] {
+  const merged = [...existing]
   for (const label of incoming) {
     const at = merged.findIndex(({ key }) => key.toLowerCase() === label.key.toLowerCase())
     if (at >= 0) merged[at] = label

@@ -21,7 +21,7 @@ export interface TsoServiceDeps {
   /**
    * Called right before timestamps are allocated. @throws PdNotLeaderError if another member may be issuing timestamps
    */
-  checkCurrent(): void
+  checkLeadership(): void
 }
 
 /** Maximum number of callers waiting for a window or for the next millisecond. Further ones get {@link PdBusyError}. */
@@ -38,8 +38,8 @@ export class TsoService {
   readonly #allocator: TsoAllocator
   readonly #deps: TsoServiceDeps
   readonly #events: Counter
-  readonly #physical: Gauge
-  readonly #gap: Gauge
+  readonly #windowEndGauge: Gauge
+  readonly #gapGauge: Gauge
   readonly #waiters: Waiter[] = []
   #serving = false
   #saving: Promise<void> | undefined
@@ -50,11 +50,11 @@ export class TsoService {
     this.#deps = deps
     const { telemetry } = deps
     this.#events = telemetry.counter({ name: 'pd_tso_events', help: 'Timestamp allocator events.', labels: ['type'] })
-    this.#physical = telemetry.gauge({
+    this.#windowEndGauge = telemetry.gauge({
       name: 'pd_cluster_tso',
       help: 'End of the last persisted TSO window, in Unix ms.',
     })
-    this.#gap = telemetry.gauge({
+    this.#gapGauge = telemetry.gauge({
       name: 'pd_cluster_tso_gap_millionseconds',
       help: 'Gap between the TSO physical time and the wall clock when a window was last persisted, in ms.',
     })
@@ -75,9 +75,9 @@ export class TsoService {
     if (this.#closed) throw new ClosedError('PD')
     // Do not overtake queued callers.
     if (this.#waiters.length > 0) return undefined
-    const result = this.#attempt(count)
+    const result = this.#allocateNow(count)
     if (result.kind !== 'granted') return undefined
-    this.#renew()
+    this.#renewWindowIfDue()
     return result.timestamp
   }
 
@@ -110,9 +110,9 @@ export class TsoService {
   }
 
   /** Synchronous, so that nothing can happen between the lease check and the allocation. */
-  #attempt(count: number): TsoResult {
-    const { clock, checkCurrent } = this.#deps
-    checkCurrent()
+  #allocateNow(count: number): TsoResult {
+    const { clock, checkLeadership } = this.#deps
+    checkLeadership()
     return this.#allocator.allocate(clock.unixMs(), clock.now(), count)
   }
 
@@ -122,7 +122,7 @@ export class TsoService {
     while (this.#waiters.length > 0) {
       const waiter = this.#waiters[0]!
       try {
-        const result = this.#attempt(waiter.count)
+        const result = this.#allocateNow(waiter.count)
         if (result.kind === 'granted') {
           this.#waiters.shift()
           waiter.resolve(result.timestamp)
@@ -142,9 +142,9 @@ export class TsoService {
     this.#serving = false
   }
 
-  #renew(): void {
+  #renewWindowIfDue(): void {
     if (this.#saving !== undefined) return
-    const endMs = this.#allocator.renewal()
+    const endMs = this.#allocator.nextWindowEndIfDue()
     if (endMs === undefined) return
     // The error is not lost: it poisons the metadata store, so callers that need the window get it.
     this.#save(endMs).catch(() => this.#events.add(1, 'err_save'))
@@ -154,10 +154,10 @@ export class TsoService {
     const saving = this.#deps.saveWindow(endMs).then(
       () => {
         this.#saving = undefined
-        this.#allocator.windowSaved(endMs)
+        this.#allocator.onWindowSaved(endMs)
         this.#events.add(1, 'save')
-        this.#physical.set(endMs)
-        this.#gap.set(this.#allocator.physicalMs - this.#deps.clock.unixMs())
+        this.#windowEndGauge.set(endMs)
+        this.#gapGauge.set(this.#allocator.physicalMs - this.#deps.clock.unixMs())
       },
       (error) => {
         this.#saving = undefined

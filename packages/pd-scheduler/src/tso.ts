@@ -29,7 +29,7 @@ const maxExtraWindowMs = 60_000
 export type TsoResult =
   /** `timestamp` is the last of the requested batch. */
   | { readonly kind: 'granted'; readonly timestamp: Timestamp }
-  /** Persist a window that ends at `endMs`, call `windowSaved`, and retry. */
+  /** Persist a window that ends at `endMs`, call `onWindowSaved`, and retry. */
   | { readonly kind: 'window'; readonly endMs: number }
   /** The logical part is exhausted: retry after `delayMs`. */
   | { readonly kind: 'wait'; readonly delayMs: number }
@@ -51,11 +51,11 @@ export class TsoAllocator {
   /** The next unused logical value at `#physicalMs`. */
   #logicalNext = 0
   /** When `#physicalMs` was last updated. */
-  #movedAt: Instant
+  #physicalUpdatedAt: Instant
   /** End of the durable window, exclusive. */
   #windowEndMs: number
   /** The physical time at which allocation first blocked on a new window; `undefined` if it is not blocked. */
-  #unservedSinceMs: number | undefined
+  #blockedSinceMs: number | undefined
 
   /** @param savedWindowEndMs the end of the last window that was saved; 0 when none was */
   constructor(options: TsoOptions, savedWindowEndMs: number, unixMs: number, now: Instant) {
@@ -65,7 +65,7 @@ export class TsoAllocator {
     // Start above the persisted end even if the clock has stepped backward: any part of that window may have been
     // used.
     this.#physicalMs = unixMs - savedWindowEndMs >= 1 ? unixMs : savedWindowEndMs + 1
-    this.#movedAt = now
+    this.#physicalUpdatedAt = now
   }
 
   /** Physical part of the newest timestamps, ms since the Unix epoch. */
@@ -75,28 +75,28 @@ export class TsoAllocator {
 
   /** Advances the physical part to `physicalMs`. Does nothing if it is already at least that large. */
   skipTo(physicalMs: number, now: Instant): void {
-    if (physicalMs > this.#physicalMs) this.#moveTo(physicalMs, now)
+    if (physicalMs > this.#physicalMs) this.#setPhysical(physicalMs, now)
   }
 
   /** @param count an integer from 1 to 2^18 */
   allocate(unixMs: number, now: Instant, count: number): TsoResult {
-    if (unixMs > this.#physicalMs) this.#moveTo(unixMs, now)
+    if (unixMs > this.#physicalMs) this.#setPhysical(unixMs, now)
     // The physical part may now be past the end of the window. Keep it and request a new window, so that timestamps do
     // not lag behind the clock after an idle period.
-    if (this.#physicalMs >= this.#windowEndMs) return this.#window()
+    if (this.#physicalMs >= this.#windowEndMs) return this.#requestWindow()
     if (this.#logicalNext + count > logicalCount) {
-      const sinceMove = now - this.#movedAt
+      const sinceUpdateMs = now - this.#physicalUpdatedAt
       // Usually the clock is about to advance, and the caller retries within a millisecond. If the clock has stepped
       // backward, callers would wait until it catches up, so the physical part is then forced forward.
-      if (sinceMove < this.#options.forcedStepMs) {
-        const remainingMs = this.#options.forcedStepMs - sinceMove
+      if (sinceUpdateMs < this.#options.forcedStepMs) {
+        const remainingMs = this.#options.forcedStepMs - sinceUpdateMs
         return { kind: 'wait', delayMs: this.#physicalMs - unixMs < 1 ? Math.min(1, remainingMs) : remainingMs }
       }
-      this.#moveTo(this.#physicalMs + 1, now)
-      if (this.#physicalMs >= this.#windowEndMs) return this.#window()
+      this.#setPhysical(this.#physicalMs + 1, now)
+      if (this.#physicalMs >= this.#windowEndMs) return this.#requestWindow()
     }
     this.#logicalNext += count
-    this.#unservedSinceMs = undefined
+    this.#blockedSinceMs = undefined
     return { kind: 'granted', timestamp: composeTimestamp(this.#physicalMs, this.#logicalNext - 1) }
   }
 
@@ -104,28 +104,28 @@ export class TsoAllocator {
    * Returns the end of the next window if it is time to persist it; `undefined` while enough of the current window is
    * left.
    */
-  renewal(): number | undefined {
+  nextWindowEndIfDue(): number | undefined {
     const remainingMs = this.#windowEndMs - this.#physicalMs
     return remainingMs <= this.#options.renewAtMs ? this.#physicalMs + this.#options.windowMs : undefined
   }
 
   /** Must be called when a window has been persisted. */
-  windowSaved(endMs: number): void {
+  onWindowSaved(endMs: number): void {
     this.#windowEndMs = Math.max(this.#windowEndMs, endMs)
   }
 
-  #moveTo(physicalMs: number, now: Instant): void {
+  #setPhysical(physicalMs: number, now: Instant): void {
     this.#physicalMs = physicalMs
     this.#logicalNext = 0
-    this.#movedAt = now
+    this.#physicalUpdatedAt = now
   }
 
-  #window(): TsoResult {
+  #requestWindow(): TsoResult {
     // If a window expired before it became durable, the disk is too slow for another window of that length, so extend
     // it.
-    this.#unservedSinceMs ??= this.#physicalMs
-    const unservedMs = this.#physicalMs - this.#unservedSinceMs
-    const extraMs = unservedMs < this.#options.windowMs ? 0 : Math.min(unservedMs, maxExtraWindowMs)
+    this.#blockedSinceMs ??= this.#physicalMs
+    const blockedMs = this.#physicalMs - this.#blockedSinceMs
+    const extraMs = blockedMs < this.#options.windowMs ? 0 : Math.min(blockedMs, maxExtraWindowMs)
     return { kind: 'window', endMs: this.#physicalMs + this.#options.windowMs + extraMs }
   }
 }

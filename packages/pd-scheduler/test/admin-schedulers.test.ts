@@ -17,12 +17,12 @@ function runOnce(scheduler: ClusterScheduler, view: SampleView, seed = 1): Sched
 const text = (key: Uint8Array) => new TextDecoder().decode(key)
 
 /** Applies the plan's target placement to the region. */
-function execute(view: SampleView, { state, voters, leader, leaders }: OperatorPlan): void {
+function execute(view: SampleView, { state, voters, leader, leaderCandidateIds }: OperatorPlan): void {
   const { id, startKey, endKey, epoch } = state.region
   const now = state.leader!.storeId
   placed(view, id, [text(startKey), text(endKey)], voters.join(' '), {
     confVer: epoch.confVer + 2,
-    leader: leader ?? (voters.includes(now) ? now : leaders[0]!),
+    leader: leader ?? (voters.includes(now) ? now : leaderCandidateIds[0]!),
   })
 }
 
@@ -131,7 +131,7 @@ describe('scatter-range', () => {
     const first = runOnce(scheduler, view).plans
     expect(first.length).toBe(16)
     for (const { state } of first) view.busyRegions.add(state.region.id)
-    expect(runOnce(scheduler, view)).toMatchObject({ plans: [], explanation: '16 moves are in flight' })
+    expect(runOnce(scheduler, view)).toMatchObject({ plans: [], explanation: '16 operators are in flight' })
   })
 
   it('requires a name and a range', () => {

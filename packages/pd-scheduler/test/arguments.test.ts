@@ -116,12 +116,12 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
     changeConfig: [0, new Map(), new Map()],
     subscribe: [() => {}],
   })
-  await expectRejections(pd.settings, { change: [{}], changeFor: [{}, 1] })
+  await expectRejections(pd.settings, { change: [{}], changeWithTtl: [{}, 1] })
   await expectRejections(pd.rules, { change: [(set) => set] })
   await expectRejections(pd.regionLabels, { change: [[], ['a']], remove: ['a'] })
   await expectRejections(pd.coordinator, {
     checkNow: [[2]],
-    scatter: [[2], 'a'],
+    scatterer: [[2], 'a'],
     split: [2, 'use-keys', [k]],
     relocate: [2, 'a', [1], 1, [2]],
     merge: [2, 3],

@@ -79,14 +79,14 @@ describe('adaptive leader balancing', () => {
     const view = afterStoreRestart(600)
     const scheduler = running(view)
     const result = scheduler.run(4)
-    expect([result.plans.length, result.pendingMoves]).toEqual([4, 200])
+    expect([result.plans.length, result.pendingOperatorCount]).toEqual([4, 200])
     expect(scheduler.run(1).plans.length).toBe(1)
   })
 
   it('runs more transfers at a time while they are quick', () => {
     const scheduler = running(afterStoreRestart(3000))
     expect(scheduler.run().plans.length).toBe(8)
-    expect(scheduler.run().explanation).toMatch(/at most 8 transfers at a time; 992 moves pending/)
+    expect(scheduler.run().explanation).toMatch(/at most 8 transfers at a time; 992 transfers pending/)
     for (let count = 0; count < 100; count++) {
       scheduler.end()
       scheduler.run(undefined, 20)
@@ -152,7 +152,7 @@ describe('adaptive leader balancing', () => {
     end(quickCount)
     expect(scheduler.inflight.length).toBeLessThan(quickCount / 2)
     expect(scheduler.run().explanation).toMatch(
-      /^store 1 has become slow \(its write wait is 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ moves pending$/,
+      /^store 1 has become slow \(its write wait is 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ transfers pending$/,
     )
   })
 })
@@ -207,7 +207,7 @@ describe('batched leader balancing as in PD 6.1', () => {
       batch: 10,
     }).run()
     expect(plans.length).toBe(5)
-    expect(explanation).toBe('scheduler-max-waiting-operator 5 truncates the batch of 10; 25 moves pending')
+    expect(explanation).toBe('scheduler-max-waiting-operator 5 truncates the batch of 10; 25 transfers pending')
   })
 
   it('scales the size tolerance with the size and number of regions', () => {

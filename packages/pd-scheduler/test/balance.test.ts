@@ -21,18 +21,18 @@ describe('balance', () => {
         placed(view, 10 + index, range(index, regionCount), on.join(' '), { sizeMiB: 1 + randomBelow(random, 90) })
       }
       const counts = () => view.stores.map(({ load }) => load.regionCount)
-      const surplus = (of: readonly number[]) => {
+      const extraArgs = (of: readonly number[]) => {
         const mean = of.reduce((sum, count) => sum + count, 0) / of.length
         return of.reduce((sum, count) => sum + Math.max(0, Math.ceil(count - mean)), 0)
       }
-      const leastMoves = surplus(counts())
+      const leastMoves = extraArgs(counts())
       let moves = 0
       for (; ; moves++) {
         const plan = balanceRegions(view, random)
         if (plan === undefined) break
         expect(moves).toBeLessThanOrEqual(leastMoves + storeCount)
         const { region, leader } = plan.state
-        const leads = plan.voters.includes(leader!.storeId) ? leader!.storeId : plan.leaders[0]!
+        const leads = plan.voters.includes(leader!.storeId) ? leader!.storeId : plan.leaderCandidateIds[0]!
         const { confVer } = region.epoch
         placed(view, region.id, [text(region.startKey), text(region.endKey)], plan.voters.join(' '), {
           confVer: confVer + 2,

@@ -19,7 +19,7 @@ function found(view: SampleView, state: ReturnType<typeof placed>): string {
 const rulesWithBoundary = new RuleIndex(ruleSet([rule('voter 3'), rule('learner 1', { start_key: '6d' })]))
 
 function withLabel(view: SampleView, key: string, value: string): SampleView {
-  view.labels = { of: () => new Map([[key, value]]), boundaries: () => [] }
+  view.labels = { forRegion: () => new Map([[key, value]]), boundaries: () => [] }
   return view
 }
 
@@ -35,7 +35,7 @@ describe('region checkers', () => {
     view.rules = rulesWithBoundary
     const state = placed(view, 10, wholeRange, '1 2')
     expect(found(view, state)).toBe('split: rule-split-region')
-    expect(checkers.check(state, view, true)?.plans[0]?.last).toMatchObject({ keys: [new Uint8Array([0x6d])] })
+    expect(checkers.check(state, view, true)?.plans[0]?.finalStep).toMatchObject({ keys: [new Uint8Array([0x6d])] })
     expect(found(view, placed(view, 11, ['', 'm'], '1 2', { version: 2 }))).toBe('rule: add-rule-peer')
   })
 
@@ -72,7 +72,7 @@ describe('region patrol', () => {
     expect(round()).toEqual([])
     await clock.advance(5000)
     expect(round()).toEqual([1, 2, 3])
-    patrol.workFound()
+    patrol.onWorkFound()
     expect(round()).toEqual([1, 2, 3])
     expect(round()).toEqual([])
     patrol.seek(new Uint8Array([0x62]))

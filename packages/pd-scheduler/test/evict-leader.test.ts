@@ -22,11 +22,11 @@ describe('evict-leader', () => {
     const view = sampleView(3)
     for (let index = 0; index < 10; index++) placed(view, 10 + index, [`k${index + 10}`, `k${index + 11}`], '1 2 3')
     placed(view, 30, ['m', 'n'], '2 1 3')
-    const { plans, pendingMoves, explanation } = planned(view, evicting(view, 1))
+    const { plans, pendingOperatorCount, explanation } = planned(view, evicting(view, 1))
     const gained = (id: number) => plans.filter(({ leader }) => leader === id).length
     // Store 2 leads one region already, so it gets one or none fewer than store 3.
     expect([gained(2), gained(3)]).toEqual([5, 5])
-    expect([pendingMoves, explanation]).toEqual([10, undefined])
+    expect([pendingOperatorCount, explanation]).toEqual([10, undefined])
   })
 
   it('chooses only caught-up replicas on eligible stores, and reports what blocks the rest', () => {
@@ -60,7 +60,7 @@ describe('evict-leader', () => {
     placed(view, 10, ['', ''], '2 1 3')
     expect(planned(view, evicting(view, 1))).toMatchObject({
       explanation: 'store 1 has no leader left',
-      pendingMoves: 0,
+      pendingOperatorCount: 0,
     })
     expect(planned(view, evicting(view, 3, 1)).explanation).toBe('stores 1, 3 have no leader left')
   })

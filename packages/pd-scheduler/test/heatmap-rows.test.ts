@@ -70,7 +70,7 @@ describe('heatmap rows', () => {
         rows.record(range(name, names[at + 1] ?? ''), written(name === 'p' ? 1000 : 1), 1, 0)
       })
       rows.endColumn()
-      rows.refine()
+      rows.rebalanceRows()
     }
     const keys = rows.startKeys.map((each) => new TextDecoder().decode(each))
     expect(keys).toContain('p')
@@ -85,7 +85,7 @@ describe('heatmap rows', () => {
       fc.property(fc.array(report, { maxLength: 60 }), fc.integer({ min: 1, max: 12 }), (reports, maxRowCount) => {
         const valid = reports.filter(([from, to]) => to === '' || from < to)
         const rows = rowsWith(valid, maxRowCount)
-        rows.refine()
+        rows.rebalanceRows()
         const keys = rows.startKeys
         expect(keys.length).toBeLessThanOrEqual(maxRowCount)
         expect(keys[0]).toHaveLength(0)

@@ -206,7 +206,7 @@ describe('Key Visualizer history after a restart', () => {
       path: metadata.path,
       get: (name) => metadata.get(name),
       entries: (prefix) => metadata.entries(prefix),
-      checkCurrent: () => {},
+      checkLeadership: () => {},
       commit: (changes) => (isBusy ? Promise.reject(new PdBusyError('metadata commits', 1)) : metadata.commit(changes)),
     }
     const visualizer = new KeyVisualizer({ clock, metadata: busy }, { columnMs: minuteMs })

@@ -61,7 +61,7 @@ describe('keyspaces', () => {
     const { pd, disk } = await sampleDriver()
     const acknowledged: number[] = []
     const cuts: { readonly disk: MemoryDisk; readonly acknowledged: readonly number[] }[] = []
-    const stop = disk.onSync(() => cuts.push({ disk: disk.clonePowerCut(), acknowledged: [...acknowledged] }))
+    const stop = disk.onSync(() => cuts.push({ disk: disk.cloneAfterPowerFailure(), acknowledged: [...acknowledged] }))
     for (const name of ['a', 'b', 'c']) acknowledged.push((await pd.keyspaces.create({ name })).id)
     stop()
     await pd.close()

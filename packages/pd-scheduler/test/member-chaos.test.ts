@@ -1,5 +1,5 @@
 import { randomBelow, type Timestamp } from '@stratakv/core'
-import { type SeededRandom, seededRandom, type TimestampAllocation, timestampViolation } from '@stratakv/testkit'
+import { findTimestampViolation, type SeededRandom, seededRandom, type TimestampAllocation } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { type GroupMachine, MemberGroup } from './member-group.ts'
 import { storeMeta } from './sample-driver.ts'
@@ -153,7 +153,7 @@ describe('timestamps and ids of a group under random faults', () => {
   for (let seed = 1; seed <= 8; seed++) {
     it(`never repeat and never decrease (seed ${seed})`, { tags: seed > 2 ? 'long' : [] }, async () => {
       const { taken, ids, rejectedCount } = await chaos(seed, 20)
-      expect(timestampViolation(taken)).toBeUndefined()
+      expect(findTimestampViolation(taken)).toBeUndefined()
       expect(new Set(ids).size).toBe(ids.length)
       expect(taken.length).toBeGreaterThan(200)
       expect(rejectedCount).toBeGreaterThan(0)

@@ -138,7 +138,8 @@ export class GroupMachine {
     this.member = undefined
     this.#stopServing()
     this.#stopServing = () => {}
-    this.disk = power === 'power' ? this.disk.clonePowerCut(this.random) : this.disk.clonePowerCut(keepsAll)
+    this.disk =
+      power === 'power' ? this.disk.cloneAfterPowerFailure(this.random) : this.disk.cloneAfterPowerFailure(keepsAll)
   }
 
   /** Disk operations of a killed process never complete. */

@@ -2,9 +2,9 @@ import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
 import { PdBusyError, PdLimitError, PdNotLeaderError } from '@stratakv/pd-scheduler'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { GroupLog } from '../src/member/group-log.ts'
-import { createGroup, openMemberDirectory, progressOf } from '../src/member/member-directory.ts'
+import { createGroup, openMemberDirectory, readApplyState } from '../src/member/member-directory.ts'
 import { MemberNode } from '../src/member/member-node.ts'
+import { MemberRaftLog } from '../src/member/member-raft-log.ts'
 import { maxCommitBytes } from '../src/metadata-validation.ts'
 
 /** The node of a sole voter, which becomes the leader immediately. */
@@ -15,7 +15,7 @@ async function soleVoterNode() {
   const { store, id } = await openMemberDirectory({ fs, random }, { directory: 'pd', rewriteAfterBytes: 2 ** 20 })
   const logEngine = createMemoryRaftLog()
   await createGroup({ store, logEngine, random }, [{ id, name: 'pd', clientUrls: ['http://a:1'] }], clock.unixMs())
-  const log = await GroupLog.open(logEngine, progressOf(store), () => {
+  const log = await MemberRaftLog.open(logEngine, readApplyState(store), () => {
     throw new Error('unexpected snapshot request')
   })
   const failures: Error[] = []
@@ -25,7 +25,7 @@ async function soleVoterNode() {
       random,
       store,
       log,
-      progress: progressOf(store),
+      applyState: readApplyState(store),
       send: () => {},
       flush: () => {},
       onChange: () => {},
@@ -34,7 +34,7 @@ async function soleVoterNode() {
     { id, electionTicks: 10, leaseMs: 800, startup: 'creator' },
   )
   await clock.advance(1)
-  expect(node.leadingTerm).toBeDefined()
+  expect(node.activeLeaderTerm).toBeDefined()
   return { node, store, clock, failures }
 }
 

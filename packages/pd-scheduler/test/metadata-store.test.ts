@@ -123,9 +123,9 @@ describe('metadata store', () => {
       await file.close()
       const store = await open(fs)
       expect(contents(store).a).toBe('3')
-      const afterPowerCut = await open(fs.clonePowerCut(seededRandom(seed)))
-      expect(contents(afterPowerCut).a, `seed ${seed}`).toBe('3')
-      await Promise.all([store.close(), afterPowerCut.close()])
+      const afterPowerFailure = await open(fs.cloneAfterPowerFailure(seededRandom(seed)))
+      expect(contents(afterPowerFailure).a, `seed ${seed}`).toBe('3')
+      await Promise.all([store.close(), afterPowerFailure.close()])
     }
   })
 

@@ -15,14 +15,21 @@ function sample() {
   const operators = new OperatorController(noTelemetry())
   const start = (peers: string, voters: readonly number[], fields: Partial<OperatorPlan> = {}) => {
     const state = placed(view, 10, wholeRange, peers)
-    const plan: OperatorPlan = { reason: 'test', kind: 'admin', state, voters, leaders: [1, 2, 3], ...fields }
+    const plan: OperatorPlan = {
+      reason: 'test',
+      kind: 'admin',
+      state,
+      voters,
+      leaderCandidateIds: [1, 2, 3],
+      ...fields,
+    }
     const ids = storesNeedingPeers(plan).map((id) => id + 100)
     const operator = new Operator(plan, buildSteps(plan, ids, true), 0, 0)
     operators.start(operator)
     return operator
   }
   const report = (now: number, peers: string, fields: Parameters<typeof placed>[4] = {}) =>
-    operators.report(placed(view, 10, wholeRange, peers, fields), now)
+    operators.onHeartbeat(placed(view, 10, wholeRange, peers, fields), now)
   return { view, operators, start, report }
 }
 
@@ -87,14 +94,14 @@ describe('operator controller', () => {
   it('counts only unfinished steps as influence', () => {
     const { operators, start, report } = sample()
     start('1 2 3', [2, 3, 4])
-    expect(operators.influences.of(4)).toMatchObject({ regionCount: 1, incomingPeerCount: 1 })
-    expect(operators.influences.of(1)).toMatchObject({ regionCount: -1, leaderCount: -1 })
-    expect(operators.influences.of(2)).toMatchObject({ leaderCount: 1 })
+    expect(operators.influence.forStore(4)).toMatchObject({ regionCount: 1, incomingPeerCount: 1 })
+    expect(operators.influence.forStore(1)).toMatchObject({ regionCount: -1, leaderCount: -1 })
+    expect(operators.influence.forStore(2)).toMatchObject({ leaderCount: 1 })
     report(1, '1 2 3 4L', { confVer: 2 })
-    expect(operators.influences.of(4)).toEqual(noInfluence)
+    expect(operators.influence.forStore(4)).toEqual(noInfluence)
     report(2, '1 2 3 4L', { confVer: 2, leader: 2 })
-    expect(operators.influences.of(2)).toEqual(noInfluence)
-    expect(operators.influences.of(1)).toMatchObject({ regionCount: -1, leaderCount: 0 })
+    expect(operators.influence.forStore(2)).toEqual(noInfluence)
+    expect(operators.influence.forStore(1)).toMatchObject({ regionCount: -1, leaderCount: 0 })
   })
 
   it('starts and finishes both merge operators together', () => {
@@ -102,17 +109,17 @@ describe('operator controller', () => {
     expect(source.nextCommand(0)?.step).toMatchObject({ type: 'merge', target: { id: 11 } })
     expect(target.nextCommand(0)).toBe(undefined)
     // The source's heartbeat after PrepareMerge.
-    operators.report(placed(view, 10, ['', 'b'], '1 2 3', { version: 2, confVer: 2 }), 1)
+    operators.onHeartbeat(placed(view, 10, ['', 'b'], '1 2 3', { version: 2, confVer: 2 }), 1)
     expect(source.isRunning).toBe(true)
     const merged = placed(view, 11, ['', ''], '1 2 3', { version: 3 })
     operators.onRegionRemoved(10, 11, 2)
-    operators.report(merged, 2)
+    operators.onHeartbeat(merged, 2)
     expect([source.status, target.status]).toEqual(['success', 'success'])
   })
 
   it('cancels a merge if the target changes, or another region replaces the source', () => {
     const first = merging()
-    first.operators.report(placed(first.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
+    first.operators.onHeartbeat(placed(first.view, 11, ['b', ''], '1 2 3', { version: 2 }), 1)
     expect([first.source.status, first.target.status]).toEqual(['cancelled', 'cancelled'])
     const second = merging()
     second.operators.onRegionRemoved(10, 12, 1)
@@ -125,12 +132,12 @@ function merging() {
   const operators = new OperatorController(noTelemetry())
   const left = placed(view, 10, ['', 'b'], '1 2 3')
   const right = placed(view, 11, ['b', ''], '1 2 3')
-  const base = { reason: 'merge-region', kind: 'merge', voters: [1, 2, 3], leaders: [] } as const
-  const into: OperatorPlan = { ...base, state: left, last: { type: 'merge-into', target: right.region } }
+  const base = { reason: 'merge-region', kind: 'merge', voters: [1, 2, 3], leaderCandidateIds: [] } as const
+  const into: OperatorPlan = { ...base, state: left, finalStep: { type: 'merge-into', target: right.region } }
   const from: OperatorPlan = {
     ...base,
     state: right,
-    last: { type: 'merge-from', source: left.region, from: right.region },
+    finalStep: { type: 'merge-from', source: left.region, from: right.region },
   }
   const source = new Operator(into, buildSteps(into, [], true), 0, 0)
   const target = new Operator(from, buildSteps(from, [], true), 0, 0)

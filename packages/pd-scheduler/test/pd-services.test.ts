@@ -68,7 +68,7 @@ async function sample(options: { bootstrapped: boolean } = { bootstrapped: true 
 }
 
 /** Regions 2, 3 and 4, which cover all keys and meet at `i` and `p`. */
-async function threeRegions() {
+async function splitIntoThreeRegions() {
   const fixture = await sample()
   fixture.pd.reportRegion(report(region(2, ['', 'i'], { version: 3 })))
   fixture.pd.reportRegion(report(region(3, ['i', 'p'], { version: 3 })))
@@ -315,7 +315,7 @@ describe('region heartbeats', () => {
 
 describe('region lookup', () => {
   it('by key, previous key and id; a miss is not an error', async () => {
-    const { pd, call, header } = await threeRegions()
+    const { pd, call, header } = await splitIntoThreeRegions()
     const at = async (text: string) =>
       (await call(pdMethods.getRegion, GetRegionRequest.create({ header, regionKey: key(text) }))).region?.id
     const before = async (text: string) =>
@@ -328,7 +328,7 @@ describe('region lookup', () => {
   })
 
   it('by range, in the old and new response formats', async () => {
-    const { pd, call, header } = await threeRegions()
+    const { pd, call, header } = await splitIntoThreeRegions()
     const scan = (fields: Partial<ScanRegionsRequest>) =>
       call(pdMethods.scanRegions, ScanRegionsRequest.create({ header, ...fields }))
     const all = await scan({})
@@ -350,7 +350,7 @@ describe('region lookup', () => {
   })
 
   it('by several ranges at once, each region once, and holes on request', async () => {
-    const fixture = await threeRegions()
+    const fixture = await splitIntoThreeRegions()
     const { header } = fixture
     let { services } = fixture
     const send = (ranges: [string, string][], fields: Partial<BatchScanRegionsRequest> = {}) =>
@@ -402,7 +402,7 @@ describe('region lookup', () => {
   })
 
   it('over the QueryRegion stream of the newest client-go', async () => {
-    const { pd, open, header } = await threeRegions()
+    const { pd, open, header } = await splitIntoThreeRegions()
     const stream = open(pdMethods.queryRegion)
     stream.send(
       QueryRegionRequest.create({ header, keys: [key('z'), key('a')], prevKeys: [key('j'), key('b')], ids: [3, 77] }),
@@ -435,7 +435,7 @@ describe('region lookup', () => {
 
 describe('splits', () => {
   it('allocate ids for the current region epoch', async () => {
-    const { pd, call, header } = await threeRegions()
+    const { pd, call, header } = await splitIntoThreeRegions()
     const send = (of: ReturnType<typeof region>, splitCount: number) =>
       call(pdMethods.askBatchSplit, AskBatchSplitRequest.create({ header, region: regionToMessage(of), splitCount }))
     const { ids } = await send(region(3, ['i', 'p'], { version: 3 }), 2)

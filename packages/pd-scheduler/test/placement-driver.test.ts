@@ -103,18 +103,18 @@ describe('embedded PD', () => {
 
   it('never repeats a timestamp over restarts with a clock that jumps', async () => {
     const disk = createMemoryDisk({ random: seededRandom(3) })
-    const dice = seededRandom(4)
+    const rng = seededRandom(4)
     let last = 0n
     for (let start = 0; start < 40; start++) {
-      const clock = simulatedClock({ unixMs: 1_700_000_000_000 + (dice.uint32() % 20_000) - 10_000 })
+      const clock = simulatedClock({ unixMs: 1_700_000_000_000 + (rng.uint32() % 20_000) - 10_000 })
       const { pd } = await sampleDriver({ disk, clock })
       for (let call = 0; call < 5; call++) {
-        const count = 1 + (dice.uint32() % 1000)
+        const count = 1 + (rng.uint32() % 1000)
         const timestamp = await clock.settle(pd.timestamps(count), 1000)
         expect(timestamp - BigInt(count - 1) > last).toBe(true)
         last = timestamp
-        clock.stepWall((dice.uint32() % 4000) - 2000)
-        await clock.advance(dice.uint32() % 500)
+        clock.stepWall((rng.uint32() % 4000) - 2000)
+        await clock.advance(rng.uint32() % 500)
       }
       await pd.close()
     }
@@ -125,7 +125,7 @@ describe('embedded PD', () => {
     await clock.advance(2500)
     let killed: MemoryDisk | undefined
     disk.onSync(({ phase }) => {
-      if (phase === 'after') killed ??= disk.clonePowerCut()
+      if (phase === 'after') killed ??= disk.cloneAfterPowerFailure()
     })
     const served = pd.tryTimestamps(1)!
     // The renewal that this request triggered is now persisted, but none of it was used.
@@ -244,7 +244,7 @@ describe('embedded PD', () => {
     fixture.pd.reportRegion(report(region(2, ['', 'm'], { version: 2 })))
     fixture.pd.reportRegion(report(region(3, ['m', ''], { version: 2 })))
     await fixture.clock.advance(3000)
-    const written = fixture.disk.clonePowerCut()
+    const written = fixture.disk.cloneAfterPowerFailure()
     await fixture.pd.close()
     const { pd } = await sampleDriver({ disk: written, clock: fixture.clock })
     expect(pd.regions.scan(key(''), key(''), 0).map(({ region: { id }, leader }) => [id, leader])).toEqual([

@@ -8,9 +8,16 @@ describe('PD options', () => {
   it('have valid names, descriptions and defaults', () => {
     const options = Object.values(placementOptions)
     expect(new Set(options.map(({ key }) => key)).size).toBe(options.length)
-    for (const { key, default: value, doc, read, show, allows } of options as (typeof placementOptions.maxReplicas)[]) {
-      expect([key, allows(value)]).toEqual([key, true])
-      expect([key, read(show(value))]).toEqual([key, value])
+    for (const {
+      key,
+      default: value,
+      doc,
+      parse,
+      format,
+      isValid,
+    } of options as (typeof placementOptions.maxReplicas)[]) {
+      expect([key, isValid(value)]).toEqual([key, true])
+      expect([key, parse(format(value))]).toEqual([key, value])
       expect([key, /^[A-Z"].*\.$/.test(doc)]).toEqual([key, true])
     }
   })
@@ -36,15 +43,15 @@ describe('PD options', () => {
     expect(settings.isSet('regionScheduleLimit')).toBe(true)
     await sample.reopen()
     expect(sample.pd.placement.leaderScheduleLimit).toBe(9)
-    expect(sample.pd.settings.overridden).toEqual([{ key: 'schedule.leader-schedule-limit', given: 6, changed: 9 }])
+    expect(sample.pd.settings.overridden).toEqual([{ key: 'schedule.leader-schedule-limit', startup: 6, changed: 9 }])
     await sample.pd.close()
   })
 
   it('can have values with a TTL, which expire without a timer', async () => {
     const sample = await sampleDriver()
     const { clock } = sample
-    await sample.pd.settings.changeFor({ leaderScheduleLimit: 0 }, 60_000)
-    await sample.pd.settings.changeFor({ mergeScheduleLimit: 0 }, 120_000)
+    await sample.pd.settings.changeWithTtl({ leaderScheduleLimit: 0 }, 60_000)
+    await sample.pd.settings.changeWithTtl({ mergeScheduleLimit: 0 }, 120_000)
     await clock.advance(59_999)
     expect(sample.pd.placement.leaderScheduleLimit).toBe(0)
     await sample.reopen()

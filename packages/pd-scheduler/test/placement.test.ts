@@ -138,16 +138,16 @@ describe('placement in simulated clusters', () => {
         await run(stores, randomBelow(random, 2 * minuteSteps))
         const dead = [...stores.stores.values()].filter(({ isAlive }) => !isAlive)
         const alive = aliveIds(stores).filter((id) => pd.storeRecord(id)?.meta.state === 'up')
-        const dice = randomBelow(random, 5)
-        if (dice === 0) await stores.join(nextId++)
-        else if (dice === 1 && alive.length > maxReplicas + 1) {
+        const action = randomBelow(random, 5)
+        if (action === 0) await stores.join(nextId++)
+        else if (action === 1 && alive.length > maxReplicas + 1) {
           await pd.removeStore(alive[randomBelow(random, alive.length)]!, { force: false })
-        } else if (dice === 2 && dead.length === 0 && maxReplicas > 1) {
+        } else if (action === 2 && dead.length === 0 && maxReplicas > 1) {
           // Only one store dies at a time, and only if every region has replicas to spare. Otherwise a region
           // could lose its majority, which nothing can repair.
           const isSafe = [...stores.regions.values()].every(({ region }) => region.peers.length >= 3)
           if (isSafe) stores.kill(alive[randomBelow(random, alive.length)]!)
-        } else if (dice === 4) {
+        } else if (action === 4) {
           const ids = [...stores.regions.keys()]
           for (let count = 0; count < 3; count++) await stores.split(ids[randomBelow(random, ids.length)]!)
         } else for (const { id } of dead) stores.revive(id)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidRegionError, StaleRegionError } from '../src/errors.ts'
-import { checkReport, RegionsInfo } from '../src/regions-info.ts'
+import { RegionsInfo, validateRegionHeartbeat } from '../src/regions-info.ts'
 import { key, region, report, wholeRange } from './sample-driver.ts'
 
 const MiB = 2 ** 20
@@ -16,9 +16,9 @@ describe('region cache', () => {
       report(region(2, ['b', 'a'])),
       report(region(2, ['a', 'a'])),
     ]
-    for (const each of wrong) expect(() => checkReport(each)).toThrow(InvalidRegionError)
-    checkReport(report(valid))
-    checkReport(report(region(2, ['a', ''])))
+    for (const each of wrong) expect(() => validateRegionHeartbeat(each)).toThrow(InvalidRegionError)
+    validateRegionHeartbeat(report(valid))
+    validateRegionHeartbeat(report(region(2, ['a', ''])))
   })
 
   it('rejects stale heartbeats without changing state', () => {

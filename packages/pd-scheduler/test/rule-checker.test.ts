@@ -14,7 +14,7 @@ function format(plan: OperatorPlan | undefined): string {
   return `${plan.reason}: ${plan.voters.join(' ')}${learners}`
 }
 
-const planned = (state: RegionState, view: SampleView) => checkRules(state, view.rules.of(state.region)!, view)
+const planned = (state: RegionState, view: SampleView) => checkRules(state, view.rules.forRegion(state.region)!, view)
 
 const check = (view: SampleView, peers: string, fields: Parameters<typeof placed>[4] = {}) =>
   format(planned(placed(view, 10, wholeRange, peers, fields), view))
@@ -62,7 +62,7 @@ describe('rule checker', () => {
     view.table.set(1, sampleStore(1, { state: 'Offline' }))
     const plan = planned(placed(view, 10, wholeRange, '1 2 3'), view)
     expect(format(plan)).toBe('replace-rule-offline-leader-peer: 2 3 4')
-    expect(plan?.leaders).toEqual([2, 3])
+    expect(plan?.leaderCandidateIds).toEqual([2, 3])
     expect(check(view, '1 2 3 4', { confVer: 2 })).toBe('remove-orphan-peer: 2 3 4')
     view.table.delete(4)
     expect(check(view, '1 2 3', { confVer: 3 })).toBe('nothing')

@@ -95,13 +95,13 @@ describe('placement by rules in simulated clusters', () => {
       for (let event = 0; event < 5; event++) {
         for (let step = randomBelow(random, 240); step > 0; step--) await stores.step()
         const dead = [...stores.stores.values()].filter(({ isAlive }) => !isAlive)
-        const dice = randomBelow(random, 4)
-        if (dice === 0 && dead.length === 0) {
+        const action = randomBelow(random, 4)
+        if (action === 0 && dead.length === 0) {
           const isSafe = [...stores.regions.values()].every(
             ({ region }) => region.peers.filter(({ role }) => role === 'voter').length >= 3,
           )
           if (isSafe) stores.kill(1 + randomBelow(random, 9))
-        } else if (dice === 1) for (const { id } of dead) stores.revive(id)
+        } else if (action === 1) for (const { id } of dead) stores.revive(id)
         else {
           left = pick(random, scenarios)
           right = randomBelow(random, 2) === 0 ? left : pick(random, scenarios)

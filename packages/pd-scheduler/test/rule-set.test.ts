@@ -11,7 +11,7 @@ describe('rule set', () => {
   it('applies rules in the order of groups, indexes and ids', () => {
     const rules = [inGroup('b', '1'), inGroup('a', '2'), inGroup('a', '1', { index: 5 }), inGroup('c', '1')]
     const index = new RuleIndex(ruleSet(rules, [group('c', -1), group('a', 2)]))
-    expect(index.of(all)?.map(({ groupId, id }) => groupId + id)).toEqual(['c1', 'b1', 'a2', 'a1'])
+    expect(index.forRegion(all)?.map(({ groupId, id }) => groupId + id)).toEqual(['c1', 'b1', 'a2', 'a1'])
   })
 
   it('omits overridden rules', () => {
@@ -23,7 +23,7 @@ describe('rule set', () => {
       inGroup('c', '3'),
     ]
     const format = (groups: Parameters<typeof ruleSet>[1]) =>
-      new RuleIndex(ruleSet(rules, groups)).of(all)?.map(({ groupId, id }) => groupId + id)
+      new RuleIndex(ruleSet(rules, groups)).forRegion(all)?.map(({ groupId, id }) => groupId + id)
     expect(format([])).toEqual(['a1', 'b1', 'c2', 'c3'])
     expect(format([group('b', 0, true)])).toEqual(['b1', 'c2', 'c3'])
     expect(format([group('c', 0, true)])).toEqual(['c2', 'c3'])
@@ -33,7 +33,7 @@ describe('rule set', () => {
     const part = { start_key: '62', end_key: '63', override: true }
     const index = new RuleIndex(ruleSet([inGroup('a', '1'), inGroup('a', '2', part)]))
     const ids = (start: string, end: string) =>
-      index.of({ startKey: key(start), endKey: key(end) })?.map(({ id }) => id)
+      index.forRegion({ startKey: key(start), endKey: key(end) })?.map(({ id }) => id)
     expect(ids('', 'b')).toEqual(['1'])
     expect(ids('b', 'c')).toEqual(['2'])
     expect(ids('c', '')).toEqual(['1'])

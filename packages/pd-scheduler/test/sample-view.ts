@@ -5,7 +5,7 @@ import { RegionFlows } from '../src/schedule/flow/region-flows.ts'
 import { noRegionLabels, type RegionLabels } from '../src/schedule/placement/region-label.ts'
 import { defaultRule } from '../src/schedule/placement/rule-manager.ts'
 import { RuleIndex } from '../src/schedule/placement/rule-set.ts'
-import { type PlacementConfig, placementConfig } from '../src/schedule/placement-config.ts'
+import { type PlacementConfig, resolvePlacementConfig } from '../src/schedule/placement-config.ts'
 import { region, report } from './sample-driver.ts'
 
 export interface SampleView extends ClusterView {
@@ -29,7 +29,7 @@ export function sampleView(storeCount: number, given: Partial<PlacementConfig> =
   const flows = new RegionFlows(() => reported.count)
   const withLoad = (store: StoreView): StoreView => ({ ...store, load: reported.load(store.id) })
   for (let id = 1; id <= storeCount; id++) table.set(id, sampleStore(id))
-  const config = placementConfig(given)
+  const config = resolvePlacementConfig(given)
   const rule = defaultRule(config)
   return {
     config,

@@ -32,8 +32,8 @@ describe('scheduler set', () => {
     const { pd, clock } = await uneven({ leaderScheduleLimit: 4 })
     await clock.advance(1000)
     expect(pd.coordinator.schedulers.status(leaders)).toMatchObject({
-      summary: 'leader-schedule-limit 4 is reached; 2 moves pending',
-      pendingMoves: 2,
+      summary: 'leader-schedule-limit 4 is reached; 2 operators pending',
+      pendingOperatorCount: 2,
     })
     await pd.settings.change({ leaderScheduleLimit: 0 })
     await clock.advance(1000)

@@ -23,30 +23,30 @@ describe('store registry', () => {
   }
 
   it('rejects invalid stores', () => {
-    expect(() => storesInfo().planPut(storeMeta(0), undefined)).toThrow(InvalidStoreError)
-    expect(() => storesInfo().planPut(storeMeta(9, { version: 'six' }), undefined)).toThrow(InvalidStoreError)
-    expect(() => storesInfo().planPut(storeMeta(3), undefined)).toThrow(StoreTombstoneError)
+    expect(() => storesInfo().validatePut(storeMeta(0), undefined)).toThrow(InvalidStoreError)
+    expect(() => storesInfo().validatePut(storeMeta(9, { version: 'six' }), undefined)).toThrow(InvalidStoreError)
+    expect(() => storesInfo().validatePut(storeMeta(3), undefined)).toThrow(StoreTombstoneError)
   })
 
   it('rejects the address of another store, unless that store is a tombstone', () => {
     for (const address of ['store1:20160', 'store2:20160']) {
-      expect(() => storesInfo().planPut(storeMeta(9, { address }), undefined)).toThrow(DuplicateStoreAddressError)
+      expect(() => storesInfo().validatePut(storeMeta(9, { address }), undefined)).toThrow(DuplicateStoreAddressError)
     }
-    expect(storesInfo().planPut(storeMeta(9, { address: 'store3:20160' }), undefined).id).toBe(9)
-    expect(storesInfo().planPut(storeMeta(1, { address: 'store1:20160' }), undefined).id).toBe(1)
+    expect(storesInfo().validatePut(storeMeta(9, { address: 'store3:20160' }), undefined).id).toBe(9)
+    expect(storesInfo().validatePut(storeMeta(1, { address: 'store1:20160' }), undefined).id).toBe(1)
   })
 
   it('keeps the state of a store that registers again', () => {
-    expect(storesInfo().planPut(storeMeta(2, { state: 'up' }), undefined).state).toBe('offline')
+    expect(storesInfo().validatePut(storeMeta(2, { state: 'up' }), undefined).state).toBe('offline')
   })
 
   it('lets a store join at the cluster version or above, and below it within the minor version', () => {
     const cluster = version('6.1.2')
     for (const joining of ['6.1.2', '6.1.0', '6.1.3-alpha', '6.2.0', '7.0.0']) {
-      expect(storesInfo().planPut(storeMeta(9, { version: joining }), cluster).version).toBe(joining)
+      expect(storesInfo().validatePut(storeMeta(9, { version: joining }), cluster).version).toBe(joining)
     }
     for (const joining of ['6.0.9', '5.4.0', '']) {
-      expect(() => storesInfo().planPut(storeMeta(9, { version: joining }), cluster)).toThrow(InvalidStoreError)
+      expect(() => storesInfo().validatePut(storeMeta(9, { version: joining }), cluster)).toThrow(InvalidStoreError)
     }
   })
 

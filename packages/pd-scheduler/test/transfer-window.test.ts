@@ -55,7 +55,7 @@ describe('transfer window', () => {
       transfer(window, 1000, 100)
       note(report, 500 * 2 ** report)
     }
-    expect(window.slowStore).toMatchObject({ storeId: 1, measure: 'loopDelayMs' })
+    expect(window.slowStore).toMatchObject({ storeId: 1, metric: 'loopDelayMs' })
     expect(window.count).toBe(4)
     // The store is gone. Others report that they are healthy.
     for (let report = 24; report < 40; report++) window.observe(sampleStore(2, { reportedAtMs: report * 10_000 }))

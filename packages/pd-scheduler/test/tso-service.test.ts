@@ -1,5 +1,5 @@
 import { ClosedError, logicalCount, noTelemetry, physicalMs, type Timestamp } from '@stratakv/core'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { InvalidCountError, MetadataPoisonedError } from '../src/errors.ts'
 import { defaultTsoOptions, TsoAllocator } from '../src/tso.ts'
@@ -13,7 +13,7 @@ function service() {
     clock,
     telemetry: noTelemetry(),
     saveWindow: (endMs) => new Promise((succeed, fail) => saves.push({ endMs, succeed, fail })),
-    checkCurrent: () => {},
+    checkLeadership: () => {},
   })
   return { tso, clock, saves }
 }
@@ -31,7 +31,7 @@ describe('timestamp service', () => {
       expect(next !== undefined && next > last).toBe(true)
       last = next!
       saves.at(-1)!.succeed()
-      await settled()
+      await flushPromises()
     }
     // 4 s of steady use: one window in 2 s.
     expect(saves.length).toBe(3)
@@ -104,7 +104,7 @@ describe('timestamp service', () => {
     const { tso, saves } = service()
     const waiting = Promise.allSettled([tso.allocate(1), tso.allocate(1)])
     saves[0]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
-    await settled()
+    await flushPromises()
     saves[1]!.fail(new MetadataPoisonedError('p', { cause: undefined }))
     for (const call of await waiting)
       expect(call.status === 'rejected' && call.reason).toBeInstanceOf(MetadataPoisonedError)

@@ -2,7 +2,7 @@ import { noTelemetry, RpcStatusError, rpcStatus } from '@stratakv/core'
 import { pdServices } from '@stratakv/pd-scheduler/service'
 import { pdMethods } from '@stratakv/proto'
 import { TsoRequest, type TsoResponse } from '@stratakv/proto/pdpb'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { openStream } from './loopback.ts'
 import { sampleDriver } from './sample-driver.ts'
@@ -57,7 +57,7 @@ describe('the timestamp stream', () => {
     waiting.send(request(1))
     waiting.halfClose()
     expect(waiting.outcome()).toBe(undefined)
-    await settled()
+    await flushPromises()
     expect([waiting.received.length, waiting.outcome()]).toEqual([1, 'ok'])
     await pd.close()
   })
@@ -67,7 +67,7 @@ describe('the timestamp stream', () => {
     await clock.advance(10_000)
     const streams = [open(), open()]
     for (let round = 0; round < 3; round++) for (const stream of streams) stream.send(request(2))
-    await settled()
+    await flushPromises()
     for (const stream of streams) {
       const order = stream.received.map(last)
       expect(order.length).toBe(3)
@@ -84,7 +84,7 @@ describe('the timestamp stream', () => {
     await clock.advance(3_600_000)
     expect(stream.outcome()).toBe(undefined)
     stream.send(request(1))
-    await settled()
+    await flushPromises()
     expect(stream.received.length).toBe(1)
     await pd.close()
   })
@@ -141,7 +141,7 @@ describe('the timestamp stream', () => {
     stream.send(request(1), request(1))
     stream.drain(10)
     stream.drain(10)
-    await settled()
+    await flushPromises()
     expect(stream.received.length).toBe(3)
     await pd.close()
   })
@@ -152,7 +152,7 @@ describe('the timestamp stream', () => {
     const stream = open()
     stream.send(request(1))
     stream.cancel()
-    await settled()
+    await flushPromises()
     expect(stream.received).toEqual([])
     await pd.close()
   })

@@ -10,7 +10,7 @@ function started(savedEndMs = 0, unixMs = start): TsoAllocator {
   const allocator = new TsoAllocator(defaultTsoOptions, savedEndMs, unixMs, 0)
   const result = allocator.allocate(unixMs, 0, 1)
   expect(result.kind).toBe('window')
-  if (result.kind === 'window') allocator.windowSaved(result.endMs)
+  if (result.kind === 'window') allocator.onWindowSaved(result.endMs)
   return allocator
 }
 
@@ -36,7 +36,7 @@ describe('timestamp allocator', () => {
       requested.push(result.endMs - start)
       expect(requested.length).toBeLessThan(4)
       now += saveMs
-      allocator.windowSaved(result.endMs)
+      allocator.onWindowSaved(result.endMs)
       result = allocator.allocate(start + now, now, 1)
     }
     expect(requested).toEqual([3000, saveMs + 3000 + saveMs])
@@ -93,12 +93,12 @@ describe('timestamp allocator', () => {
   it('requests the next window before the current one ends, and never passes it', () => {
     const allocator = started()
     granted(allocator, start + 1999, 1999, 1)
-    expect(allocator.renewal()).toBe(undefined)
+    expect(allocator.nextWindowEndIfDue()).toBe(undefined)
     granted(allocator, start + 2000, 2000, 1)
-    expect(allocator.renewal()).toBe(start + 5000)
+    expect(allocator.nextWindowEndIfDue()).toBe(start + 5000)
     granted(allocator, start + 2999, 2999, 1)
     expect(allocator.allocate(start + 3000, 3000, 1)).toEqual({ kind: 'window', endMs: start + 6000 })
-    allocator.windowSaved(start + 6000)
+    allocator.onWindowSaved(start + 6000)
     expect(granted(allocator, start + 3001, 3001, 1)).toBe(composeTimestamp(start + 3001, 0))
   })
 
@@ -129,10 +129,10 @@ describe('timestamp allocator', () => {
             expect(physicalMs(result.timestamp)).toBeLessThan(savedEndMs)
             last = result.timestamp
           }
-          const endMs = result.kind === 'window' ? result.endMs : allocator.renewal()
+          const endMs = result.kind === 'window' ? result.endMs : allocator.nextWindowEndIfDue()
           if (endMs !== undefined && outcome !== 'die' && outcome !== 'save late') {
             savedEndMs = Math.max(savedEndMs, endMs)
-            if (outcome === 'run') allocator.windowSaved(endMs)
+            if (outcome === 'run') allocator.onWindowSaved(endMs)
           }
           if (outcome.startsWith('die')) allocator = new TsoAllocator(defaultTsoOptions, savedEndMs, unixMs, now)
         }

@@ -82,17 +82,17 @@ export function createDeadlockDetector(
     help: 'Deadlocks, and requests that the deadlock detector could not send.',
     labels: ['type'],
   })
-  const leads = telemetry.gauge({
+  const leaderGauge = telemetry.gauge({
     name: 'tikv_lock_manager_detector_leader_heartbeat',
     help: '1 on the deadlock detector leader, 0 on other stores.',
   })
   const graph = new WaitForGraph(options)
-  const led = new Set<RegionId>()
+  const leaderRegionIds = new Set<RegionId>()
   /** ID of the first region if this store is its leader; otherwise `undefined`. */
-  let firstId: RegionId | undefined
+  let firstRegionId: RegionId | undefined
   let onDeadlock = (_deadlock: Deadlock) => {}
   const stream = new LeaderStream({ link, errors, onDeadlock: (deadlock) => reportDeadlock(deadlock) })
-  leads.set(0)
+  leaderGauge.set(0)
 
   function reportDeadlock(deadlock: Deadlock): void {
     errors.add(1, 'deadlock')
@@ -101,17 +101,17 @@ export function createDeadlockDetector(
 
   /** Call when a region or its leadership has changed. */
   function updateRole({ id, startKey }: Region): void {
-    const isFirst = startKey.length === 0 && led.has(id)
-    if (isFirst === (id === firstId)) return
-    firstId = isFirst ? id : undefined
-    leads.set(isFirst ? 1 : 0)
+    const leadsFirstRegion = startKey.length === 0 && leaderRegionIds.has(id)
+    if (leadsFirstRegion === (id === firstRegionId)) return
+    firstRegionId = leadsFirstRegion ? id : undefined
+    leaderGauge.set(leadsFirstRegion ? 1 : 0)
     // The edges are from an earlier leader term. Waiters register their edges again when they retry.
     graph.clear()
     stream.reset()
   }
 
   function serve(request: DeadlockRequest): Deadlock | undefined {
-    assert(firstId !== undefined, 'only the leader of the first region detects deadlocks')
+    assert(firstRegionId !== undefined, 'only the leader of the first region detects deadlocks')
     tasks.add(1, request.type.replaceAll('-', '_'))
     if (request.type === 'detect') return graph.detect(request.edge, clock.now())
     if (request.type === 'clean-up') graph.cleanUp(request.startTs)
@@ -120,7 +120,7 @@ export function createDeadlockDetector(
   }
 
   function submit(request: DeadlockRequest): void {
-    if (firstId === undefined) {
+    if (firstRegionId === undefined) {
       stream.send(request)
       return
     }
@@ -131,18 +131,18 @@ export function createDeadlockDetector(
   return {
     observer: {
       onBecomeLeader(region) {
-        led.add(region.id)
+        leaderRegionIds.add(region.id)
         updateRole(region)
       },
       onLoseLeadership(region) {
-        led.delete(region.id)
+        leaderRegionIds.delete(region.id)
         updateRole(region)
       },
       // A split or a merge can make another region the first one.
       onRegionChange: ({ region }) => updateRole(region),
     },
     get isLeader() {
-      return firstId !== undefined
+      return firstRegionId !== undefined
     },
     get edges() {
       return graph.edges

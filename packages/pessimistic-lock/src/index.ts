@@ -29,8 +29,8 @@ export {
 } from './lock-table.ts'
 export { type Deadlock, WaitForGraph, type WaitForGraphOptions } from './wait-for-graph.ts'
 export {
+  type ActiveWait,
   createWaiterManager,
-  type RunningWait,
   type WaiterManager,
   type WaiterManagerDeps,
   type WaiterManagerOptions,

@@ -36,7 +36,7 @@ export class LeaderStream {
       return
     }
     this.#queue.push(request)
-    if (!this.#isSending) void this.#sendQueue()
+    if (!this.#isSending) void this.#flushQueue()
   }
 
   /** Closes the stream, and drops the queued requests. */
@@ -48,7 +48,7 @@ export class LeaderStream {
   }
 
   /** Sends the queued requests. Runs synchronously unless it has to connect first. */
-  async #sendQueue(): Promise<void> {
+  async #flushQueue(): Promise<void> {
     this.#isSending = true
     let failedCount = 0
     for (let request = this.#queue[0]; request !== undefined; request = this.#queue[0]) {
@@ -61,7 +61,7 @@ export class LeaderStream {
       this.#stream = undefined
       failedCount++
       // Drop the whole queue, because the other requests depend on the same stream.
-      if (failedCount === maxAttempts) this.#drop()
+      if (failedCount === maxAttempts) this.#dropQueue()
     }
     this.#isSending = false
   }
@@ -86,11 +86,11 @@ export class LeaderStream {
     this.#stream = stream
     if (stream !== undefined) return true
     errors.add(1, 'leader_not_found')
-    this.#drop()
+    this.#dropQueue()
     return false
   }
 
-  #drop(): void {
+  #dropQueue(): void {
     this.#deps.errors.add(this.#queue.length, 'dropped')
     this.#queue = []
   }

@@ -65,7 +65,7 @@ export class LockEntry {
 }
 
 /** Tracks the total size of a store's in-memory locks. */
-export class LockMemory {
+export class LockMemoryTracker {
   readonly #gauge: Gauge
   #usedBytes = 0
 
@@ -86,15 +86,15 @@ export class LockMemory {
 
 /** The locks of one region by their encoded keys. */
 export class LockMap {
-  readonly #memory: LockMemory
+  readonly #memory: LockMemoryTracker
   /**
    * Hash buckets: the first entry for each hash, chained by `next`. A map keyed by strings would allocate on every
    * lookup.
    */
-  readonly #first = new Map<number, LockEntry>()
+  readonly #buckets = new Map<number, LockEntry>()
   #bytes = 0
 
-  constructor(memory: LockMemory) {
+  constructor(memory: LockMemoryTracker) {
     this.#memory = memory
   }
 
@@ -104,7 +104,7 @@ export class LockMap {
 
   get(key: Uint8Array): LockEntry | undefined {
     // Fast path: most regions have no locks most of the time.
-    return this.#first.size === 0 ? undefined : this.#find(hashOf(key), key)
+    return this.#buckets.size === 0 ? undefined : this.#find(hashOf(key), key)
   }
 
   /**
@@ -126,16 +126,16 @@ export class LockMap {
   }
 
   delete(entry: LockEntry): void {
-    const first = this.#first.get(entry.hash)
+    const first = this.#buckets.get(entry.hash)
     if (first !== entry) {
       let before = first!
       while (before.next !== entry) before = before.next!
       before.next = entry.next
-    } else if (entry.next !== undefined) this.#first.set(entry.hash, entry.next)
-    else this.#first.delete(entry.hash)
+    } else if (entry.next !== undefined) this.#buckets.set(entry.hash, entry.next)
+    else this.#buckets.delete(entry.hash)
     entry.next = undefined
     entry.owner = undefined
-    this.#count(-entry.bytes)
+    this.#addBytes(-entry.bytes)
   }
 
   moveTo(target: LockMap, entry: LockEntry): void {
@@ -145,31 +145,31 @@ export class LockMap {
 
   clear(): void {
     for (const entry of this.all()) entry.owner = undefined
-    this.#first.clear()
-    this.#count(-this.#bytes)
+    this.#buckets.clear()
+    this.#addBytes(-this.#bytes)
   }
 
   /** Iterates over all entries in no particular order. The map must not be modified during iteration. */
   *all(): Generator<LockEntry> {
-    for (const first of this.#first.values()) {
+    for (const first of this.#buckets.values()) {
       for (let entry: LockEntry | undefined = first; entry !== undefined; entry = entry.next) yield entry
     }
   }
 
   #find(hash: number, key: Uint8Array): LockEntry | undefined {
-    let entry = this.#first.get(hash)
+    let entry = this.#buckets.get(hash)
     while (entry !== undefined && !entry.hasKey(key)) entry = entry.next
     return entry
   }
 
   #add(entry: LockEntry): void {
-    entry.next = this.#first.get(entry.hash)
+    entry.next = this.#buckets.get(entry.hash)
     entry.owner = this
-    this.#first.set(entry.hash, entry)
-    this.#count(entry.bytes)
+    this.#buckets.set(entry.hash, entry)
+    this.#addBytes(entry.bytes)
   }
 
-  #count(bytes: number): void {
+  #addBytes(bytes: number): void {
     if (bytes === 0) return
     this.#bytes += bytes
     this.#memory.add(bytes)

@@ -15,8 +15,8 @@ import {
   type WriteBeforeHandover,
 } from '@stratakv/core'
 import { encodeLock, lockFromMemory } from '@stratakv/mvcc'
-import { LockMap, LockMemory } from './lock-map.ts'
-import { type AcquireLocks, LedRegion, staleLocks } from './region-locks.ts'
+import { LockMap, LockMemoryTracker } from './lock-map.ts'
+import { type AcquireLocks, LeaderRegion, staleLocks } from './region-locks.ts'
 
 // In-memory locks must follow their region but are not in its log. The cases below are where that could go wrong.
 // "Handover" means a leader transfer or a merge. TiKV's components/raftstore/src/store/txn_ext.rs solves the same
@@ -92,13 +92,13 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     help: 'In-memory pessimistic lock requests by result: success, or full if the memory limit was reached.',
     labels: ['result'],
   })
-  const memory = new LockMemory(
+  const memory = new LockMemoryTracker(
     telemetry.gauge({
       name: 'tikv_pessimistic_lock_memory_size',
       help: 'Size of the pessimistic locks in memory, in bytes.',
     }),
   )
-  const led = new Map<RegionId, LedRegion>()
+  const leaderRegions = new Map<RegionId, LeaderRegion>()
   /**
    * Locks that a split has moved to new regions. They are kept here until this store becomes the leader of those
    * regions.
@@ -122,15 +122,15 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     unclaimed.delete(regionId)
   }
 
-  function endLeading({ id }: Region): void {
-    const ended = led.get(id)
-    if (ended === undefined) return
-    ended.isLed = false
-    ended.entries.clear()
-    led.delete(id)
+  function onLeadershipLost({ id }: Region): void {
+    const state = leaderRegions.get(id)
+    if (state === undefined) return
+    state.isLeader = false
+    state.entries.clear()
+    leaderRegions.delete(id)
   }
 
-  function moveToCreated({ region, entries }: LedRegion, created: readonly Region[]): void {
+  function moveToSplitRegions({ region, entries }: LeaderRegion, created: readonly Region[]): void {
     for (const entry of [...entries.all()]) {
       const { key } = entry
       if (keyInRange(key, region.startKey, region.endKey)) continue
@@ -146,40 +146,40 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   }
 
   const observer: RegionObserver = {
-    onBecomeLeader(region: Region, term: Term, isFirst: boolean) {
-      endLeading(region)
-      if (!isFirst) dropUnclaimed(region.id)
+    onBecomeLeader(region: Region, term: Term, isFirstLeader: boolean) {
+      onLeadershipLost(region)
+      if (!isFirstLeader) dropUnclaimed(region.id)
       const entries = unclaimed.get(region.id) ?? new LockMap(memory)
       unclaimed.delete(region.id)
-      led.set(region.id, new LedRegion(region, term, entries, acquire))
+      leaderRegions.set(region.id, new LeaderRegion(region, term, entries, acquire))
     },
 
-    onLoseLeadership: endLeading,
+    onLoseLeadership: onLeadershipLost,
 
     onRegionChange(change: RegionChange) {
       const { region } = change
       // A region can change only under a leader. If its locks are still unclaimed, that leader was another store.
       dropUnclaimed(region.id)
       if (change.type === 'merge') dropUnclaimed(change.source.id)
-      const changed = led.get(region.id)
+      const changed = leaderRegions.get(region.id)
       if (changed === undefined) return
       changed.region = region
-      if (change.type === 'split') moveToCreated(changed, change.created)
+      if (change.type === 'split') moveToSplitRegions(changed, change.created)
     },
 
     beforeHandover({ id }: Region, write: WriteBeforeHandover) {
-      const leaving = led.get(id)
-      if (leaving === undefined) return
-      leaving.isHandingOver = true
+      const state = leaderRegions.get(id)
+      if (state === undefined) return
+      state.isHandingOver = true
       // All writes are proposed synchronously, so they are in the log of this term. A removal that starts later
       // follows them in the log.
-      const writes = lockRecords(leaving.entries).map(write)
+      const writes = buildLockWrites(state.entries).map(write)
       return writes.length === 0 ? undefined : Promise.all(writes).then(() => {})
     },
 
     onHandoverAborted({ id }: Region) {
-      const kept = led.get(id)
-      if (kept !== undefined) kept.isHandingOver = false
+      const state = leaderRegions.get(id)
+      if (state !== undefined) state.isHandingOver = false
     },
   }
 
@@ -187,18 +187,18 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     observer,
 
     forRegion(region: Region, term: Term): MemoryLocks {
-      const known = led.get(region.id)
+      const known = leaderRegions.get(region.id)
       return known?.term === term ? known.locksFor(region) : staleLocks
     },
 
     removeRange(start: Uint8Array, end: Uint8Array): void {
-      for (const entries of [...[...led.values()].map((region) => region.entries), ...unclaimed.values()]) {
+      for (const entries of [...[...leaderRegions.values()].map((region) => region.entries), ...unclaimed.values()]) {
         for (const entry of [...entries.all()]) if (keyInRange(entry.key, start, end)) entries.delete(entry)
       }
     },
 
     locks: () =>
-      [...led].flatMap(([regionId, { entries }]) =>
+      [...leaderRegions].flatMap(([regionId, { entries }]) =>
         [...entries.all()].map(({ key, lock }: MemoryLockEntry) => ({ regionId, key, lock })),
       ),
   }
@@ -208,7 +208,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
  * Encodes the locks for the lock column family, in batches of bounded size. Locks whose removal is in flight are
  * skipped.
  */
-function lockRecords(entries: LockMap): readonly (readonly Modify[])[] {
+function buildLockWrites(entries: LockMap): readonly (readonly Modify[])[] {
   const writes: Modify[][] = []
   let writeBytes = Number.POSITIVE_INFINITY
   for (const { key, lock, removalCount } of entries.all()) {

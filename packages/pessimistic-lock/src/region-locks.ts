@@ -20,12 +20,12 @@ import type { LockEntry, LockMap } from './lock-map.ts'
 export type AcquireLocks = (entries: LockMap, locks: readonly MemoryLockEntry[]) => 'acquired' | 'rejected'
 
 /** The lock state of a region that this store leads, for one term. */
-export class LedRegion {
+export class LeaderRegion {
   readonly term: Term
   readonly entries: LockMap
   readonly acquire: AcquireLocks
   isHandingOver = false
-  isLed = true
+  isLeader = true
   #region: Region
   #locks: MemoryLocks
 
@@ -51,8 +51,8 @@ export class LedRegion {
    * The locks as seen by a caller whose copy of the region is `callerRegion`. Allocates nothing if its epoch version is
    * current.
    */
-  locksFor(seen: Region): MemoryLocks {
-    return seen.epoch.version === this.#region.epoch.version ? this.#locks : new RegionLocks(this, seen)
+  locksFor(callerRegion: Region): MemoryLocks {
+    return callerRegion.epoch.version === this.#region.epoch.version ? this.#locks : new RegionLocks(this, callerRegion)
   }
 }
 
@@ -60,12 +60,12 @@ const locksCheck = is.arrayOf(memoryLockEntryCheck)
 
 class RegionLocks implements MemoryLocks {
   readonly supports = { holds: true }
-  readonly #led: LedRegion
-  readonly #seen: Region
+  readonly #leaderRegion: LeaderRegion
+  readonly #callerRegion: Region
 
-  constructor(led: LedRegion, seen: Region) {
-    this.#led = led
-    this.#seen = seen
+  constructor(leaderRegion: LeaderRegion, callerRegion: Region) {
+    this.#leaderRegion = leaderRegion
+    this.#callerRegion = callerRegion
   }
 
   get(key: Uint8Array): MemoryLock | undefined {
@@ -90,8 +90,8 @@ class RegionLocks implements MemoryLocks {
 
   acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected' {
     checkArgument('locks', locks, locksCheck)
-    const { isLed, isHandingOver, entries } = this.#led
-    return isLed && !isHandingOver && this.#isCurrent ? this.#led.acquire(entries, locks) : 'rejected'
+    const { isLeader, isHandingOver, entries } = this.#leaderRegion
+    return isLeader && !isHandingOver && this.#isCurrent ? this.#leaderRegion.acquire(entries, locks) : 'rejected'
   }
 
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
@@ -99,7 +99,7 @@ class RegionLocks implements MemoryLocks {
     // The version is not checked. If it has changed, the write will be rejected, and the removal undone.
     let removed: LockEntry[] | undefined
     for (const key of keys) {
-      const entry = this.#led.entries.get(key)
+      const entry = this.#leaderRegion.entries.get(key)
       if (entry === undefined) continue
       entry.removalCount++
       removed ??= []
@@ -109,13 +109,14 @@ class RegionLocks implements MemoryLocks {
   }
 
   get #isCurrent(): boolean {
-    return this.#seen.epoch.version === this.#led.region.epoch.version
+    return this.#callerRegion.epoch.version === this.#leaderRegion.region.epoch.version
   }
 
   #entries(): LockMap {
-    if (!this.#led.isLed) throw new StaleCommandError()
-    if (!this.#isCurrent) throw new EpochNotMatchError(this.#seen.id, this.#seen.epoch, [this.#led.region])
-    return this.#led.entries
+    if (!this.#leaderRegion.isLeader) throw new StaleCommandError()
+    if (!this.#isCurrent)
+      throw new EpochNotMatchError(this.#callerRegion.id, this.#callerRegion.epoch, [this.#leaderRegion.region])
+    return this.#leaderRegion.entries
   }
 }
 

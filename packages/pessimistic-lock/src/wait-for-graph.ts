@@ -19,7 +19,7 @@ export interface WaitForGraphOptions {
 }
 
 /** All edges from one transaction to another. */
-interface Waiting {
+interface EdgeGroup {
   /** One edge per key. */
   readonly edges: WaitForEdge[]
   registeredAt: Instant
@@ -36,9 +36,9 @@ export class WaitForGraph {
   edgeTtlMs: number
   readonly #maxEdgeCount: number
   /** The edges, indexed by the waiting transaction and then by the lock holder. */
-  readonly #waiting = new Map<Timestamp, Map<Timestamp, Waiting>>()
+  readonly #edgesByWaiter = new Map<Timestamp, Map<Timestamp, EdgeGroup>>()
   #edgeCount = 0
-  #sweptAt: Instant = 0
+  #lastCleanupAt: Instant = 0
 
   constructor(options: WaitForGraphOptions = {}) {
     checkArgument('options', options, waitForGraphOptionsCheck)
@@ -49,17 +49,17 @@ export class WaitForGraph {
 
   /** All stored edges, including expired ones that have not been removed yet. */
   get edges(): readonly WaitForEdge[] {
-    return [...this.#waiting.values()].flatMap((targets) => [...targets.values()].flatMap(({ edges }) => edges))
+    return [...this.#edgesByWaiter.values()].flatMap((targets) => [...targets.values()].flatMap(({ edges }) => edges))
   }
 
   /** Adds the edge unless it closes a cycle, in which case it returns the deadlock. */
   detect(edge: WaitForEdge, now: Instant): Deadlock | undefined {
     checkArgument('edge', edge, waitForEdgeCheck)
     checkArgument('now', now, is.anyNumber)
-    this.#sweep(now)
-    const known = this.#waiting.get(edge.startTs)?.get(edge.waitsForTs)
+    this.#removeExpired(now)
+    const known = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
     if (known === undefined || this.#isExpired(known, now)) {
-      const chain = this.#path(edge.waitsForTs, edge.startTs, now)
+      const chain = this.#findPath(edge.waitsForTs, edge.startTs, now)
       if (chain !== undefined) return { heldKeyHash: chain.at(-1)!.keyHash, chain: [...chain, edge] }
     }
     this.#add(edge, now)
@@ -70,7 +70,7 @@ export class WaitForGraph {
   cleanUpWaitFor(waitForEdge: WaitForEdge): void {
     checkArgument('waitForEdge', waitForEdge, waitForEdgeCheck)
     const { startTs, waitsForTs, keyHash } = waitForEdge
-    const edges = this.#waiting.get(startTs)?.get(waitsForTs)?.edges
+    const edges = this.#edgesByWaiter.get(startTs)?.get(waitsForTs)?.edges
     const at = edges?.findIndex((edge) => edge.keyHash === keyHash) ?? -1
     if (edges === undefined || at < 0) return
     edges.splice(at, 1)
@@ -81,50 +81,50 @@ export class WaitForGraph {
   /** Removes all edges from this transaction. */
   cleanUp(startTs: Timestamp): void {
     checkArgument('startTs', startTs, is.bigint)
-    for (const waitsForTs of this.#waiting.get(startTs)?.keys() ?? []) this.#delete(startTs, waitsForTs)
+    for (const waitsForTs of this.#edgesByWaiter.get(startTs)?.keys() ?? []) this.#delete(startTs, waitsForTs)
   }
 
   clear(): void {
-    this.#waiting.clear()
+    this.#edgesByWaiter.clear()
     this.#edgeCount = 0
   }
 
   #add(edge: WaitForEdge, now: Instant): void {
-    const old = this.#waiting.get(edge.startTs)?.get(edge.waitsForTs)
+    const old = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
     // Drop an expired group first. Otherwise refreshing `registeredAt` would revive its edges for other keys.
     if (old !== undefined && this.#isExpired(old, now)) this.#delete(edge.startTs, edge.waitsForTs)
-    let targets = this.#waiting.get(edge.startTs)
-    let waiting = targets?.get(edge.waitsForTs)
-    if (waiting !== undefined) waiting.registeredAt = now
-    if (waiting?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#maxEdgeCount) return
+    let targets = this.#edgesByWaiter.get(edge.startTs)
+    let group = targets?.get(edge.waitsForTs)
+    if (group !== undefined) group.registeredAt = now
+    if (group?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#maxEdgeCount) return
     if (targets === undefined) {
       targets = new Map()
-      this.#waiting.set(edge.startTs, targets)
+      this.#edgesByWaiter.set(edge.startTs, targets)
     }
-    if (waiting === undefined) {
-      waiting = { edges: [], registeredAt: now }
-      targets.set(edge.waitsForTs, waiting)
+    if (group === undefined) {
+      group = { edges: [], registeredAt: now }
+      targets.set(edge.waitsForTs, group)
     }
-    waiting.edges.push(edge)
+    group.edges.push(edge)
     this.#edgeCount++
   }
 
   #delete(startTs: Timestamp, waitsForTs: Timestamp): void {
-    const targets = this.#waiting.get(startTs)
+    const targets = this.#edgesByWaiter.get(startTs)
     this.#edgeCount -= targets?.get(waitsForTs)?.edges.length ?? 0
     targets?.delete(waitsForTs)
-    if (targets?.size === 0) this.#waiting.delete(startTs)
+    if (targets?.size === 0) this.#edgesByWaiter.delete(startTs)
   }
 
   /** A path of wait-for edges from `from` to `to`, if there is one. */
-  #path(from: Timestamp, to: Timestamp, now: Instant): readonly WaitForEdge[] | undefined {
+  #findPath(from: Timestamp, to: Timestamp, now: Instant): readonly WaitForEdge[] | undefined {
     /** The edge by which the search reached each transaction. */
     const reachedBy = new Map<Timestamp, WaitForEdge | undefined>([[from, undefined]])
-    const open = [from]
-    for (let at = open.pop(); at !== undefined; at = open.pop()) {
-      for (const [next, waiting] of this.#waiting.get(at) ?? []) {
-        if (this.#isExpired(waiting, now)) continue
-        const edge = waiting.edges[0]!
+    const stack = [from]
+    for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
+      for (const [next, group] of this.#edgesByWaiter.get(at) ?? []) {
+        if (this.#isExpired(group, now)) continue
+        const edge = group.edges[0]!
         if (next === to) {
           const path = [edge]
           for (let step = reachedBy.get(at); step !== undefined; step = reachedBy.get(step.startTs)) path.push(step)
@@ -132,23 +132,23 @@ export class WaitForGraph {
         }
         if (reachedBy.has(next)) continue
         reachedBy.set(next, edge)
-        open.push(next)
+        stack.push(next)
       }
     }
     return undefined
   }
 
-  #isExpired({ registeredAt }: Waiting, now: Instant): boolean {
+  #isExpired({ registeredAt }: EdgeGroup, now: Instant): boolean {
     return now - registeredAt >= this.edgeTtlMs
   }
 
   /** Deletes expired edges, at most once per TTL, so each edge is visited about twice. */
-  #sweep(now: Instant): void {
-    if (now - this.#sweptAt < this.edgeTtlMs) return
-    this.#sweptAt = now
-    for (const [startTs, targets] of this.#waiting) {
-      for (const [waitsForTs, waiting] of targets) {
-        if (this.#isExpired(waiting, now)) this.#delete(startTs, waitsForTs)
+  #removeExpired(now: Instant): void {
+    if (now - this.#lastCleanupAt < this.edgeTtlMs) return
+    this.#lastCleanupAt = now
+    for (const [startTs, targets] of this.#edgesByWaiter) {
+      for (const [waitsForTs, group] of targets) {
+        if (this.#isExpired(group, now)) this.#delete(startTs, waitsForTs)
       }
     }
   }

@@ -31,14 +31,14 @@ export interface WaiterManagerOptions {
 }
 
 /** A lock wait in progress. */
-export interface RunningWait {
+export interface ActiveWait {
   readonly edge: WaitForEdge
   readonly startedAt: Instant
 }
 
 export interface WaiterManager extends LockWaits {
   /** All waits in progress, for diagnostics. */
-  readonly running: readonly RunningWait[]
+  readonly activeWaits: readonly ActiveWait[]
   /** Updates the options. Waits in progress keep their deadline. */
   update(options: WaiterManagerOptions): void
   /** Ends all current and future waits with `timeout`. */
@@ -51,14 +51,14 @@ const maxWaitCount = 100_000
 const timeout: LockWaitResult = { type: 'timeout' }
 
 /** One waiter. `result` is what it receives at its deadline. */
-interface Waiter extends RunningWait {
+interface Waiter extends ActiveWait {
   readonly hash: number
-  end: LockWaitResult
+  result: LockWaitResult
   deadline: Instant
   timer: Timer | undefined
   /** True if the edge is registered with the detector. */
   isRegistered: boolean
-  readonly resolve: (end: LockWaitResult) => void
+  readonly resolve: (result: LockWaitResult) => void
 }
 
 const waiterManagerDepsCheck = is.object<WaiterManagerDeps>({
@@ -99,11 +99,11 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     labels: ['type'],
   })
 
-  function report(): void {
+  function updateMetrics(): void {
     status.set(waitCount, 'txns')
     status.set(waiters.size, 'locks')
   }
-  report()
+  updateMetrics()
 
   function waitersFor(key: Uint8Array): readonly Waiter[] {
     return [...(waiters.get(hashKey(key)) ?? [])].filter(({ edge }) => equalBytes(edge.key, key))
@@ -114,19 +114,19 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     if (bucket === undefined) waiters.set(waiter.hash, new Set([waiter]))
     else bucket.add(waiter)
     waitCount++
-    report()
+    updateMetrics()
   }
 
   /** Ends the wait with `result`, unless it has already ended. */
-  function finish(waiter: Waiter, end: LockWaitResult): void {
+  function finish(waiter: Waiter, result: LockWaitResult): void {
     const bucket = waiters.get(waiter.hash)
     if (!bucket?.delete(waiter)) return
     if (bucket.size === 0) waiters.delete(waiter.hash)
     waitCount--
-    report()
+    updateMetrics()
     waiter.timer?.cancel()
     cleanUp(waiter)
-    waiter.resolve(end)
+    waiter.resolve(result)
   }
 
   /**
@@ -139,19 +139,20 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     waiter.isRegistered = false
   }
 
-  function endAt(waiter: Waiter, deadline: Instant): void {
+  function shortenDeadline(waiter: Waiter, deadline: Instant): void {
     if (deadline >= waiter.deadline) return
     waiter.deadline = deadline
     waiter.timer?.cancel()
-    waiter.timer = clock.after(deadline - clock.now(), () => finish(waiter, waiter.end))
+    waiter.timer = clock.after(deadline - clock.now(), () => finish(waiter, waiter.result))
   }
 
   detector.listen(({ heldKeyHash, chain }) => {
-    const closing = chain.at(-1)!
-    for (const waiter of waitersFor(closing.key)) {
+    const closingEdge = chain.at(-1)!
+    for (const waiter of waitersFor(closingEdge.key)) {
       const { startTs, waitsForTs } = waiter.edge
       // The response may be stale: the lock may have been released, or this may be a different wait.
-      if (startTs !== closing.startTs || waitsForTs !== closing.waitsForTs || waiter.end.type !== 'timeout') continue
+      if (startTs !== closingEdge.startTs || waitsForTs !== closingEdge.waitsForTs || waiter.result.type !== 'timeout')
+        continue
       // The edge closed a cycle, so the detector did not store it.
       waiter.isRegistered = false
       finish(waiter, { type: 'deadlock', heldKeyHash, chain })
@@ -177,7 +178,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
           edge,
           startedAt,
           hash,
-          end: timeout,
+          result: timeout,
           deadline: never,
           timer: undefined,
           isRegistered,
@@ -185,15 +186,15 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
         }
         onAbort = () => finish(waiter, timeout)
         add(waiter)
-        endAt(waiter, Math.min(deadline, startedAt + waitTimeoutMs))
+        shortenDeadline(waiter, Math.min(deadline, startedAt + waitTimeoutMs))
       })
       signal?.addEventListener('abort', onAbort)
       // `detect` may report a deadlock synchronously, so the waiter must already be in the table.
       if (!isFirstLock) detector.detect(edge)
-      const end = await ended
+      const result = await ended
       signal?.removeEventListener('abort', onAbort)
       lifetime.observe((clock.now() - startedAt) / 1_000)
-      return end
+      return result
     },
 
     release({ startTs: lockTs, commitTs, keys }) {
@@ -205,19 +206,19 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
         let oldest: Waiter | undefined
         const released = waitersFor(key)
         for (const waiter of released) {
-          waiter.end = { type: 'released', lockTs, commitTs }
+          waiter.result = { type: 'released', lockTs, commitTs }
           // The waiter no longer waits for this transaction. It may retry and wait for others.
           cleanUp(waiter)
           if (oldest === undefined || waiter.edge.startTs < oldest.edge.startTs) oldest = waiter
         }
         for (const waiter of released) {
-          if (waiter === oldest) finish(waiter, waiter.end)
-          else endAt(waiter, wakeAt)
+          if (waiter === oldest) finish(waiter, waiter.result)
+          else shortenDeadline(waiter, wakeAt)
         }
       }
     },
 
-    get running() {
+    get activeWaits() {
       return [...waiters.values()].flatMap((each) => [...each])
     },
 

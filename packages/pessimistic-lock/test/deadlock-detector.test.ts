@@ -9,7 +9,7 @@ import {
   type DeadlockStreamListener,
   inProcessDeadlockLink,
 } from '@stratakv/pessimistic-lock'
-import { LocalRegions, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, LocalRegions, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { edgeOf, openDetector, openLeader } from './support/detectors.ts'
 import { text, wholeRegion } from './support/locked-regions.ts'
@@ -123,10 +123,10 @@ describe('a store that sends its waits to the detector leader', () => {
     detector.detect(edgeOf(1n, 9n))
     detector.cleanUpWaitFor(edgeOf(1n, 9n))
     detector.detect(edgeOf(2n, 9n))
-    await settled()
+    await flushPromises()
     expect(sent).toEqual([])
     go()
-    await settled()
+    await flushPromises()
     detector.detect(edgeOf(3n, 9n))
     expect(sent).toEqual(['detect 1', 'clean-up-wait-for 1', 'detect 2', 'detect 3'])
     expect(script.connectCount).toBe(1)
@@ -136,15 +136,15 @@ describe('a store that sends its waits to the detector leader', () => {
     const { link, script, sent } = scriptedLink()
     const { detector, values } = openDetector(simulatedClock(), link)
     detector.detect(edgeOf(1n, 9n))
-    await settled()
+    await flushPromises()
     script.isBroken = true
     detector.detect(edgeOf(2n, 9n))
-    await settled()
+    await flushPromises()
     expect(script.connectCount).toBe(2)
     expect(values['tikv_lock_manager_error_counter dropped']).toBe(1)
     script.isBroken = false
     detector.detect(edgeOf(3n, 9n))
-    await settled()
+    await flushPromises()
     expect(sent).toEqual(['detect 1', 'detect 3'])
   })
 
@@ -152,10 +152,10 @@ describe('a store that sends its waits to the detector leader', () => {
     const { link, script, sent, listener } = scriptedLink()
     const { detector } = openDetector(simulatedClock(), link)
     detector.detect(edgeOf(1n, 9n))
-    await settled()
+    await flushPromises()
     listener().onEnd()
     detector.detect(edgeOf(2n, 9n))
-    await settled()
+    await flushPromises()
     expect(script.connectCount).toBe(2)
     expect(sent).toEqual(['detect 1', 'detect 2'])
   })
@@ -166,12 +166,12 @@ describe('a store that sends its waits to the detector leader', () => {
     script.isFound = false
     detector.detect(edgeOf(1n, 9n))
     detector.detect(edgeOf(2n, 9n))
-    await settled()
+    await flushPromises()
     expect(values['tikv_lock_manager_error_counter leader_not_found']).toBe(1)
     expect(values['tikv_lock_manager_error_counter dropped']).toBe(2)
     script.isFound = true
     detector.detect(edgeOf(3n, 9n))
-    await settled()
+    await flushPromises()
     expect(sent).toEqual(['detect 3'])
   })
 
@@ -180,7 +180,7 @@ describe('a store that sends its waits to the detector leader', () => {
     const { detector } = openDetector(simulatedClock(), link)
     detector.detect(edgeOf(1n, 9n))
     detector.observer.onBecomeLeader?.(wholeRegion, 8, false)
-    await settled()
+    await flushPromises()
     expect(sent).toEqual(['close'])
     detector.detect(edgeOf(2n, 9n))
     expect(detector.edges).toEqual([edgeOf(2n, 9n)])

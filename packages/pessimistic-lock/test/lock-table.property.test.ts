@@ -1,6 +1,6 @@
 import { keyInRange, type LockRemoval, NotLeaderError, noMemoryLocks, type Region, RegionError } from '@stratakv/core'
 import { createLock, decodeLock, encodeLock } from '@stratakv/mvcc'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { lockOf, openLockedRegions, text } from './support/locked-regions.ts'
@@ -39,7 +39,7 @@ const steps = fc.array(
 
 /** Yields for `count` steps or, if the count is above ten, until everything else is waiting. */
 async function pause(count: number): Promise<void> {
-  if (count > 10) await settled()
+  if (count > 10) await flushPromises()
   else for (let step = 0; step < count; step++) await undefined
 }
 
@@ -111,7 +111,7 @@ class History {
     const { regions, table } = this.#store
     const [key, known, { id: regionId, epoch }] = [text(name), this.#known.get(name)!, this.#regionOf(name)]
     const isHere = this.#isLedHere(regionId)
-    const kv = isHere ? regions : regions.elsewhere
+    const kv = isHere ? regions : regions.otherStore
     const snapshot = await kv.snapshot({ regionId, epoch })
     const locks = isHere ? table.forRegion(snapshot.region, snapshot.term) : noMemoryLocks()
     const record = await snapshot.get('lock', key)

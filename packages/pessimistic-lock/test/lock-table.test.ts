@@ -70,8 +70,8 @@ describe('a region during a leader transfer', () => {
     const { locksOf, regions, writtenLock } = openLockedRegions()
     acquire(locksOf(regionId), 'a', 'b')
     await regions.transferAway(regionId)
-    expect(writtenLock(regions.elsewhere, regionId, 'a')).toBe(10n)
-    expect(writtenLock(regions.elsewhere, regionId, 'b')).toBe(11n)
+    expect(writtenLock(regions.otherStore, regionId, 'a')).toBe(10n)
+    expect(writtenLock(regions.otherStore, regionId, 'b')).toBe(11n)
   })
 
   it('writes many locks in writes of bounded size', async () => {
@@ -97,8 +97,8 @@ describe('a region during a leader transfer', () => {
     const removed = regions.write({ regionId }, deletes('a')).then(() => removal?.finish())
     await regions.transferAway(regionId)
     await removed
-    expect(writtenLock(regions.elsewhere, regionId, 'a')).toBe(undefined)
-    expect(writtenLock(regions.elsewhere, regionId, 'b')).toBe(11n)
+    expect(writtenLock(regions.otherStore, regionId, 'a')).toBe(undefined)
+    expect(writtenLock(regions.otherStore, regionId, 'b')).toBe(11n)
   })
 
   it('does not resurrect a lock whose removal was proposed after the locks were written', async () => {
@@ -109,7 +109,7 @@ describe('a region during a leader transfer', () => {
     const removal = locks.beginRemoval([text('a')])
     const removed = regions.write({ regionId }, deletes('a')).then(() => removal?.finish())
     await Promise.all([moved, removed])
-    expect(writtenLock(regions.elsewhere, regionId, 'a')).toBe(undefined)
+    expect(writtenLock(regions.otherStore, regionId, 'a')).toBe(undefined)
   })
 
   it('accepts no new lock, but still returns the existing ones', async () => {
@@ -144,7 +144,7 @@ describe('a region during a leader transfer', () => {
     await expect(moved).rejects.toBeInstanceOf(EpochNotMatchError)
     expect(acquire(locksOf(regionId), 'y')).toBe('acquired')
     await regions.transferAway(regionId)
-    expect(writtenLock(regions.elsewhere, regionId, 'z')).toBe(11n)
+    expect(writtenLock(regions.otherStore, regionId, 'z')).toBe(11n)
   })
 })
 
@@ -180,7 +180,7 @@ describe('a region that is split', () => {
     expect(keysOf(locksOf(5))).toBe('b')
     expect(keysOf(locksOf(regionId))).toBe('y')
     await regions.transferAway(5)
-    expect(writtenLock(regions.elsewhere, 5, 'b')).toBe(11n)
+    expect(writtenLock(regions.otherStore, 5, 'b')).toBe(11n)
   })
 
   it('loses what has moved to a region that another store leads first', async () => {

@@ -11,7 +11,7 @@ lockWaitsCompliance(
     create() {
       const clock = simulatedClock()
       const waits = createWaiterManager({ clock, detector: openLeader(clock), telemetry: noTelemetry() })
-      return { waits, now: () => clock.now(), pass: (ms) => clock.advance(ms) }
+      return { waits, now: () => clock.now(), advance: (ms) => clock.advance(ms) }
     },
   },
 )

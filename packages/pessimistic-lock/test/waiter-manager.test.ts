@@ -100,14 +100,14 @@ describe('lock waits', () => {
     const { clock, wait, waits, values } = open()
     wait(20n, 'a', 10n, { tag: text('mark') })
     wait(21n, 'a', 10n)
-    expect(waits.running).toMatchObject([
+    expect(waits.activeWaits).toMatchObject([
       { edge: { startTs: 20n, waitsForTs: 10n, key: text('a'), tag: text('mark') }, startedAt: clock.now() },
       { edge: { startTs: 21n } },
     ])
     expect(values['tikv_lock_manager_wait_table_status txns']).toBe(2)
     expect(values['tikv_lock_manager_wait_table_status locks']).toBe(1)
     await clock.advance(1_000)
-    expect(waits.running).toEqual([])
+    expect(waits.activeWaits).toEqual([])
     expect(values['tikv_lock_manager_wait_table_status txns']).toBe(0)
   })
 

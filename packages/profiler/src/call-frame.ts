@@ -2,7 +2,7 @@ import type { Runtime } from 'node:inspector'
 import type { Frame } from './stacks/profile-builder.ts'
 
 /** Converts a V8 call frame. The line is the function's first line. WebAssembly functions keep their names. */
-export function frameOf({
+export function toFrame({
   functionName,
   url,
   lineNumber,

@@ -30,17 +30,17 @@ const lateTolerance = 1 / 20
  * Returns a profile's duration, rounded to seconds. An interval whose timers fired slightly late counts as exactly one
  * interval, so that busy nodes produce profiles of the same length as others.
  */
-export function recordedMs(elapsedMs: number, intervalMs: number): number {
+export function profileDurationMs(elapsedMs: number, intervalMs: number): number {
   if (Math.abs(elapsedMs - intervalMs) < intervalMs * lateTolerance) return intervalMs
   return Math.round(elapsedMs / 1000) * 1000
 }
 
 /** Whether to keep an interval's profiles, and the overload state for the next interval. */
-export interface OverloadVerdict {
+export interface OverloadDecision {
   /** Whether the event loop delay exceeded the limit in this interval. */
   readonly isOverloaded: boolean
   /** Why the profiles are dropped. Omitted if they are kept. */
-  readonly skip?: string
+  readonly skipReason?: string
 }
 
 /**
@@ -49,12 +49,12 @@ export interface OverloadVerdict {
  *
  * @param wasOverloaded whether the previous interval was overloaded
  */
-export function overloadVerdict(load: LoopLoad, maxDelayMs: number, wasOverloaded: boolean): OverloadVerdict {
+export function checkOverload(load: LoopLoad, maxDelayMs: number, wasOverloaded: boolean): OverloadDecision {
   if (load.delayP99Ms <= maxDelayMs) return { isOverloaded: false }
   if (!wasOverloaded) return { isOverloaded: true }
   const busy = `${Math.round(load.utilization * 100)} % busy`
   return {
     isOverloaded: true,
-    skip: `overload: the event loop was ${load.delayP99Ms} ms late (p99), and ${busy}; the limit is ${maxDelayMs} ms`,
+    skipReason: `overload: the event loop was ${load.delayP99Ms} ms late (p99), and ${busy}; the limit is ${maxDelayMs} ms`,
   }
 }

@@ -15,14 +15,14 @@ import {
 } from '@stratakv/core'
 import { formatActivity, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
-import { ProfilerBusyError, recordCpu } from './cpu/single-capture.ts'
+import { ProfilerBusyError, recordCpu } from './cpu/on-demand-capture.ts'
 import { WorkerProfiles } from './cpu/worker-profiles.ts'
 import { type HeapSampler, openHeapSampler } from './heap/heap-sampler.ts'
-import { IntervalRecorder, type IntervalRecorderOptions, windowMsOf } from './interval-recorder.ts'
+import { IntervalRecorder, type IntervalRecorderOptions, windowDurationMs } from './interval-recorder.ts'
 import { type LoopMonitor, openLoopMonitor } from './loop-load.ts'
 import { type ContinuousProfiler, type ProfileKind, type Profiles, profileKindCheck } from './profile.ts'
 import type { LocateFrame } from './stacks/profile-builder.ts'
-import { encodeParts } from './stacks/profile-bytes.ts'
+import { encodeParts } from './stacks/profile-codec.ts'
 import { ProfileStore } from './store/profile-store.ts'
 import type { RetentionLimits } from './store/retention.ts'
 
@@ -36,7 +36,7 @@ export interface ProfilerDeps {
   /** Default: no metrics. */
   readonly telemetry?: Telemetry
   /** Supplies text for `activity` profiles, such as the service's queue lengths. Default: none. */
-  readonly describe?: () => string | undefined
+  readonly describeActivity?: () => string | undefined
   /** Maps a frame of bundled code to its original source location. Default: frames are left unchanged. */
   readonly locate?: LocateFrame
   /**
@@ -62,8 +62,8 @@ export const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
   // the common 10 seconds per minute at 99 Hz.
   frequencyHz: 23,
   maxOverloadDelayMs: 1000,
-  maxRecentMs: 3 * dayMs,
-  maxMergedMs: 30 * dayMs,
+  recentRetentionMs: 3 * dayMs,
+  mergedRetentionMs: 30 * dayMs,
   maxBytes: MiB(500),
   minFreeBytes: MiB(512),
 }
@@ -82,15 +82,15 @@ const profilerDepsCheck = is.object<ProfilerDeps>({
   clock: is.optional(is.clock),
   random: is.optional(is.random),
   telemetry: is.optional(is.telemetry),
-  describe: is.optional(is.function),
+  describeActivity: is.optional(is.function),
   locate: is.optional(is.function),
   onErrorChange: is.optional(is.function),
 })
 const optionsCheck = is.object<Partial<ProfilerOptions> & Pick<ProfilerOptions, 'directory'>>({
   directory: is.nonEmptyString,
   isEnabled: is.optional(is.boolean),
-  maxRecentMs: is.optional(is.nonNegative),
-  maxMergedMs: is.optional(is.nonNegative),
+  recentRetentionMs: is.optional(is.nonNegative),
+  mergedRetentionMs: is.optional(is.nonNegative),
   maxBytes: is.optional(is.nonNegative),
   minFreeBytes: is.optional(is.nonNegative),
   intervalMs: is.optional(is.nonNegative),
@@ -102,8 +102,8 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
   minFreeBytes: is.nonNegative,
   intervalMs: is.nonNegative,
   isEnabled: is.boolean,
-  maxRecentMs: is.nonNegative,
-  maxMergedMs: is.nonNegative,
+  recentRetentionMs: is.nonNegative,
+  mergedRetentionMs: is.nonNegative,
   maxOverloadDelayMs: is.nonNegative,
 })
 
@@ -121,22 +121,26 @@ export async function startProfiler(
 ): Promise<AdjustableProfiler> {
   checkArgument('deps', deps, profilerDepsCheck)
   checkArgument('options', options, optionsCheck)
-  const complete: CompleteDeps = {
+  const resolvedDeps: ResolvedDeps = {
     fileSystem: deps.fileSystem,
     clock: deps.clock ?? systemClock(),
     random: deps.random ?? systemRandom(),
     telemetry: deps.telemetry ?? noTelemetry(),
-    describe: deps.describe ?? (() => undefined),
+    describeActivity: deps.describeActivity ?? (() => undefined),
     onErrorChange: deps.onErrorChange ?? (() => {}),
     locate: deps.locate ?? ((frame) => frame),
   }
-  const all = withDefaults<ProfilerOptions>({ ...profilerDefaults, directory: '' }, options)
-  const profiler = new ProcessProfiler(complete, await ProfileStore.open(complete, all), all)
+  const resolvedOptions = withDefaults<ProfilerOptions>({ ...profilerDefaults, directory: '' }, options)
+  const profiler = new ProcessProfiler(
+    resolvedDeps,
+    await ProfileStore.open(resolvedDeps, resolvedOptions),
+    resolvedOptions,
+  )
   await profiler.adjust({})
   return profiler
 }
 
-type CompleteDeps = Required<ProfilerDeps>
+type ResolvedDeps = Required<ProfilerDeps>
 
 interface Recording {
   readonly recorder: IntervalRecorder
@@ -156,7 +160,7 @@ const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as con
 const ignoreReportedError = () => {}
 
 class ProcessProfiler implements AdjustableProfiler {
-  readonly #deps: CompleteDeps
+  readonly #deps: ResolvedDeps
   readonly #store: ProfileStore
   readonly #workers: WorkerProfiles
   readonly #closing = new AbortController()
@@ -167,9 +171,9 @@ class ProcessProfiler implements AdjustableProfiler {
   #recording: Recording | undefined
   #cpuCaptureCount = 0
   /** Serializes option changes. */
-  #adjusting: Promise<void> = Promise.resolve()
+  #adjustQueue: Promise<void> = Promise.resolve()
 
-  constructor(deps: CompleteDeps, store: ProfileStore, options: ProfilerOptions) {
+  constructor(deps: ResolvedDeps, store: ProfileStore, options: ProfilerOptions) {
     this.#deps = deps
     this.#store = store
     this.#options = options
@@ -187,7 +191,7 @@ class ProcessProfiler implements AdjustableProfiler {
 
   async adjust(options: Partial<AdjustableOptions>): Promise<void> {
     checkArgument('options', options, adjustOptionsCheck)
-    this.#adjusting = this.#adjusting.then(async () => {
+    this.#adjustQueue = this.#adjustQueue.then(async () => {
       if (this.#closing.signal.aborted) return
       const before = this.#options
       this.#options = withDefaults(before, options)
@@ -197,10 +201,10 @@ class ProcessProfiler implements AdjustableProfiler {
       // Start the new recorder before stopping the old one, so that the sampler keeps running and avoids its startup
       // pause.
       const old = this.#recording
-      this.#recording = this.#options.isEnabled ? await this.#start() : undefined
-      await this.#end(old)
+      this.#recording = this.#options.isEnabled ? await this.#startRecording() : undefined
+      await this.#stopRecording(old)
     })
-    return this.#adjusting
+    return this.#adjustQueue
   }
 
   async capture(kind: ProfileKind, durationMs: number, signal?: AbortSignal): Promise<Uint8Array> {
@@ -208,9 +212,9 @@ class ProcessProfiler implements AdjustableProfiler {
     checkArgument('durationMs', durationMs, is.anyNumber)
     if (signal !== undefined) checkArgument('signal', signal, is.abortSignal)
     this.#closing.signal.throwIfAborted()
-    const { clock, describe, locate } = this.#deps
+    const { clock, describeActivity, locate } = this.#deps
     if (kind === 'activity') {
-      return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describe() }))
+      return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describeActivity() }))
     }
     if (kind === 'heap') return encodeParts((await this.#heapSampler()).capture(clock.unixMs()))
     if (this.#cpuCaptureCount >= maxCpuCaptureCount) throw new ProfilerBusyError(maxCpuCaptureCount)
@@ -218,9 +222,9 @@ class ProcessProfiler implements AdjustableProfiler {
     try {
       const sampler = await this.#cpuSampler()
       const { frequencyHz } = this.#options
-      const ends = signal === undefined ? this.#closing.signal : AbortSignal.any([signal, this.#closing.signal])
-      const capture = { frequencyHz, locate, durationMs, windowMs: windowMsOf(frequencyHz) }
-      return await encodeParts(await recordCpu({ clock, sampler }, capture, ends))
+      const abortSignal = signal === undefined ? this.#closing.signal : AbortSignal.any([signal, this.#closing.signal])
+      const capture = { frequencyHz, locate, durationMs, windowMs: windowDurationMs(frequencyHz) }
+      return await encodeParts(await recordCpu({ clock, sampler }, capture, abortSignal))
     } finally {
       this.#cpuCaptureCount--
     }
@@ -228,10 +232,10 @@ class ProcessProfiler implements AdjustableProfiler {
 
   async close(): Promise<void> {
     if (!this.#closing.signal.aborted) this.#closing.abort(new ClosedError('profiler'))
-    await this.#adjusting
+    await this.#adjustQueue
     const recording = this.#recording
     this.#recording = undefined
-    await this.#end(recording)
+    await this.#stopRecording(recording)
     this.#workers.close()
     const cpu = this.#cpu
     this.#cpu = undefined
@@ -239,7 +243,7 @@ class ProcessProfiler implements AdjustableProfiler {
     await this.#store.close()
   }
 
-  async #start(): Promise<Recording | undefined> {
+  async #startRecording(): Promise<Recording | undefined> {
     const { onErrorChange } = this.#deps
     const reportError = (error: unknown) => onErrorChange(error instanceof Error ? error.message : String(error))
     try {
@@ -269,7 +273,7 @@ class ProcessProfiler implements AdjustableProfiler {
   }
 
   /** Stops a recording. Unless a new recording has replaced it, also stops worker and heap sampling. */
-  async #end(recording: Recording | undefined): Promise<void> {
+  async #stopRecording(recording: Recording | undefined): Promise<void> {
     await recording?.recorder.close()
     recording?.monitor.close()
     if (this.#recording !== undefined) return

@@ -8,15 +8,15 @@ import {
   type Timer,
 } from '@stratakv/core'
 import { formatActivity, readActivity } from './activity.ts'
-import { intervalStart, nextBoundaries, overloadVerdict, recordedMs } from './capture-plan.ts'
+import { checkOverload, intervalStart, nextBoundaries, profileDurationMs } from './capture-plan.ts'
 import type { CpuSampler } from './cpu/cpu-sampler.ts'
 import { WindowRecorder } from './cpu/window-recorder.ts'
 import type { WorkerProfiles } from './cpu/worker-profiles.ts'
 import type { HeapSampler } from './heap/heap-sampler.ts'
 import type { LoopLoad, LoopMonitor } from './loop-load.ts'
 import type { LocateFrame, ProfileTimes } from './stacks/profile-builder.ts'
-import { encodeParts } from './stacks/profile-bytes.ts'
-import { type MergeableHour, mergeOldestHour } from './store/hour-merge.ts'
+import { encodeParts } from './stacks/profile-codec.ts'
+import { type MergeableHour, mergeOldestHour } from './store/hourly-merge.ts'
 import type { ProfileStore } from './store/profile-store.ts'
 
 export interface IntervalRecorderDeps {
@@ -31,7 +31,7 @@ export interface IntervalRecorderDeps {
   readonly monitor: LoopMonitor
   readonly locate: LocateFrame
   /** Supplies the service's own text for `activity` profiles. */
-  readonly describe: () => string | undefined
+  readonly describeActivity: () => string | undefined
   /** Called with errors that cause a profile to be lost and that are not reported elsewhere. */
   readonly onFailure: (error: unknown) => void
 }
@@ -50,7 +50,7 @@ export interface IntervalRecorderOptions {
 const windowSampleCount = 75
 
 /** Returns the window length for a sampling frequency, rounded to whole seconds. */
-export function windowMsOf(frequencyHz: number): number {
+export function windowDurationMs(frequencyHz: number): number {
   return Math.max(1, Math.round(windowSampleCount / frequencyHz)) * 1000
 }
 
@@ -58,7 +58,7 @@ export function windowMsOf(frequencyHz: number): number {
 const stepGapMs = 5
 
 /** Maximum number of queued writes. Further profiles are dropped if the disk cannot keep up. */
-const maxWaitingCount = 20
+const maxQueuedWrites = 20
 
 /**
  * Profiles the process until `close` and stores profiles for each interval. CPU is recorded continuously. Heap and
@@ -77,9 +77,9 @@ export class IntervalRecorder {
   #isOverloaded = false
   /** The times of the profiles last requested from the workers. */
   #requestedTimes: ProfileTimes | undefined
-  #merged: MergeableHour | undefined
-  #waitingCount = 0
-  #working: Promise<void> = Promise.resolve()
+  #lastMergedHour: MergeableHour | undefined
+  #queuedWriteCount = 0
+  #writeQueue: Promise<void> = Promise.resolve()
 
   constructor(deps: IntervalRecorderDeps, options: IntervalRecorderOptions) {
     this.#deps = deps
@@ -99,36 +99,40 @@ export class IntervalRecorder {
   async close(): Promise<void> {
     this.#rotateTimer?.cancel()
     this.#snapshotTimer?.cancel()
-    this.#guarded(() => {
+    this.#runCatching(() => {
       this.#recorder.end()
       this.#storeInterval()
     })
-    await this.#working
+    await this.#writeQueue
   }
 
   #beginInterval(): { readonly unixMs: number; readonly startedAt: Instant } {
     const { clock, random } = this.#deps
     const { intervalMs } = this.#options
     const unixMs = intervalStart(clock.unixMs(), intervalMs)
-    const leftMs = Math.max(1, unixMs + intervalMs - clock.unixMs())
+    const remainingMs = Math.max(1, unixMs + intervalMs - clock.unixMs())
     this.#snapshotTimer?.cancel()
-    this.#snapshotTimer = clock.after(randomBelow(random, leftMs), () => this.#storeSnapshots(unixMs))
+    this.#snapshotTimer = clock.after(randomBelow(random, remainingMs), () => this.#storeSnapshots(unixMs))
     return { unixMs, startedAt: clock.now() }
   }
 
   #scheduleRotation(): void {
     const { clock, workers } = this.#deps
     const now = clock.unixMs()
-    const { window, interval } = nextBoundaries(now, this.#options.intervalMs, windowMsOf(this.#options.frequencyHz))
+    const { window, interval } = nextBoundaries(
+      now,
+      this.#options.intervalMs,
+      windowDurationMs(this.#options.frequencyHz),
+    )
     this.#rotateTimer = clock.after(window - now, () => {
-      this.#guarded(() => this.#measurePause(() => this.#recorder.rotate()))
-      workers.broadcast({ do: 'rotate' })
-      this.#storeWorkers()
+      this.#runCatching(() => this.#measurePause(() => this.#recorder.rotate()))
+      workers.broadcast({ type: 'rotate' })
+      this.#storeWorkerProfiles()
       this.#rotateTimer = clock.after(stepGapMs, () => {
-        this.#guarded(() => this.#measurePause(() => this.#recorder.add()))
+        this.#runCatching(() => this.#measurePause(() => this.#recorder.mergeFinishedWindows()))
         this.#rotateTimer = clock.after(stepGapMs, () => {
           if (window === interval) {
-            this.#guarded(() => this.#storeInterval())
+            this.#runCatching(() => this.#storeInterval())
             this.#interval = this.#beginInterval()
           }
           this.#scheduleRotation()
@@ -141,32 +145,35 @@ export class IntervalRecorder {
   #storeInterval(): void {
     const { clock, monitor, workers, store } = this.#deps
     const { unixMs, startedAt } = this.#interval
-    const times: ProfileTimes = { unixMs, durationMs: recordedMs(clock.now() - startedAt, this.#options.intervalMs) }
+    const times: ProfileTimes = {
+      unixMs,
+      durationMs: profileDurationMs(clock.now() - startedAt, this.#options.intervalMs),
+    }
     // A recorder that is closed immediately has nothing to store.
     if (times.durationMs === 0) return
     const load = monitor.take()
-    const verdict = overloadVerdict(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
-    this.#isOverloaded = verdict.isOverloaded
+    const decision = checkOverload(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
+    this.#isOverloaded = decision.isOverloaded
     this.#load = load
     const entry = { kind: 'cpu', thread: 'main', ...times, load } as const
-    const { skip: reason } = verdict
+    const { skipReason: reason } = decision
     if (reason !== undefined) {
       this.#recorder.drop()
-      workers.broadcast({ do: 'drop' })
+      workers.broadcast({ type: 'drop' })
       this.#enqueue(() => store.put({ ...entry, state: 'skipped', reason }, new Uint8Array()))
       return
     }
-    workers.broadcast({ do: 'take' })
+    workers.broadcast({ type: 'take' })
     this.#requestedTimes = times
     const parts = this.#recorder.take(times)
     this.#enqueue(async () => {
       await store.put({ ...entry, state: 'finished' }, await encodeParts(parts))
-      this.#merged = await mergeOldestHour(store, clock.unixMs(), this.#merged)
+      this.#lastMergedHour = await mergeOldestHour(store, clock.unixMs(), this.#lastMergedHour)
     })
   }
 
   /** Stores the workers' profiles, which were requested one window earlier. */
-  #storeWorkers(): void {
+  #storeWorkerProfiles(): void {
     const { workers, store } = this.#deps
     const times = this.#requestedTimes
     this.#requestedTimes = undefined
@@ -181,7 +188,7 @@ export class IntervalRecorder {
 
   /** Captures and stores the heap and activity profiles. */
   #storeSnapshots(unixMs: number): void {
-    const { clock, heap, store, describe } = this.#deps
+    const { clock, heap, store, describeActivity } = this.#deps
     if (this.#isOverloaded) return
     const entry = { thread: 'main', unixMs, durationMs: 0, state: 'finished' } as const
     this.#enqueue(async () => {
@@ -189,21 +196,21 @@ export class IntervalRecorder {
         const parts = this.#measurePause(() => heap.capture(clock.unixMs()))
         await store.put({ ...entry, kind: 'heap' }, await encodeParts(parts))
       }
-      const text = formatActivity({ ...readActivity(), load: this.#load, service: describe() })
+      const text = formatActivity({ ...readActivity(), load: this.#load, service: describeActivity() })
       await store.put({ ...entry, kind: 'activity' }, new TextEncoder().encode(text))
     })
   }
 
-  #measurePause<T>(stop: () => T): T {
+  #measurePause<T>(step: () => T): T {
     const { clock } = this.#deps
     const startedAt = clock.now()
-    const result = stop()
+    const result = step()
     this.#pauses.observe((clock.now() - startedAt) / 1000)
     return result
   }
 
   /** Catches errors, because an exception in a timer would crash the process. */
-  #guarded(step: () => void): void {
+  #runCatching(step: () => void): void {
     try {
       step()
     } catch (error) {
@@ -213,13 +220,13 @@ export class IntervalRecorder {
 
   /** Queues a write job. Jobs run one at a time, and a job is dropped if the queue is full. */
   #enqueue(job: () => Promise<void>): void {
-    if (this.#waitingCount >= maxWaitingCount) return
-    this.#waitingCount++
-    this.#working = this.#working
+    if (this.#queuedWriteCount >= maxQueuedWrites) return
+    this.#queuedWriteCount++
+    this.#writeQueue = this.#writeQueue
       .then(job)
       .catch(this.#deps.onFailure)
       .finally(() => {
-        this.#waitingCount--
+        this.#queuedWriteCount--
       })
   }
 }

@@ -18,16 +18,16 @@ export interface LoopMonitor {
 }
 
 /** Sampling interval. Each sample wakes the thread, which is the profiler's largest cost in an idle process. */
-const sampleMs = 100
+const resolutionMs = 100
 const nsInMs = 1e6
 
 /** Starts monitoring the calling thread's event loop. */
 export function openLoopMonitor(): LoopMonitor {
-  const histogram = monitorEventLoopDelay({ resolution: sampleMs })
+  const histogram = monitorEventLoopDelay({ resolution: resolutionMs })
   histogram.enable()
   let since = performance.eventLoopUtilization()
   // Node measures the time between samples, so a loop without any delay reports `resolutionMs`.
-  const delayMs = (ns: number) => Math.max(0, Math.round(ns / nsInMs - sampleMs))
+  const delayMs = (ns: number) => Math.max(0, Math.round(ns / nsInMs - resolutionMs))
   return {
     take() {
       const now = performance.eventLoopUtilization()

@@ -50,7 +50,7 @@ export interface ProfileQuery {
 }
 
 /** A time range whose profiles are to be merged. */
-export interface MergedQuery {
+export interface MergeQuery {
   /** Start of the range in Unix milliseconds. */
   readonly from: number
   /** Latest start time in Unix milliseconds, exclusive. */
@@ -73,13 +73,13 @@ export interface Profiles {
    * Returns the profiles that cover a time range without overlap, or the snapshots in it for `heap`. Very long ranges
    * are downsampled.
    */
-  covering(query: MergedQuery): readonly ProfileEntry[]
+  covering(query: MergeQuery): readonly ProfileEntry[]
   /**
    * Merges the profiles of a time range: `cpu` profiles are summed and `heap` snapshots averaged. Merging one hour of a
    * busy process takes about a second of CPU time and yields to the event loop throughout. Returns `undefined` if there
    * are no profiles.
    */
-  merged(query: MergedQuery): Promise<Uint8Array | undefined>
+  merged(query: MergeQuery): Promise<Uint8Array | undefined>
 }
 
 /** Records profiles as long as the process runs. */

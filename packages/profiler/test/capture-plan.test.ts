@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { intervalStart, nextBoundaries, overloadVerdict, recordedMs } from '../src/capture-plan.ts'
+import { checkOverload, intervalStart, nextBoundaries, profileDurationMs } from '../src/capture-plan.ts'
 
 const minute = 60_000
 
@@ -25,9 +25,9 @@ describe('nextBoundaries', () => {
   })
 })
 
-describe('recordedMs', () => {
+describe('profileDurationMs', () => {
   it('counts a full interval when timers were slightly late', () => {
-    expect([59_300, 61_900, 37_400, 125_000].map((passedMs) => recordedMs(passedMs, minute))).toEqual([
+    expect([59_300, 61_900, 37_400, 125_000].map((passedMs) => profileDurationMs(passedMs, minute))).toEqual([
       minute,
       minute,
       37_000,
@@ -36,16 +36,16 @@ describe('recordedMs', () => {
   })
 })
 
-describe('overloadVerdict', () => {
+describe('checkOverload', () => {
   const load = (delayP99Ms: number) => ({ delayP99Ms, delayMaxMs: 2 * delayP99Ms, utilization: 0.987 })
 
   it('keeps the first profile of an overload, drops later ones with a reason, and then resumes', () => {
-    expect(overloadVerdict(load(1000), 1000, false)).toEqual({ isOverloaded: false })
-    expect(overloadVerdict(load(1001), 1000, false)).toEqual({ isOverloaded: true })
-    expect(overloadVerdict(load(1500), 1000, true)).toEqual({
+    expect(checkOverload(load(1000), 1000, false)).toEqual({ isOverloaded: false })
+    expect(checkOverload(load(1001), 1000, false)).toEqual({ isOverloaded: true })
+    expect(checkOverload(load(1500), 1000, true)).toEqual({
       isOverloaded: true,
-      skip: 'overload: the event loop was 1500 ms late (p99), and 99 % busy; the limit is 1000 ms',
+      skipReason: 'overload: the event loop was 1500 ms late (p99), and 99 % busy; the limit is 1000 ms',
     })
-    expect(overloadVerdict(load(20), 1000, true)).toEqual({ isOverloaded: false })
+    expect(checkOverload(load(20), 1000, true)).toEqual({ isOverloaded: false })
   })
 })

@@ -23,7 +23,7 @@ async function start(options: Partial<ProfilerOptions> = {}) {
   const clock = simulatedClock({ unixMs })
   const fileSystem = createMemoryDisk({ random: seededRandom(1) })
   const profiler = await startProfiler(
-    { fileSystem, clock, random: seededRandom(1), describe: () => 'queue 7\n', onErrorChange },
+    { fileSystem, clock, random: seededRandom(1), describeActivity: () => 'queue 7\n', onErrorChange },
     { directory: '/profiles', frequencyHz: 500, ...options },
   )
   return { clock, profiler }

@@ -16,7 +16,7 @@ export interface Contender {
 }
 
 type Module = Record<string, unknown>
-const ours: Record<string, Module> = { kvrpcpb, pdpb, tikvpb }
+const stratakvModules: Record<string, Module> = { kvrpcpb, pdpb, tikvpb }
 
 function split(type: string): [module: string, message: string] {
   return type.split('.') as [string, string]
@@ -26,7 +26,7 @@ const stratakv: Contender = {
   name: 'stratakv',
   bind(type) {
     const [module, name] = split(type)
-    const definition = ours[module]![name] as MessageDefinition<unknown>
+    const definition = stratakvModules[module]![name] as MessageDefinition<unknown>
     return { decode: (bytes) => definition.decode(bytes), encode: (message) => definition.encode(message) }
   },
 }
@@ -41,7 +41,7 @@ export async function loadContenders(): Promise<Contender[]> {
   const load = (path: string): Promise<Module> => import(new URL(path, root).href)
   const tsProto: Record<string, Module> = {}
   const es: Record<string, Module> = {}
-  for (const module of Object.keys(ours)) {
+  for (const module of Object.keys(stratakvModules)) {
     tsProto[module] = await load(`ts-proto/${module}.js`)
     es[module] = await load(`protobuf-es/${module}_pb.js`)
   }

@@ -49,7 +49,7 @@ function prewrite(): PrewriteRequest {
   })
 }
 
-function regionReply(): GetRegionResponse {
+function regionResponse(): GetRegionResponse {
   const peers = [1, 4, 5].map((storeId) => ({ id: 1200 + storeId, storeId, role: 0 as const, isWitness: false }))
   return GetRegionResponse.decode(
     GetRegionResponse.encode(
@@ -96,7 +96,7 @@ export function benchInputs(): BenchInput[] {
     {
       name: 'GetRegionResponse, 3 peers',
       type: 'pdpb.GetRegionResponse',
-      bytes: GetRegionResponse.encode(regionReply()),
+      bytes: GetRegionResponse.encode(regionResponse()),
     },
     { name: 'RawGetRequest, 16 B key', type: 'kvrpcpb.RawGetRequest', bytes: RawGetRequest.encode(rawGet(1)) },
     {

@@ -36,7 +36,7 @@ const scalars = new Map<string, Scalar>([
   ['TYPE_UINT32', scalar('number', 0, 'uint32', '0')],
   ['TYPE_UINT64', scalar('bigint', 0, 'uint64', '0n')],
 ])
-const safeNumbers = new Map<string, Scalar>([
+const numberScalars = new Map<string, Scalar>([
   ['TYPE_INT64', scalar('number', 0, 'int64Number', '0')],
   ['TYPE_UINT64', scalar('number', 0, 'uint64Number', '0')],
 ])
@@ -130,7 +130,7 @@ export class MessageWriter {
     const members = [...this.#members()]
     const numbers = this.#fields.map((field) => field.number).join(', ')
     const zeros = members.map((member) => `${member.name}: ${member.zero}`).join(', ')
-    const blank = members.length === 0 ? '{}' : `{ ${zeros} }`
+    const defaults = members.length === 0 ? '{}' : `{ ${zeros} }`
     const cases = this.#fields.map((field) => this.#readCase(field)).join('')
     const enter = this.#entry.recursive ? '  reader.enter()\n' : ''
     const leave = this.#entry.recursive ? '  reader.leave()\n' : ''
@@ -147,7 +147,7 @@ ${cases}      default:
 `
     const known = cases === '' ? '' : `const ${name}Fields: readonly number[] = [${numbers}]\n\n`
     return `${known}function read${name}(reader: WireReader, end: number, into?: ${name}): ${name} {
-${enter}  const message: ${name} = into ?? ${blank}
+${enter}  const message: ${name} = into ?? ${defaults}
 ${loop}  reader.close(end)
 ${leave}  return message
 }`
@@ -281,7 +281,7 @@ ${this.#writeTag(field.number, 2, indent)}`
       return { ts, wire: 0, method: 'int32', zero: '0', present: (value) => `${value} !== 0` }
     }
     const found =
-      (field.options?.jstype === 'JS_NUMBER' ? safeNumbers.get(field.type) : undefined) ?? scalars.get(field.type)
+      (field.options?.jstype === 'JS_NUMBER' ? numberScalars.get(field.type) : undefined) ?? scalars.get(field.type)
     if (found === undefined) throw new Error(`${this.#entry.fullName}.${field.name}: no codec for ${field.type}`)
     return found
   }

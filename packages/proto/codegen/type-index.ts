@@ -62,11 +62,12 @@ export class TypeIndex {
   }
 
   /** True if `predicate` holds for a field of the message or of any nested message. */
-  someField(fullName: string, fits: (field: FieldDescriptor) => boolean, seen = new Set<string>()): boolean {
+  someField(fullName: string, predicate: (field: FieldDescriptor) => boolean, seen = new Set<string>()): boolean {
     if (seen.has(fullName)) return false
     seen.add(fullName)
     return (this.message(fullName).descriptor.field ?? []).some(
-      (field) => fits(field) || (field.type === 'TYPE_MESSAGE' && this.someField(field.typeName!, fits, seen)),
+      (field) =>
+        predicate(field) || (field.type === 'TYPE_MESSAGE' && this.someField(field.typeName!, predicate, seen)),
     )
   }
 

@@ -12,7 +12,7 @@ import { StrataError } from '@stratakv/core'
  * - `bad-utf8`: a string field is not UTF-8
  * - `too-deep`: a message is nested in itself more than {@link maxNestingDepth} levels deep
  */
-export type DecodeFault =
+export type DecodeErrorReason =
   | 'truncated'
   | 'bad-varint'
   | 'bad-tag'
@@ -23,21 +23,21 @@ export type DecodeFault =
   | 'too-deep'
 
 /** Maximum depth of a message that is nested in itself, as in other protobuf libraries. Only etcd transactions can be nested like this. */
-export const maxNesting = 100
+export const maxNestingDepth = 100
 
 /** The input is not a valid encoding of the expected message type. */
 export class ProtoDecodeError extends StrataError {
   readonly code = 'PROTO_DECODE'
   /** Full name of the top-level message, e.g. `kvrpcpb.GetRequest`. The error may be in a nested message. */
   readonly messageType: string
-  readonly fault: DecodeFault
+  readonly reason: DecodeErrorReason
   /** Byte offset at which the error was detected. */
   readonly offset: number
 
-  constructor(messageType: string, fault: DecodeFault, offset: number) {
-    super(`${messageType}: ${fault} at byte ${offset}`)
+  constructor(messageType: string, reason: DecodeErrorReason, offset: number) {
+    super(`${messageType}: ${reason} at byte ${offset}`)
     this.messageType = messageType
-    this.fault = fault
+    this.reason = reason
     this.offset = offset
   }
 }

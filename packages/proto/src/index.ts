@@ -8,8 +8,8 @@
  * const bytes = GetRequest.encode(GetRequest.create({ key, version: 5n }))
  */
 export {
-  type DecodeFault,
-  maxNesting,
+  type DecodeErrorReason,
+  maxNestingDepth,
   ProtoDecodeError,
   ProtoEncodeError,
   ProtoTooLargeError,

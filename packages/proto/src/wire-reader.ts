@@ -1,5 +1,5 @@
 import type { FieldBudget } from '@stratakv/core'
-import { type DecodeFault, maxNesting, ProtoDecodeError } from './errors.ts'
+import { type DecodeErrorReason, maxNestingDepth, ProtoDecodeError } from './errors.ts'
 import { maxCachedStringBytes, StringCache } from './string-cache.ts'
 
 /** The default of every `bytes` field. */
@@ -35,8 +35,8 @@ export class WireReader {
     this.#bytes = bytes
   }
 
-  fail(fault: DecodeFault): never {
-    throw new ProtoDecodeError(this.#messageType, fault, this.pos)
+  fail(reason: DecodeErrorReason): never {
+    throw new ProtoDecodeError(this.#messageType, reason, this.pos)
   }
 
   /** Checks that the last field of a message ends exactly where the message does. */
@@ -52,7 +52,7 @@ export class WireReader {
       this.pos++
       return first
     }
-    const tag = this.#low32()
+    const tag = this.#readVarint()
     if (this.#high !== 0) this.fail('bad-varint')
     return tag
   }
@@ -73,7 +73,7 @@ export class WireReader {
       this.pos++
       return first
     }
-    return this.#low32()
+    return this.#readVarint()
   }
 
   int32(): number {
@@ -91,7 +91,7 @@ export class WireReader {
       this.pos++
       return first !== 0
     }
-    return (this.#low32() | this.#high) !== 0
+    return (this.#readVarint() | this.#high) !== 0
   }
 
   uint64Number(): number {
@@ -100,9 +100,9 @@ export class WireReader {
       this.pos++
       return first
     }
-    const low = this.#low32()
+    const low = this.#readVarint()
     const value = this.#high * two32 + low
-    return value > Number.MAX_SAFE_INTEGER ? this.#clamped(value) : value
+    return value > Number.MAX_SAFE_INTEGER ? this.#clampOrFail(value) : value
   }
 
   int64Number(): number {
@@ -111,9 +111,9 @@ export class WireReader {
       this.pos++
       return first
     }
-    const low = this.#low32()
+    const low = this.#readVarint()
     const value = (this.#high | 0) * two32 + low
-    return Number.isSafeInteger(value) ? value : this.#clamped(value)
+    return Number.isSafeInteger(value) ? value : this.#clampOrFail(value)
   }
 
   /**
@@ -126,26 +126,26 @@ export class WireReader {
    * In messages between stores, to PD and on disk, it is a decode error, because a wrong term or epoch would be trusted
    * there.
    */
-  #clamped(value: number): number {
+  #clampOrFail(value: number): number {
     if (!commandMessages.test(this.#messageType)) this.fail('unsafe-integer')
     return value < 0 ? Number.MIN_SAFE_INTEGER : Number.MAX_SAFE_INTEGER
   }
 
   uint64(): bigint {
-    cell32[lowHalf] = this.#low32()
+    cell32[lowHalf] = this.#readVarint()
     cell32[highHalf] = this.#high
     return cell64[0]!
   }
 
   int64(): bigint {
-    cell32[lowHalf] = this.#low32()
+    cell32[lowHalf] = this.#readVarint()
     cell32[highHalf] = this.#high
     return cellSigned64[0]!
   }
 
   fixed32(): number {
     const bytes = this.#bytes
-    const pos = this.#take(4)
+    const pos = this.#advance(4)
     return (bytes[pos]! | (bytes[pos + 1]! << 8) | (bytes[pos + 2]! << 16) | (bytes[pos + 3]! << 24)) >>> 0
   }
 
@@ -156,28 +156,28 @@ export class WireReader {
   }
 
   double(): number {
-    const pos = this.#take(8)
+    const pos = this.#advance(8)
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + pos, 8).getFloat64(0, true)
   }
 
   float(): number {
-    const pos = this.#take(4)
+    const pos = this.#advance(4)
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset + pos, 4).getFloat32(0, true)
   }
 
   bytes(): Uint8Array {
-    const length = this.#length()
+    const length = this.#readLength()
     if (length === 0) return emptyBytes
-    const pos = this.#take(length)
+    const pos = this.#advance(length)
     // Not subarray: for a Buffer it returns another Buffer, whose slice() does not copy.
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + pos, length)
   }
 
   string(): string {
-    const length = this.#length()
+    const length = this.#readLength()
     if (length === 0) return ''
     const bytes = this.#bytes
-    const pos = this.#take(length)
+    const pos = this.#advance(length)
     if (length <= maxCachedStringBytes) {
       const text = shortStrings.get(bytes, pos, this.pos)
       if (text !== undefined) return text
@@ -191,7 +191,7 @@ export class WireReader {
 
   /** Reads a length. Returns the offset at which the nested message or packed list that follows ends. */
   end(): number {
-    const length = this.#length()
+    const length = this.#readLength()
     const end = this.pos + length
     if (end > this.#bytes.length) this.fail('truncated')
     return end
@@ -199,7 +199,7 @@ export class WireReader {
 
   /** Call this before reading a message that can contain itself, and `leave` after it. */
   enter(): void {
-    if (++this.#depth > maxNesting) this.fail('too-deep')
+    if (++this.#depth > maxNestingDepth) this.fail('too-deep')
   }
 
   leave(): void {
@@ -216,34 +216,34 @@ export class WireReader {
     if (known.includes(field)) this.fail('wrong-wire-type')
     switch (tag & 7) {
       case 0:
-        this.#low32()
+        this.#readVarint()
         return
       case 1:
-        this.#take(8)
+        this.#advance(8)
         return
       case 2:
-        this.#take(this.#length())
+        this.#advance(this.#readLength())
         return
       case 5:
-        this.#take(4)
+        this.#advance(4)
         return
       default:
         this.fail((tag & 7) <= 4 ? 'group' : 'bad-tag')
     }
   }
 
-  #length(): number {
+  #readLength(): number {
     const first = this.#bytes[this.pos]!
     if (first < 0x80) {
       this.pos++
       return first
     }
-    const length = this.#low32()
+    const length = this.#readVarint()
     if (this.#high !== 0) this.fail('truncated')
     return length
   }
 
-  #take(length: number): number {
+  #advance(length: number): number {
     const pos = this.pos
     if (pos + length > this.#bytes.length) this.fail('truncated')
     this.pos = pos + length
@@ -251,7 +251,7 @@ export class WireReader {
   }
 
   /** Reads a varint. Returns its low 32 bits, and leaves the high 32 bits in `#high`. */
-  #low32(): number {
+  #readVarint(): number {
     const bytes = this.#bytes
     let pos = this.pos
     let low = 0

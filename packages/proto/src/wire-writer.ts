@@ -17,22 +17,22 @@ const initialScratchBytes = 64 * 1024
  */
 const maxRetainedScratchBytes = 1024 * 1024
 /** Maximum length of a typed array that V8 allocates on its own heap, which is as cheap as allocating any object. */
-const maxEngineHeapBytes = 64
+const maxOnHeapBytes = 64
 /**
  * Maximum length of a result that is allocated from a shared slab. Allocating a separate ArrayBuffer would take six
  * times as long as encoding a small response.
  */
-const maxSlabShareBytes = 2 * 1024
+const maxSlabAllocationBytes = 2 * 1024
 /** Size of a slab, the same as Node's own Buffer pool. Retaining one small result keeps its whole slab in memory. */
 const slabBytes = 8 * 1024
 /** Every write of a primitive first reserves this much space: enough for a tag and a varint (5 + 10 bytes at most). */
 const slackBytes = 16
 /** Minimum length of a byte string that bypasses the scratch buffer and is copied directly into the result. */
-const minLongBytes = 16 * 1024
+const minDirectCopyBytes = 16 * 1024
 /**
  * Maximum length of a byte string that is copied with a loop, which is faster than TypedArray.set for short strings.
  */
-const maxShortBytes = 24
+const maxLoopCopyBytes = 24
 
 /**
  * Writes protobuf back to front: callers write the last field first, and each value before its tag. The length of a
@@ -46,8 +46,8 @@ export class WireWriter {
   /** Offset after the last byte in use. */
   #end = initialScratchBytes
   /** Completed chunks of the message, which follow the bytes in the scratch buffer. They are in reverse order. */
-  #pieces: Uint8Array[] = []
-  #pieceBytes = 0
+  #chunks: Uint8Array[] = []
+  #chunkBytes = 0
   #slab = new ArrayBuffer(slabBytes)
   #slabUsed = 0
 
@@ -55,17 +55,17 @@ export class WireWriter {
   reset(): void {
     this.#end = this.#bytes.length
     this.#pos = this.#end
-    if (this.#pieces.length === 0) return
-    this.#pieces = []
-    this.#pieceBytes = 0
+    if (this.#chunks.length === 0) return
+    this.#chunks = []
+    this.#chunkBytes = 0
   }
 
   /** Returns the bytes written since `reset`. The writer never modifies the result afterwards. */
   finish(): Uint8Array {
-    if (this.#pieces.length > 0) return this.#join()
+    if (this.#chunks.length > 0) return this.#join()
     const bytes = this.#bytes
     const length = bytes.length - this.#pos
-    if (length > maxEngineHeapBytes && length <= maxSlabShareBytes) {
+    if (length > maxOnHeapBytes && length <= maxSlabAllocationBytes) {
       const start = this.#slabUsed + length <= slabBytes ? this.#slabUsed : 0
       if (start === 0) this.#slab = new ArrayBuffer(slabBytes)
       this.#slabUsed = start + length
@@ -79,11 +79,11 @@ export class WireWriter {
 
   #join(): Uint8Array {
     const result = new Uint8Array(this.size)
-    this.#cutPiece()
+    this.#sealChunk()
     let at = 0
-    for (const piece of this.#pieces.reverse()) {
-      result.set(piece, at)
-      at += piece.length
+    for (const chunk of this.#chunks.reverse()) {
+      result.set(chunk, at)
+      at += chunk.length
     }
     if (this.#bytes.length > maxRetainedScratchBytes) this.#bytes = new Uint8Array(initialScratchBytes)
     this.reset()
@@ -92,7 +92,7 @@ export class WireWriter {
 
   /** Number of bytes written so far. Pass it to {@link length} later as the mark. */
   get size(): number {
-    return this.#pieceBytes + this.#end - this.#pos
+    return this.#chunkBytes + this.#end - this.#pos
   }
 
   /** Prepends the length of everything written since `mark`. */
@@ -197,17 +197,17 @@ export class WireWriter {
   /** Writes a byte string and its length. */
   bytes(value: Uint8Array): void {
     const length = value.length
-    if (length >= minLongBytes) {
-      this.#cutPiece()
-      this.#pieces.push(value)
-      this.#pieceBytes += length
+    if (length >= minDirectCopyBytes) {
+      this.#sealChunk()
+      this.#chunks.push(value)
+      this.#chunkBytes += length
       this.uint32(length)
       return
     }
     if (this.#pos < slackBytes + length) this.#grow(slackBytes + length)
     const pos = this.#pos - length
     const bytes = this.#bytes
-    if (length <= maxShortBytes) for (let at = 0; at < length; at++) bytes[pos + at] = value[at]!
+    if (length <= maxLoopCopyBytes) for (let at = 0; at < length; at++) bytes[pos + at] = value[at]!
     else bytes.set(value, pos)
     this.#pos = pos
     this.uint32(length)
@@ -277,20 +277,20 @@ export class WireWriter {
   }
 
   /** Moves the bytes in the scratch buffer to the chunk list. The free space before them is used for further writes. */
-  #cutPiece(): void {
+  #sealChunk(): void {
     if (this.size > maxEncodedBytes) {
       this.reset()
       throw new ProtoTooLargeError()
     }
     const length = this.#end - this.#pos
     if (length === 0) return
-    this.#pieces.push(this.#bytes.subarray(this.#pos, this.#end))
-    this.#pieceBytes += length
+    this.#chunks.push(this.#bytes.subarray(this.#pos, this.#end))
+    this.#chunkBytes += length
     this.#end = this.#pos
   }
 
   #grow(neededBytes: number): void {
-    this.#cutPiece()
+    this.#sealChunk()
     this.#bytes = new Uint8Array(Math.max(Math.min(this.#bytes.length * 2, maxRetainedScratchBytes), neededBytes))
     this.#end = this.#bytes.length
     this.#pos = this.#end

@@ -1,4 +1,10 @@
-import { type DecodeFault, maxNesting, ProtoDecodeError, ProtoEncodeError, tikvMethods } from '@stratakv/proto'
+import {
+  type DecodeErrorReason,
+  maxNestingDepth,
+  ProtoDecodeError,
+  ProtoEncodeError,
+  tikvMethods,
+} from '@stratakv/proto'
 import { Entry } from '@stratakv/proto/eraftpb'
 import { type RequestOp, TxnRequest } from '@stratakv/proto/etcdserverpb'
 import {
@@ -21,12 +27,12 @@ import { describe, expect, it } from 'vitest'
 
 const bytesOf = (...values: number[]): Uint8Array => Uint8Array.from(values)
 
-function faultOf(decode: () => unknown): DecodeFault | 'none' {
+function reasonOf(decode: () => unknown): DecodeErrorReason | 'none' {
   try {
     decode()
     return 'none'
   } catch (error) {
-    if (error instanceof ProtoDecodeError) return error.fault
+    if (error instanceof ProtoDecodeError) return error.reason
     throw error
   }
 }
@@ -99,7 +105,7 @@ describe('decoding', () => {
 
   it('merges the parts of a oneof of one case', () => {
     const parts = bytesOf(0x0a, 3, 0x0a, 1, 0x12)
-    expect(faultOf(() => BatchCommandsRequest.decode(parts))).toBe('truncated')
+    expect(reasonOf(() => BatchCommandsRequest.decode(parts))).toBe('truncated')
     const whole = BatchCommandsRequest.decode(bytesOf(0x0a, 9, 0x0a, 3, 0x12, 1, 7, 0x0a, 2, 0x18, 5))
     expect(whole.requests[0]!.cmd).toMatchObject({ case: 'get', value: { key: bytesOf(7), version: 5n } })
   })
@@ -143,14 +149,14 @@ describe('decoding', () => {
     }
   })
 
-  it('tells short strings apart that share a cache slot', () => {
+  it('distinguishes short strings that share a cache slot', () => {
     // First, middle and last byte and length agree, so both want the same slot.
     for (const value of ['axbyc', 'azbwc', 'axbyc']) {
       expect(StoreLabel.decode(StoreLabel.encode({ key: value, value })).key).toBe(value)
     }
   })
 
-  const faults: [fault: DecodeFault, what: string, bytes: number[]][] = [
+  const cases: [reason: DecodeErrorReason, what: string, bytes: number[]][] = [
     ['truncated', 'a tag without its value', [8]],
     ['truncated', 'a varint that stops half way', [8, 0x80]],
     ['truncated', 'a length past the end', [0x12, 5, 1]],
@@ -167,12 +173,12 @@ describe('decoding', () => {
     ['group', 'a group that closes', [0xfc, 0x3f]],
     ['unsafe-integer', 'an id of 2^53', [8, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x10]],
   ]
-  it.each(faults)('rejects as %s: %s', (fault, _what, bytes) => {
-    expect(faultOf(() => Region.decode(bytesOf(...bytes)))).toBe(fault)
+  it.each(cases)('rejects as %s: %s', (reason, _what, bytes) => {
+    expect(reasonOf(() => Region.decode(bytesOf(...bytes)))).toBe(reason)
   })
 
   it('rejects a packed number that overruns its list', () => {
-    expect(faultOf(() => CheckLeaderResponse.decode(bytesOf(0x0a, 1, 0x80, 1)))).toBe('truncated')
+    expect(reasonOf(() => CheckLeaderResponse.decode(bytesOf(0x0a, 1, 0x80, 1)))).toBe('truncated')
   })
 
   it('accepts an id of 2^53 - 1', () => {
@@ -189,7 +195,7 @@ describe('decoding', () => {
   })
 
   it('rejects text that is not UTF-8', () => {
-    expect(faultOf(() => StoreLabel.decode(bytesOf(0x0a, 1, 0xff)))).toBe('bad-utf8')
+    expect(reasonOf(() => StoreLabel.decode(bytesOf(0x0a, 1, 0xff)))).toBe('bad-utf8')
   })
 
   it('reports the message type and offset', () => {
@@ -201,9 +207,9 @@ describe('decoding', () => {
       const success: RequestOp[] = levels === 0 ? [] : [{ request: { case: 'requestTxn', value: nested(levels - 1) } }]
       return TxnRequest.create({ success })
     }
-    const fits = TxnRequest.encode(nested(maxNesting / 2 - 1))
-    expect(faultOf(() => TxnRequest.decode(fits))).toBe('none')
-    expect(faultOf(() => TxnRequest.decode(TxnRequest.encode(nested(maxNesting))))).toBe('too-deep')
+    const fits = TxnRequest.encode(nested(maxNestingDepth / 2 - 1))
+    expect(reasonOf(() => TxnRequest.decode(fits))).toBe('none')
+    expect(reasonOf(() => TxnRequest.decode(TxnRequest.encode(nested(maxNestingDepth))))).toBe('too-deep')
   })
 })
 

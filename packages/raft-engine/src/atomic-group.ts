@@ -11,7 +11,7 @@ const groupMarkerKey = Uint8Array.of(0x5f, 0x5f, 0x01)
 export type GroupPart = 'begin' | 'middle' | 'end'
 const groupParts: readonly GroupPart[] = ['begin', 'middle', 'end']
 
-export function groupMarker(part: GroupPart): { readonly key: Uint8Array; readonly value: Uint8Array } {
+export function encodeGroupMarker(part: GroupPart): { readonly key: Uint8Array; readonly value: Uint8Array } {
   return { key: groupMarkerKey, value: Uint8Array.of(groupParts.indexOf(part)) }
 }
 

@@ -1,5 +1,5 @@
 import { type Checksum, type File, MiB } from '@stratakv/core'
-import type { BatchFault } from './format/batch-fault.ts'
+import type { BatchDecodeError } from './format/batch-decode-error.ts'
 import { type BatchHeader, batchHeaderBytes, decodeBatchHeader } from './format/batch-header.ts'
 import type { FileHeader } from './format/file-header.ts'
 import { isPadding, paddingEnd } from './format/padding.ts'
@@ -11,7 +11,7 @@ const maxReadBytes = MiB(1)
 export interface BatchScan {
   readonly batches: readonly ScannedBatch[]
   /** Why the scan stopped before the end of the file, or undefined if it reached the end. */
-  readonly fault: ScanFault | undefined
+  readonly error: ScanError | undefined
   readonly fileBytes: number
 }
 
@@ -25,7 +25,7 @@ export interface ScannedBatch {
   readonly isBlockCorrupt: boolean
 }
 
-export interface ScanFault {
+export interface ScanError {
   /** End offset of the last valid batch. */
   readonly offset: number
   readonly detail: string
@@ -43,41 +43,42 @@ export interface ScanOptions {
  */
 export async function scanBatches(file: File, header: FileHeader, options: ScanOptions): Promise<BatchScan> {
   const fileBytes = await file.sizeBytes()
-  const window = new FileWindow(file, fileBytes, options.minReadBytes)
+  const readAhead = new ReadAheadBuffer(file, fileBytes, options.minReadBytes)
   const footers = new FooterBuffer()
   const batches: ScannedBatch[] = []
   let offset = header.lengthBytes
-  let fault: ScanFault | undefined
+  let error: ScanError | undefined
   while (offset < fileBytes) {
-    const start = startAt(window, offset) ?? (await alignedStart(window, offset, header.alignmentBytes, fileBytes))
+    const start =
+      peekBatchStart(readAhead, offset) ?? (await readBatchStart(readAhead, offset, header.alignmentBytes, fileBytes))
     if ('detail' in start) {
-      fault = { offset, detail: start.detail }
+      error = { offset, detail: start.detail }
       break
     }
     const { batch, at } = start
     if (at + batch.totalBytes > fileBytes) {
-      fault = { offset, detail: `truncated batch: expected ${batch.totalBytes} bytes, found ${fileBytes - at}` }
+      error = { offset, detail: `truncated batch: expected ${batch.totalBytes} bytes, found ${fileBytes - at}` }
       break
     }
     let isBlockCorrupt = false
     const blockBytes = batch.footerOffset - batchHeaderBytes
     if (options.blockChecksum !== undefined && blockBytes > 0) {
       const blockStart = at + batchHeaderBytes
-      const block = window.peek(blockStart, blockBytes) ?? (await window.load(blockStart, blockBytes))
+      const block = readAhead.peek(blockStart, blockBytes) ?? (await readAhead.load(blockStart, blockBytes))
       isBlockCorrupt = !isBlockValid(block, options.blockChecksum)
     }
     const footerBytes = batch.totalBytes - batch.footerOffset
     const footerAt = at + batch.footerOffset
     // Await only if the bytes have to be read. A file can have a million batches, and a microtask for each would take a tenth of a second.
-    const footer = window.peek(footerAt, footerBytes) ?? (await window.load(footerAt, footerBytes))
+    const footer = readAhead.peek(footerAt, footerBytes) ?? (await readAhead.load(footerAt, footerBytes))
     if (footer.length < footerBytes) {
-      fault = { offset, detail: 'file was truncated during the scan' }
+      error = { offset, detail: 'file was truncated during the scan' }
       break
     }
     batches.push({ offset: at, header: batch, footer: footers.add(footer), isBlockCorrupt })
     offset = at + batch.totalBytes
   }
-  return { batches, fault, fileBytes }
+  return { batches, error, fileBytes }
 }
 
 /** Verifies the block's checksum, which follows the stored bytes in little-endian order. */
@@ -94,36 +95,40 @@ interface BatchStart {
 }
 
 /** Decodes the batch header at `offset` without I/O. Returns undefined if it is not buffered or is invalid. */
-function startAt(window: FileWindow, offset: number): BatchStart | undefined {
-  const bytes = window.peek(offset, batchHeaderBytes)
+function peekBatchStart(readAhead: ReadAheadBuffer, offset: number): BatchStart | undefined {
+  const bytes = readAhead.peek(offset, batchHeaderBytes)
   if (bytes === undefined) return undefined
   const header = decodeBatchHeader(bytes, 0)
-  return 'fault' in header ? undefined : { at: offset, batch: header }
+  return 'errorKind' in header ? undefined : { at: offset, batch: header }
 }
 
 /** Reads the batch header at `offset`, skipping any alignment padding that begins there. */
-async function alignedStart(
-  window: FileWindow,
+async function readBatchStart(
+  readAhead: ReadAheadBuffer,
   offset: number,
   alignmentBytes: number,
   fileBytes: number,
 ): Promise<BatchStart | { readonly detail: string }> {
-  const first = await headerAt(window, offset, fileBytes)
-  if (!('fault' in first)) return { at: offset, batch: first }
+  const first = await readBatchHeader(readAhead, offset, fileBytes)
+  if (!('errorKind' in first)) return { at: offset, batch: first }
   const at = paddingEnd(offset, alignmentBytes)
   if (at === undefined || at >= fileBytes) return { detail: first.detail }
-  if (!isPadding(await window.load(offset, at - offset))) return { detail: first.detail }
-  const second = await headerAt(window, at, fileBytes)
-  return 'fault' in second ? { detail: second.detail } : { at, batch: second }
+  if (!isPadding(await readAhead.load(offset, at - offset))) return { detail: first.detail }
+  const second = await readBatchHeader(readAhead, at, fileBytes)
+  return 'errorKind' in second ? { detail: second.detail } : { at, batch: second }
 }
 
-async function headerAt(window: FileWindow, offset: number, fileBytes: number): Promise<BatchHeader | BatchFault> {
-  const bytes = await window.load(offset, Math.min(batchHeaderBytes, fileBytes - offset))
+async function readBatchHeader(
+  readAhead: ReadAheadBuffer,
+  offset: number,
+  fileBytes: number,
+): Promise<BatchHeader | BatchDecodeError> {
+  const bytes = await readAhead.load(offset, Math.min(batchHeaderBytes, fileBytes - offset))
   return decodeBatchHeader(bytes, 0)
 }
 
 /** A read-ahead buffer. The read size doubles while reads are sequential. */
-class FileWindow {
+class ReadAheadBuffer {
   readonly #file: File
   readonly #fileBytes: number
   readonly #minReadBytes: number
@@ -149,8 +154,8 @@ class FileWindow {
    * until the next `load`.
    */
   async load(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    const present = this.peek(offset, lengthBytes)
-    if (present !== undefined) return present
+    const buffered = this.peek(offset, lengthBytes)
+    if (buffered !== undefined) return buffered
     const at = offset - this.#offset
     const isSequential = at >= 0 && at <= this.#bytes.length
     this.#readBytes = isSequential ? Math.min(maxReadBytes, this.#readBytes * 2) : this.#minReadBytes
@@ -173,9 +178,9 @@ class FooterBuffer {
       this.#bytes = new Uint8Array(Math.max(MiB(1), footer.length))
       this.#used = 0
     }
-    const kept = this.#bytes.subarray(this.#used, this.#used + footer.length)
-    kept.set(footer)
+    const copy = this.#bytes.subarray(this.#used, this.#used + footer.length)
+    copy.set(footer)
     this.#used += footer.length
-    return kept
+    return copy
   }
 }

@@ -104,14 +104,14 @@ export async function copyRaftLogs(
   if (await isUnfinishedCopy(source)) throw new RaftLogUnfinishedCopyError()
   await clearTarget(target)
   const regions = listRegions(source)
-  const copy = new CopyRun(target, regions, options)
+  const copy = new CopyWriter(target, regions, options)
   await target.write([{ type: 'put', regionId: copyRegionId, key: copyKey, value: copyInProgress }], { sync: true })
   for (const region of regions) {
     await copyRegion(source, region, copy)
     copy.regionDone()
   }
   await copy.flush()
-  await copy.settled()
+  await copy.waitForLastWrite()
   checkUnchanged(source, regions)
   await target.sync()
   await target.write([{ type: 'clean', regionId: copyRegionId }], { sync: true })
@@ -146,11 +146,11 @@ async function clearTarget(target: RaftLogEngine): Promise<void> {
   }
 }
 
-async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: CopyRun): Promise<void> {
+async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: CopyWriter): Promise<void> {
   const { regionId, firstIndex, endIndex } = region
   for (let at = firstIndex; at < endIndex; ) {
     const to = Math.min(at + maxReadCount, endIndex)
-    const entries = await read(region, () => source.entries(regionId, at, to, { maxBytes: copy.remainingBytes }))
+    const entries = await readSource(region, () => source.entries(regionId, at, to, { maxBytes: copy.remainingBytes }))
     await copy.add({ type: 'append', regionId, firstIndex: at, entries }, totalByteLength(entries))
     at += entries.length
   }
@@ -160,7 +160,7 @@ async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: Cop
 }
 
 /** Runs a read. If an entry that existed at the start of the copy is missing, the source has been modified. */
-async function read<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): Promise<T> {
+async function readSource<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): Promise<T> {
   try {
     return await run()
   } catch (error) {
@@ -188,7 +188,7 @@ function totalByteLength(entries: readonly Uint8Array[]): number {
 }
 
 /** Collects changes into batches, filling one batch while the previous one is being written. */
-class CopyRun {
+class CopyWriter {
   readonly #target: RaftLogEngine
   readonly #options: RaftLogCopyOptions
   readonly #bytesPerBatch: number
@@ -251,7 +251,7 @@ class CopyRun {
   }
 
   /** Waits for the last write. @throws the error of that write */
-  async settled(): Promise<void> {
+  async waitForLastWrite(): Promise<void> {
     await this.#writing
   }
 }

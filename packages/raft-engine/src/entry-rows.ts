@@ -123,8 +123,8 @@ export class EntryRows {
   }
 
   /** `minCapacity` must be a power of two. */
-  #resize(wanted: number): void {
-    const capacity = Math.max(minRowCount, wanted)
+  #resize(minCapacity: number): void {
+    const capacity = Math.max(minRowCount, minCapacity)
     if (capacity === this.#capacity) return
     const words = new Uint32Array(capacity * wordsPerRow)
     const headWords = this.#head * wordsPerRow

@@ -20,7 +20,7 @@ export {
   encodeFileHeader,
   type FileHeader,
   type FormatVersion,
-  type HeaderFault,
+  type HeaderDecodeError,
   maxFileHeaderBytes,
 } from './format/file-header.ts'
 export { type LogFileName, type LogQueue, logFileName, parseFileName, reservedFileName } from './format/file-name.ts'

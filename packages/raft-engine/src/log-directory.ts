@@ -3,7 +3,7 @@ import { type LogQueue, parseFileName } from './format/file-name.ts'
 import type { RecoveryMode, SanitizedOptions } from './options.ts'
 
 /** A log file found in a directory listing. */
-export interface NamedFile {
+export interface LogFileInfo {
   readonly seq: number
   readonly directory: string
   readonly path: string
@@ -12,16 +12,16 @@ export interface NamedFile {
 /** The log files in the log's directories. */
 export interface LogDirectoryContents {
   /** Sorted oldest first, with consecutive sequence numbers. */
-  readonly append: readonly NamedFile[]
-  readonly rewrite: readonly NamedFile[]
-  readonly reserved: readonly NamedFile[]
+  readonly append: readonly LogFileInfo[]
+  readonly rewrite: readonly LogFileInfo[]
+  readonly reserved: readonly LogFileInfo[]
 }
 
 /** Creates missing directories durably, and locks all directories against other engines. */
 export async function lockDirectories(fileSystem: FileSystem, options: SanitizedOptions): Promise<FileLock[]> {
   const locks: FileLock[] = []
   try {
-    for (const directory of directoriesOf(options)) {
+    for (const directory of logDirectories(options)) {
       if ((await fileSystem.stat(directory)) === undefined) {
         await fileSystem.createDirectory(directory)
         await fileSystem.syncDirectory(parentDirectory(directory))
@@ -37,8 +37,8 @@ export async function lockDirectories(fileSystem: FileSystem, options: Sanitized
 
 /** @throws RaftLogCorruptionError if a file is missing or duplicated */
 export async function listLogFiles(fileSystem: FileSystem, options: SanitizedOptions): Promise<LogDirectoryContents> {
-  const found: Record<LogQueue | 'reserved', NamedFile[]> = { append: [], rewrite: [], reserved: [] }
-  for (const directory of directoriesOf(options)) {
+  const found: Record<LogQueue | 'reserved', LogFileInfo[]> = { append: [], rewrite: [], reserved: [] }
+  for (const directory of logDirectories(options)) {
     for (const { name, kind } of await fileSystem.list(directory)) {
       const parsed = kind === 'file' ? parseFileName(name) : undefined
       if (parsed !== undefined) found[parsed.kind].push({ seq: parsed.seq, directory, path: `${directory}/${name}` })
@@ -52,7 +52,7 @@ export async function listLogFiles(fileSystem: FileSystem, options: SanitizedOpt
   }
 }
 
-function directoriesOf({ directory, spillDirectory }: SanitizedOptions): string[] {
+function logDirectories({ directory, spillDirectory }: SanitizedOptions): string[] {
   return spillDirectory === undefined ? [directory] : [directory, spillDirectory]
 }
 
@@ -61,7 +61,7 @@ function directoriesOf({ directory, spillDirectory }: SanitizedOptions): string[
  * before the next, so a crash cannot cause a gap: a needed file was deleted by hand, or an old one was restored. (The
  * Rust engine silently ignores the files before a gap. We do so only in `tolerate-any-corruption` mode.)
  */
-function filesAfterLastGap(files: readonly NamedFile[], mode: RecoveryMode): readonly NamedFile[] {
+function filesAfterLastGap(files: readonly LogFileInfo[], mode: RecoveryMode): readonly LogFileInfo[] {
   let start = files.length
   while (start > 0 && (start === files.length || files[start - 1]!.seq === files[start]!.seq - 1)) start--
   if (start === 0) return files

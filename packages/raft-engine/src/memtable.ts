@@ -211,7 +211,7 @@ export class MemTable {
    * @param from the old location of each entry of the run
    * @returns the number of entries moved
    */
-  rewriteEntries(block: BlockLocation, run: EntryRun, from: readonly CopiedFrom[]): number {
+  rewriteEntries(block: BlockLocation, run: EntryRun, from: readonly SourceLocation[]): number {
     let begin = run.begin
     let movedCount = 0
     for (let at = 0; at < run.count; at++) {
@@ -300,7 +300,7 @@ class KeySet {
 }
 
 /** The old location of a rewritten entry. */
-export interface CopiedFrom {
+export interface SourceLocation {
   readonly slot: number
   readonly blockOffset: number
 }

@@ -52,7 +52,7 @@ export class MemTables {
   }
 
   /** Creates the region if it does not exist. */
-  region(regionId: RegionId): MemTable {
+  getOrCreate(regionId: RegionId): MemTable {
     let region = this.#regions.get(regionId)
     if (region === undefined) {
       region = new MemTable(regionId, this.#counts)
@@ -101,7 +101,7 @@ export class MemTables {
 
   /** Copies key and value. */
   put(regionId: RegionId, key: Uint8Array, value: Uint8Array, slot: number): void {
-    const region = this.region(regionId)
+    const region = this.getOrCreate(regionId)
     region.putCopy(key, value, slot)
     region.pendingDeletes.delete(key)
   }
@@ -115,7 +115,7 @@ export class MemTables {
 
   /** Replays entries of a rewrite file. */
   replayRewritten(regionId: RegionId, block: BlockLocation, run: EntryRun): void {
-    const region = this.region(regionId)
+    const region = this.getOrCreate(regionId)
     const range = this.range(regionId)
     // The new entries are not contiguous with the existing ones, which means that the existing ones were compacted by
     // an engine that writes no tombstones.
@@ -128,7 +128,7 @@ export class MemTables {
   }
 
   replayRewrittenValue(regionId: RegionId, key: Uint8Array, value: Uint8Array, slot: number): void {
-    const region = this.region(regionId)
+    const region = this.getOrCreate(regionId)
     region.putCopy(key, value, slot)
     region.mayHaveRewrites = true
   }
@@ -153,7 +153,7 @@ export class MemTables {
    * purged; they then replace all entries. Returns the gap if entries are missing, which indicates corruption.
    */
   replayAppended(regionId: RegionId, block: BlockLocation, run: EntryRun): ReplayGap | undefined {
-    const region = this.region(regionId)
+    const region = this.getOrCreate(regionId)
     const range = this.range(regionId)
     if (range !== undefined && run.firstIndex > range.nextIndex) {
       return { regionId, firstIndex: run.firstIndex, expectedIndex: range.nextIndex }
@@ -180,7 +180,7 @@ export class MemTables {
    * older. `newer` must not be used afterwards.
    */
   mergeNewer(newer: MemTables): void {
-    for (const region of newer.all()) this.region(region.id).mergeNewer(region)
+    for (const region of newer.all()) this.getOrCreate(region.id).mergeNewer(region)
   }
 
   /**

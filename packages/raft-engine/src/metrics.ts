@@ -71,71 +71,71 @@ export class RaftEngineMetrics {
     this.#memory = telemetry.gauge({ name: 'raft_engine_memory_usage', help: 'Memory used by the memtables in bytes' })
   }
 
-  writeDone(durationMs: number, writtenBytes: number): void {
+  observeWrite(durationMs: number, writtenBytes: number): void {
     this.#write.observe(durationMs / 1000)
     this.#writeSize.observe(writtenBytes)
   }
 
-  groupStarted(waitedMs: number): void {
+  observeWriteWait(waitedMs: number): void {
     this.#preprocess.observe(waitedMs / 1000)
   }
 
-  groupWritten(durationMs: number): void {
+  observeGroupWrite(durationMs: number): void {
     this.#leader.observe(durationMs / 1000)
   }
 
-  groupApplied(durationMs: number): void {
+  observeGroupApply(durationMs: number): void {
     this.#apply.observe(durationMs / 1000)
   }
 
-  compressed(ratio: number): void {
+  observeCompressionRatio(ratio: number): void {
     this.#compressionRatio.observe(ratio)
   }
 
-  allocated(durationMs: number): void {
+  observeAllocate(durationMs: number): void {
     this.#allocate.observe(durationMs / 1000)
   }
 
-  synced(durationMs: number): void {
+  observeSync(durationMs: number): void {
     this.#sync.observe(durationMs / 1000)
   }
 
-  rotated(durationMs: number): void {
+  observeRotate(durationMs: number): void {
     this.#rotate.observe(durationMs / 1000)
   }
 
-  entriesRead(durationMs: number, entryCount: number): void {
+  observeEntriesRead(durationMs: number, entryCount: number): void {
     this.#readEntry.observe(durationMs / 1000)
     this.#readEntryCount.observe(entryCount)
   }
 
-  valueRead(durationMs: number): void {
+  observeValueRead(durationMs: number): void {
     this.#readMessage.observe(durationMs / 1000)
   }
 
-  purged(durationMs: number): void {
+  observePurge(durationMs: number): void {
     this.#purge.observe(durationMs / 1000)
   }
 
   /** Records bytes rewritten from `queue`. */
-  rewritten(queue: LogQueue, durationMs: number, writtenBytes: number): void {
+  observeRewrite(queue: LogQueue, durationMs: number, writtenBytes: number): void {
     ;(queue === 'append' ? this.#rewriteAppend : this.#rewriteRewrite).observe(durationMs / 1000)
     this.#backgroundBytes.add(writtenBytes, queue)
   }
 
-  fileCount(queue: LogQueue, count: number): void {
+  setFileCount(queue: LogQueue, count: number): void {
     this.#fileCount.set(count, queue)
   }
 
-  recycledCount(count: number): void {
+  setRecycledCount(count: number): void {
     this.#recycledCount.set(count, 'append')
   }
 
-  entryCount(queue: LogQueue, count: number): void {
+  setEntryCount(queue: LogQueue, count: number): void {
     this.#entryCount.set(count, queue)
   }
 
-  memoryUsage(bytes: number): void {
+  setMemoryUsage(bytes: number): void {
     this.#memory.set(bytes)
   }
 }

@@ -91,7 +91,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
   const check = (ok: boolean, key: string, value: unknown, expected: string): void => {
     if (!ok) throw new RaftEngineOptionError(key, value, expected)
   }
-  const size = (
+  const checkSize = (
     key: string,
     value: number,
     min: number,
@@ -113,14 +113,14 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
   )
   const formatVersion = options.formatVersion ?? 2
   check(formatVersion === 1 || formatVersion === 2, 'format-version', formatVersion, '1 or 2')
-  const targetFileSize = size(
+  const targetFileSize = checkSize(
     'target-file-size',
     options.targetFileSize ?? MiB(128),
     1,
     '1 B to 2 GiB',
     maxTargetFileSize,
   )
-  const purgeThreshold = size(
+  const purgeThreshold = checkSize(
     'purge-threshold',
     options.purgeThreshold ?? GiB(10),
     targetFileSize,
@@ -145,27 +145,27 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
   return {
     directory,
     ...(spillDirectory !== undefined && { spillDirectory }),
-    ...(memoryLimit !== undefined && { memoryLimit: size('memory-limit', memoryLimit, 0, 'a number of bytes') }),
+    ...(memoryLimit !== undefined && { memoryLimit: checkSize('memory-limit', memoryLimit, 0, 'a number of bytes') }),
     recoveryMode,
-    recoveryReadBlockSize: size(
+    recoveryReadBlockSize: checkSize(
       'recovery-read-block-size',
       options.recoveryReadBlockSize ?? KiB(16),
       512,
       'at least 512 B',
     ),
-    recoveryThreads: size('recovery-threads', options.recoveryThreads ?? 4, 1, 'at least 1'),
-    batchCompressionThreshold: size(
+    recoveryThreads: checkSize('recovery-threads', options.recoveryThreads ?? 4, 1, 'at least 1'),
+    batchCompressionThreshold: checkSize(
       'batch-compression-threshold',
       options.batchCompressionThreshold ?? KiB(8),
       0,
       'a number of bytes, or 0 to disable compression',
     ),
-    compressionLevel: size('compression-level', options.compressionLevel ?? 1, 1, '1 to 65537', 65537),
-    bytesPerSync: size('bytes-per-sync', options.bytesPerSync ?? MiB(4), 0, 'a number of bytes, 0 for never'),
+    compressionLevel: checkSize('compression-level', options.compressionLevel ?? 1, 1, '1 to 65537', 65537),
+    bytesPerSync: checkSize('bytes-per-sync', options.bytesPerSync ?? MiB(4), 0, 'a number of bytes, 0 for never'),
     formatVersion,
     targetFileSize,
     purgeThreshold,
-    purgeRewriteThreshold: size(
+    purgeRewriteThreshold: checkSize(
       'purge-rewrite-threshold',
       options.purgeRewriteThreshold ?? Math.max(Math.floor(purgeThreshold / 10), targetFileSize),
       0,
@@ -174,8 +174,8 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
     purgeRewriteGarbageRatio: garbageRatio,
     enableLogRecycle,
     prefillForRecycle,
-    prefillLimit: size('prefill-limit', options.prefillLimit ?? purgeThreshold, 0, 'a number of bytes'),
-    readCacheSize: size('read-cache-size', options.readCacheSize ?? MiB(8), 0, 'a number of bytes'),
+    prefillLimit: checkSize('prefill-limit', options.prefillLimit ?? purgeThreshold, 0, 'a number of bytes'),
+    readCacheSize: checkSize('read-cache-size', options.readCacheSize ?? MiB(8), 0, 'a number of bytes'),
   }
 }
 

@@ -39,7 +39,7 @@ export class PendingLogRanges {
         assert(isNonNegativeInteger(change.regionId), 'region id must be a non-negative safe integer')
         switch (change.type) {
           case 'append': {
-            if (change.entries.length > 0) set(change.regionId, appended(this.range(change.regionId), change))
+            if (change.entries.length > 0) set(change.regionId, rangeAfterAppend(this.range(change.regionId), change))
             break
           }
           case 'compact': {
@@ -75,7 +75,7 @@ function isNonNegativeInteger(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0
 }
 
-function appended(
+function rangeAfterAppend(
   range: LogRange | undefined,
   { regionId, firstIndex, entries }: Extract<RaftLogChange, { type: 'append' }>,
 ): LogRange {

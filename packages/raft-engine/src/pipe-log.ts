@@ -55,7 +55,7 @@ export class PipeLog {
   /** Creates the first file if there is none. */
   async start(): Promise<void> {
     if (this.#files.length === 0) await this.#open(1)
-    this.#deps.metrics.fileCount(this.queue, this.#files.length)
+    this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
 
   get active(): LogFile {
@@ -100,20 +100,20 @@ export class PipeLog {
     const started = this.#deps.clock.now()
     // Combine write and sync only if nothing else is unsynced. Then a failure affects only these bytes, which can be
     // rolled back.
-    const isOneCall = wantsSync && this.#unsyncedBytes === 0
+    const isSyncedWrite = wantsSync && this.#unsyncedBytes === 0
     try {
       await this.#allocate(file, offset + bytes.length)
-      await file.handle.writeAt([bytes], offset, ...(isOneCall ? (['data'] as const) : []))
+      await file.handle.writeAt([bytes], offset, ...(isSyncedWrite ? (['data'] as const) : []))
     } catch (error) {
       await this.#rollback(file, offset, error)
       throw error
     }
     file.endOffset = offset + bytes.length
     this.#allocatedBytes = Math.max(this.#allocatedBytes, file.endOffset)
-    if (!isOneCall) this.#unsyncedBytes += bytes.length
-    if (isOneCall) this.#deps.metrics.synced(this.#deps.clock.now() - started)
+    if (!isSyncedWrite) this.#unsyncedBytes += bytes.length
+    if (isSyncedWrite) this.#deps.metrics.observeSync(this.#deps.clock.now() - started)
     this.#notify((listener) => listener.onAppended?.(this.queue, file.seq, bytes.length))
-    if (wantsSync && !isOneCall) await this.sync()
+    if (wantsSync && !isSyncedWrite) await this.sync()
   }
 
   /** Makes everything that was written durable. If the sync fails, the engine is poisoned; see RaftLogPoisonedError. */
@@ -126,7 +126,7 @@ export class PipeLog {
       throw this.#deps.poison.set(error)
     }
     this.#unsyncedBytes = 0
-    this.#deps.metrics.synced(this.#deps.clock.now() - started)
+    this.#deps.metrics.observeSync(this.#deps.clock.now() - started)
   }
 
   /** Closes the active file and starts the next one. If the new file cannot be created, the old one stays active. */
@@ -142,8 +142,8 @@ export class PipeLog {
       throw this.#deps.poison.set(error)
     }
     await this.#open(old.seq + 1)
-    this.#deps.metrics.rotated(this.#deps.clock.now() - started)
-    this.#deps.metrics.fileCount(this.queue, this.#files.length)
+    this.#deps.metrics.observeRotate(this.#deps.clock.now() - started)
+    this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
 
   /** Sequence of the first file with live data, or of the active file. */
@@ -173,7 +173,7 @@ export class PipeLog {
       this.#retired.shift()
       for (const listener of this.#deps.listeners) listener.onPurged?.(this.queue, file.seq)
     }
-    this.#deps.metrics.fileCount(this.queue, this.#files.length)
+    this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
 
   /** Truncates the active file to its last batch, syncs it and closes all files. */
@@ -196,7 +196,7 @@ export class PipeLog {
     // Preallocation only makes syncs faster. The write may still fit, and reports its own error if it does not.
     await file.handle.allocate(this.#allocatedBytes, end - this.#allocatedBytes).catch(() => {})
     this.#allocatedBytes = end
-    this.#deps.metrics.allocated(this.#deps.clock.now() - started)
+    this.#deps.metrics.observeAllocate(this.#deps.clock.now() - started)
   }
 
   /** Removes the bytes that a failed write may have left in the file. */
@@ -215,7 +215,7 @@ export class PipeLog {
   async #open(seq: number): Promise<void> {
     const recycled = this.queue === 'append' ? this.#deps.recycled : undefined
     if (recycled === undefined) await this.#openNew(seq, undefined)
-    else await recycled.whileRenaming(() => this.#openNew(seq, recycled))
+    else await recycled.withRenameLock(() => this.#openNew(seq, recycled))
   }
 
   async #openNew(seq: number, recycled: RecycledFiles | undefined): Promise<void> {

@@ -4,7 +4,7 @@ import type { RegionId } from '@stratakv/core'
  * Number of entries in old files at which a region is asked to compact its log instead of being rewritten, because
  * rewriting would be expensive.
  */
-export const heavyEntryCount = 32
+export const rewriteMaxEntriesPerRegion = 32
 /** How many times a region is reported for compaction before its entries are rewritten anyway. */
 const maxReportCount = 9
 
@@ -59,12 +59,12 @@ export function planPurge(
     const { regionId, firstSeq, rewriteCount } = candidate
     if (firstSeq === undefined || firstSeq > rewriteSeq) continue
     const isOld = firstSeq < compactSeq || rewriteCount > 0
-    if (isOld && candidate.hasEntriesUpTo(heavyEntryCount, rewriteSeq)) {
+    if (isOld && candidate.hasEntriesUpTo(rewriteMaxEntriesPerRegion, rewriteSeq)) {
       report.push(regionId)
       const count = (reportCounts.get(regionId) ?? 0) + 1
       if (count > maxReportCount) rewrite.push(regionId)
       else counts.set(regionId, count)
-    } else if (!candidate.hasEntriesUpTo(heavyEntryCount + rewriteCount, rewriteSeq)) rewrite.push(regionId)
+    } else if (!candidate.hasEntriesUpTo(rewriteMaxEntriesPerRegion + rewriteCount, rewriteSeq)) rewrite.push(regionId)
   }
   return { rewrite, report, reportCounts: counts }
 }

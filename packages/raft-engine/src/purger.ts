@@ -7,7 +7,7 @@ import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
 import type { PipeLog } from './pipe-log.ts'
 import type { Poison } from './poison.ts'
-import { heavyEntryCount, type PurgeCandidate, planPurge, purgeWatermarks } from './purge-plan.ts'
+import { type PurgeCandidate, planPurge, purgeWatermarks, rewriteMaxEntriesPerRegion } from './purge-plan.ts'
 import type { Rewriter } from './rewriter.ts'
 
 export interface PurgerDeps {
@@ -45,7 +45,7 @@ export class Purger {
     return this.#running
   }
 
-  async idle(): Promise<void> {
+  async waitForIdle(): Promise<void> {
     // The caller of `purge` gets the error.
     await this.#running?.catch(() => {})
   }
@@ -55,18 +55,18 @@ export class Purger {
     poison.check()
     const started = clock.now()
     const regionsToCompact = new Set<RegionId>()
-    if (this.#isRewriteQueueDue()) await this.#purgeRewriteQueue(regionsToCompact)
-    if (this.#isAppendQueueDue()) await this.#purgeAppendQueue(regionsToCompact)
+    if (this.#needsRewriteQueuePurge()) await this.#purgeRewriteQueue(regionsToCompact)
+    if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact)
     this.#reportLongLogs(regionsToCompact)
-    metrics.purged(clock.now() - started)
-    metrics.entryCount('append', this.#deps.counts.live('append'))
-    metrics.entryCount('rewrite', this.#deps.counts.live('rewrite'))
-    metrics.memoryUsage(this.#deps.regions.memoryBytes)
+    metrics.observePurge(clock.now() - started)
+    metrics.setEntryCount('append', this.#deps.counts.live('append'))
+    metrics.setEntryCount('rewrite', this.#deps.counts.live('rewrite'))
+    metrics.setMemoryUsage(this.#deps.regions.memoryBytes)
     // Regions that were cleaned in the meantime cannot be compacted.
     return [...regionsToCompact].filter((regionId) => this.#deps.regions.get(regionId) !== undefined)
   }
 
-  #isRewriteQueueDue(): boolean {
+  #needsRewriteQueuePurge(): boolean {
     const { rewrite, counts } = this.#deps
     return (
       rewrite.fileCount > 1 &&
@@ -75,7 +75,7 @@ export class Purger {
     )
   }
 
-  #isAppendQueueDue(): boolean {
+  #needsAppendQueuePurge(): boolean {
     const { append } = this.#deps
     return append.fileCount > 1 && append.sizeBytes > this.#options.purgeThreshold
   }
@@ -86,7 +86,8 @@ export class Purger {
     await rewrite.rotate()
     const lastOldSeq = rewrite.active.seq - 1
     const rewritten = [...regions.all()].filter(({ mayHaveRewrites }) => mayHaveRewrites)
-    for (const { id, rewriteCount } of rewritten) if (rewriteCount > heavyEntryCount) regionsToCompact.add(id)
+    for (const { id, rewriteCount } of rewritten)
+      if (rewriteCount > rewriteMaxEntriesPerRegion) regionsToCompact.add(id)
     await rewriter.rewriteRewriteQueue(skipCleaned(rewritten, regions), lastOldSeq)
     await rewriter.sync()
     await this.#purgeTo(rewrite, lastOldSeq + 1)
@@ -169,7 +170,7 @@ export class Purger {
     let excessBytes = this.#deps.regions.memoryBytes - memoryLimit
     if (excessBytes <= 0) return
     const longest = [...this.#deps.regions.all()]
-      .filter(({ rows }) => rows.count > heavyEntryCount)
+      .filter(({ rows }) => rows.count > rewriteMaxEntriesPerRegion)
       .sort((left, right) => right.rows.count - left.rows.count)
     for (const region of longest) {
       if (excessBytes <= 0) break

@@ -42,7 +42,7 @@ import { Poison } from './poison.ts'
 import { Purger } from './purger.ts'
 import { recoverQueue } from './recovery.ts'
 import { RecycledFiles, removeDurably } from './recycled-files.ts'
-import { Replay } from './replay.ts'
+import { LogReplayer } from './replay.ts'
 import { Rewriter } from './rewriter.ts'
 import { WriteQueue } from './write-queue.ts'
 
@@ -107,7 +107,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   const pipes: PipeLog[] = []
   try {
     const contents = await listLogFiles(fileSystem, sanitized)
-    const replay = new Replay(regions, new MemTables(counts), new BatchReader(checksum))
+    const replay = new LogReplayer(regions, new MemTables(counts), new BatchReader(checksum))
     const recovery = { fileSystem, checksum, files, replay }
     const recycled = sanitized.enableLogRecycle ? new RecycledFiles(fileSystem, sanitized, metrics) : undefined
     const pipeDeps: PipeLogDeps = { fileSystem, clock, files, metrics, listeners, poison, recycled }
@@ -160,7 +160,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       { clock, files, counts, regions, append, rewrite, rewriter, metrics, poison, syncAppended },
       sanitized,
     )
-    return new OpenRaftEngine({
+    return new RaftEngineImpl({
       clock,
       files,
       counts,
@@ -203,7 +203,7 @@ interface Components {
   readonly locks: readonly FileLock[]
 }
 
-class OpenRaftEngine implements RaftEngine {
+class RaftEngineImpl implements RaftEngine {
   readonly supports = { durable: true }
   readonly #components: Components
   #closing: Promise<void> | undefined
@@ -236,7 +236,7 @@ class OpenRaftEngine implements RaftEngine {
     const { clock, metrics, regions } = this.#components
     const started = clock.now()
     const value = regions.get(regionId)?.get(key)?.value
-    metrics.valueRead(clock.now() - started)
+    metrics.observeValueRead(clock.now() - started)
     return value
   }
 
@@ -282,11 +282,11 @@ class OpenRaftEngine implements RaftEngine {
     const started = clock.now()
     const read = this.#components.entries.read(region, region.rowOf(from), to - from, maxBytes)
     if (!(read instanceof Promise)) {
-      metrics.entriesRead(clock.now() - started, read.length)
+      metrics.observeEntriesRead(clock.now() - started, read.length)
       return read
     }
     return read.then((entries) => {
-      metrics.entriesRead(clock.now() - started, entries.length)
+      metrics.observeEntriesRead(clock.now() - started, entries.length)
       return entries
     })
   }
@@ -341,8 +341,8 @@ class OpenRaftEngine implements RaftEngine {
 
   async #close(): Promise<void> {
     const { writes, purger, append, rewrite, recycled, cache, poison, locks } = this.#components
-    await writes.idle()
-    await purger.idle()
+    await writes.waitForIdle()
+    await purger.waitForIdle()
     try {
       await append.close()
       await rewrite.close()

@@ -2,16 +2,16 @@ import { type Checksum, type File, type FileSystem, RaftLogCorruptionError } fro
 import { type BatchScan, scanBatches } from './batch-scan.ts'
 import { decodeFileHeader, encodeFileHeader, type FileHeader, maxFileHeaderBytes } from './format/file-header.ts'
 import type { LogQueue } from './format/file-name.ts'
-import type { NamedFile } from './log-directory.ts'
+import type { LogFileInfo } from './log-directory.ts'
 import type { FileTable, LogFile } from './log-file.ts'
 import type { SanitizedOptions } from './options.ts'
-import type { Replay } from './replay.ts'
+import type { LogReplayer } from './replay.ts'
 
 export interface RecoveryDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum
   readonly files: FileTable
-  readonly replay: Replay
+  readonly replay: LogReplayer
 }
 
 /** A file that has been read ahead and waits to be replayed. */
@@ -28,29 +28,29 @@ interface OpenedFile {
  */
 export async function recoverQueue(
   queue: LogQueue,
-  names: readonly NamedFile[],
+  fileInfos: readonly LogFileInfo[],
   deps: RecoveryDeps,
   options: SanitizedOptions,
 ): Promise<LogFile[]> {
   const recovered: LogFile[] = []
   const prefetched: Promise<OpenedFile>[] = []
-  let nextAt = 0
+  let nextIndex = 0
   const readAhead = (): void => {
-    while (nextAt < names.length && prefetched.length < options.recoveryThreads) {
-      const opened = openFile(names[nextAt]!, nextAt === names.length - 1, deps, options)
+    while (nextIndex < fileInfos.length && prefetched.length < options.recoveryThreads) {
+      const opened = openFile(fileInfos[nextIndex]!, nextIndex === fileInfos.length - 1, deps, options)
       // The error surfaces when this file is replayed. Suppress the unhandled rejection in case another file fails
       // first.
       opened.catch(() => {})
       prefetched.push(opened)
-      nextAt++
+      nextIndex++
     }
   }
   try {
-    for (const [at, name] of names.entries()) {
+    for (const [at, fileInfo] of fileInfos.entries()) {
       readAhead()
       const opened = await prefetched.shift()!
       readAhead()
-      recovered.push(await recoverFile(queue, name, opened, at === names.length - 1, deps, options))
+      recovered.push(await recoverFile(queue, fileInfo, opened, at === fileInfos.length - 1, deps, options))
     }
     return recovered
   } catch (error) {
@@ -63,7 +63,7 @@ export async function recoverQueue(
 }
 
 async function openFile(
-  { path }: NamedFile,
+  { path }: LogFileInfo,
   isLast: boolean,
   { fileSystem, checksum }: RecoveryDeps,
   options: SanitizedOptions,
@@ -74,11 +74,11 @@ async function openFile(
     const sizeBytes = await handle.sizeBytes()
     const start = new Uint8Array(Math.min(sizeBytes, maxFileHeaderBytes))
     const header = decodeFileHeader(start.subarray(0, await handle.readAt(start, 0)))
-    if ('fault' in header) {
+    if ('errorKind' in header) {
       // A crash during file creation leaves at most a header, so the file can be reinitialized. A longer file had
       // data: it is corrupt, encrypted or from a newer engine, and must not be truncated. (TiKV 6.1 rejects it too;
       // later engines truncate it.)
-      const mayBeNew = sizeBytes <= maxFileHeaderBytes && header.fault !== 'version'
+      const mayBeNew = sizeBytes <= maxFileHeaderBytes && header.errorKind !== 'version'
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
       }
@@ -107,7 +107,7 @@ async function reinitializeFile(handle: File, { formatVersion }: SanitizedOption
 
 async function recoverFile(
   queue: LogQueue,
-  { seq, directory, path }: NamedFile,
+  { seq, directory, path }: LogFileInfo,
   { handle, header, scan }: OpenedFile,
   isLast: boolean,
   { files, replay }: RecoveryDeps,
@@ -115,23 +115,23 @@ async function recoverFile(
 ): Promise<LogFile> {
   const file = files.add({ queue, seq, directory, path, handle, header, endOffset: header.lengthBytes })
   try {
-    let fault = scan?.fault
+    let corruption = scan?.error
     for (const batch of scan?.batches ?? []) {
       const detail = batch.isBlockCorrupt ? 'checksum mismatch in an entries block' : replay.batch(file, batch)
       if (detail !== undefined) {
-        fault = { offset: file.endOffset, detail }
+        corruption = { offset: file.endOffset, detail }
         break
       }
       file.endOffset = batch.offset + batch.header.totalBytes
     }
-    if (fault === undefined) {
+    if (corruption === undefined) {
       // After a process crash the last writes may be in the page cache only. Callers treat whatever is recovered as durable.
       if (isLast) await handle.sync('all')
       return file
     }
     const isTolerated =
       recoveryMode === 'tolerate-any-corruption' || (isLast && recoveryMode === 'tolerate-tail-corruption')
-    if (!isTolerated) throw new RaftLogCorruptionError(path, fault.offset, fault.detail)
+    if (!isTolerated) throw new RaftLogCorruptionError(path, corruption.offset, corruption.detail)
     await handle.truncate(file.endOffset)
     await handle.sync('all')
     return file

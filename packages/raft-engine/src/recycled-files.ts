@@ -7,7 +7,7 @@ import type { SanitizedOptions } from './options.ts'
 /** Maximum size of one write when a new file is filled with zeros. */
 const maxZeroBytes = MiB(16)
 
-interface SpareFile {
+interface RecycledFile {
   readonly directory: string
   readonly path: string
   readonly sizeBytes: number
@@ -25,9 +25,9 @@ export class RecycledFiles {
   readonly #fileSystem: FileSystem
   readonly #options: SanitizedOptions
   readonly #metrics: RaftEngineMetrics
-  #spare: SpareFile[] = []
+  #pool: RecycledFile[] = []
   /** Files that were evicted from the pool and await removal. They are older than all pooled files. */
-  readonly #pendingRemoval: SpareFile[] = []
+  readonly #pendingRemoval: RecycledFile[] = []
   /** Set while a recycled file is being renamed. */
   #renaming: Promise<void> | undefined
 
@@ -38,12 +38,12 @@ export class RecycledFiles {
   }
 
   get count(): number {
-    return this.#spare.length
+    return this.#pool.length
   }
 
   /** Maximum number of append files plus recycled files: 1.5 times `purgeThreshold / targetFileSize`. */
   get capacity(): number {
-    return capacityOf(this.#options.purgeThreshold, this.#options.targetFileSize)
+    return recycleCapacity(this.#options.purgeThreshold, this.#options.targetFileSize)
   }
 
   /**
@@ -55,17 +55,17 @@ export class RecycledFiles {
   async retire(file: LogFile, activeCount: number): Promise<void> {
     while (this.#renaming !== undefined) await this.#renaming
     if (file.header.version === 2 && file.header.alignmentBytes === 0) {
-      const isPooled = this.#spare.at(-1)?.path === file.path
-      if (!isPooled) this.#spare.push({ directory: file.directory, path: file.path, sizeBytes: file.endOffset })
-      const excessCount = Math.max(0, activeCount + this.#spare.length - this.capacity)
-      this.#pendingRemoval.push(...this.#spare.splice(0, excessCount))
+      const isPooled = this.#pool.at(-1)?.path === file.path
+      if (!isPooled) this.#pool.push({ directory: file.directory, path: file.path, sizeBytes: file.endOffset })
+      const excessCount = Math.max(0, activeCount + this.#pool.length - this.capacity)
+      this.#pendingRemoval.push(...this.#pool.splice(0, excessCount))
       await this.#removePending()
     } else {
-      this.#pendingRemoval.push(...this.#spare.splice(0))
+      this.#pendingRemoval.push(...this.#pool.splice(0))
       await this.#removePending()
       await removeDurably(this.#fileSystem, file)
     }
-    this.#metrics.recycledCount(this.#spare.length)
+    this.#metrics.setRecycledCount(this.#pool.length)
   }
 
   async #removePending(): Promise<void> {
@@ -79,7 +79,7 @@ export class RecycledFiles {
    * Runs a function that takes a recycled file and durably renames it, blocking removals meanwhile. Otherwise a power
    * failure could leave the file under its old name with later files removed, which is a sequence gap.
    */
-  async whileRenaming<T>(run: () => Promise<T>): Promise<T> {
+  async withRenameLock<T>(run: () => Promise<T>): Promise<T> {
     const renamed = run()
     this.#renaming = renamed.then(noop, noop)
     try {
@@ -94,25 +94,25 @@ export class RecycledFiles {
    * `withRenameLock`, and the caller must sync the directory. The header is synced before the rename, because a file
    * with the new name and old contents would appear corrupt.
    */
-  async take(seq: number, headerBytes: Uint8Array): Promise<SpareFile | undefined> {
+  async take(seq: number, headerBytes: Uint8Array): Promise<RecycledFile | undefined> {
     // An older file is awaiting removal. Renaming this one would leave a gap after it.
-    const spare = this.#pendingRemoval.length > 0 ? undefined : this.#spare.shift()
-    if (spare === undefined) return undefined
-    this.#metrics.recycledCount(this.#spare.length)
-    const path = `${spare.directory}/${logFileName('append', seq)}`
+    const recycled = this.#pendingRemoval.length > 0 ? undefined : this.#pool.shift()
+    if (recycled === undefined) return undefined
+    this.#metrics.setRecycledCount(this.#pool.length)
+    const path = `${recycled.directory}/${logFileName('append', seq)}`
     try {
-      const file = await this.#fileSystem.open(spare.path, 'write')
+      const file = await this.#fileSystem.open(recycled.path, 'write')
       try {
         await file.writeAt([headerBytes], 0, 'all')
       } finally {
         await file.close()
       }
-      await this.#fileSystem.rename(spare.path, path)
+      await this.#fileSystem.rename(recycled.path, path)
     } catch (error) {
-      this.#spare.unshift(spare)
+      this.#pool.unshift(recycled)
       throw error
     }
-    return { ...spare, path }
+    return { ...recycled, path }
   }
 
   /** Called on open. Keeps as many reserved files as configured, removes the others, and creates missing ones. */
@@ -123,35 +123,38 @@ export class RecycledFiles {
     const wantedCount = this.#options.prefillForRecycle
       ? Math.max(
           0,
-          Math.min(capacityOf(this.#options.prefillLimit, this.#options.targetFileSize), this.capacity - appendCount),
+          Math.min(
+            recycleCapacity(this.#options.prefillLimit, this.#options.targetFileSize),
+            this.capacity - appendCount,
+          ),
         )
       : 0
     let nextSeq = 1
     for (const { directory, path } of reservedPaths) {
       const sizeBytes = (await this.#fileSystem.stat(path))?.sizeBytes ?? 0
-      if (this.#spare.length < wantedCount) this.#spare.push({ directory, path, sizeBytes })
+      if (this.#pool.length < wantedCount) this.#pool.push({ directory, path, sizeBytes })
       else await this.#fileSystem.remove(path)
-      nextSeq = Math.max(nextSeq, 1 + (reservedSeqOf(path) ?? 0))
+      nextSeq = Math.max(nextSeq, 1 + (parseReservedSeq(path) ?? 0))
     }
-    while (this.#spare.length < wantedCount) {
+    while (this.#pool.length < wantedCount) {
       const created = await this.#createReserved(nextSeq++)
       // The disk is full. Having fewer recycled files only makes writes slower.
       if (created === undefined) break
-      this.#spare.push(created)
+      this.#pool.push(created)
     }
-    this.#metrics.recycledCount(this.#spare.length)
+    this.#metrics.setRecycledCount(this.#pool.length)
   }
 
   /** Renames the recycled files to reserved files if `prefillForRecycle` is set. Otherwise removes them. */
   async close(): Promise<void> {
     await this.#removePending()
-    const spare = this.#spare
-    this.#spare = []
-    const takenSeqs = new Set(spare.map(({ path }) => reservedSeqOf(path)))
+    const recycled = this.#pool
+    this.#pool = []
+    const takenSeqs = new Set(recycled.map(({ path }) => parseReservedSeq(path)))
     let seq = 1
     // Process the oldest file first, so that a crash leaves no gap.
-    for (const { directory, path } of spare) {
-      if (reservedSeqOf(path) !== undefined) continue
+    for (const { directory, path } of recycled) {
+      if (parseReservedSeq(path) !== undefined) continue
       while (takenSeqs.has(seq)) seq++
       if (this.#options.prefillForRecycle)
         await this.#fileSystem.rename(path, `${directory}/${reservedFileName(seq++)}`)
@@ -160,7 +163,7 @@ export class RecycledFiles {
     }
   }
 
-  async #createReserved(seq: number): Promise<SpareFile | undefined> {
+  async #createReserved(seq: number): Promise<RecycledFile | undefined> {
     const { directory, targetFileSize } = this.#options
     const path = `${directory}/${reservedFileName(seq)}`
     let file: File | undefined
@@ -192,12 +195,12 @@ export async function removeDurably(
   await fileSystem.syncDirectory(directory)
 }
 
-function reservedSeqOf(path: string): number | undefined {
+function parseReservedSeq(path: string): number | undefined {
   const name = parseFileName(path.slice(path.lastIndexOf('/') + 1))
   return name?.kind === 'reserved' ? name.seq : undefined
 }
 
 /** Returns 1.5 times `limitBytes / fileBytes`, capped to 32 bits, as in the Rust engine. */
-function capacityOf(limitBytes: number, fileBytes: number): number {
+function recycleCapacity(limitBytes: number, fileBytes: number): number {
   return Math.min(2 ** 32 - 1, Math.floor((Math.floor(limitBytes / fileBytes) * 3) / 2))
 }

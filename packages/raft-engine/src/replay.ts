@@ -17,7 +17,7 @@ interface LocatedBatch {
 /**
  * Replays batches into the memtables, in order. An atomic group is replayed only after all its batches have been read.
  */
-export class Replay {
+export class LogReplayer {
   readonly #reader: BatchReader
   /** Open atomic groups, by id. Groups that remain at the end were interrupted by a crash and are ignored. */
   readonly #groups = new Map<number, LocatedBatch[]>()
@@ -25,13 +25,13 @@ export class Replay {
   readonly #regions: MemTables
   /** The memtables of the append queue. {@link LogReplayer.finish} merges them over the rewrite queue. */
   readonly #appended: MemTables
-  readonly #items: ItemReplay
+  readonly #items: ItemReplayer
 
   constructor(regions: MemTables, appended: MemTables, reader: BatchReader) {
     this.#regions = regions
     this.#appended = appended
     this.#reader = reader
-    this.#items = new ItemReplay(regions, appended)
+    this.#items = new ItemReplayer(regions, appended)
   }
 
   /** Call after all files of both queues have been replayed. */
@@ -46,8 +46,8 @@ export class Replay {
   batch(file: LogFile, batch: ScannedBatch): string | undefined {
     if (file.queue === 'append') return this.#apply({ file, batch }, this.#items)
     this.#markerFinder.reset()
-    const fault = this.#read({ file, batch }, this.#markerFinder)
-    if (fault !== undefined) return fault
+    const decodeError = this.#read({ file, batch }, this.#markerFinder)
+    if (decodeError !== undefined) return decodeError
     const { groupId, part } = this.#markerFinder
     if (groupId === undefined) return this.#apply({ file, batch }, this.#items)
     if (part === undefined) return 'invalid atomic group marker: expected begin, middle or end'
@@ -72,11 +72,11 @@ export class Replay {
     for (const regionId of regionIds) this.#regions.get(regionId)?.pin(first.slot)
   }
 
-  #apply(located: LocatedBatch, items: ItemReplay): string | undefined {
+  #apply(located: LocatedBatch, items: ItemReplayer): string | undefined {
     items.begin(located)
-    const fault = this.#read(located, items)
+    const decodeError = this.#read(located, items)
     if (items.gap !== undefined) throw new RaftLogCorruptionError(located.file.path, located.batch.offset, items.gap)
-    return fault
+    return decodeError
   }
 
   #read({ file, batch }: LocatedBatch, visitor: LogItemVisitor): string | undefined {
@@ -107,7 +107,7 @@ class GroupMarkerFinder implements LogItemVisitor {
   delete(): void {}
 }
 
-class ItemReplay implements LogItemVisitor {
+class ItemReplayer implements LogItemVisitor {
   /** Describes the gap if entries are missing before those of this batch. */
   gap: string | undefined
   /** If set, collects the regions that the batch touches. */

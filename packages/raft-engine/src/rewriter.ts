@@ -1,12 +1,12 @@
 import { type Clock, KiB } from '@stratakv/core'
-import { type GroupPart, groupMarker } from './atomic-group.ts'
+import { encodeGroupMarker, type GroupPart } from './atomic-group.ts'
 import type { BlockReader } from './block-reader.ts'
 import type { BlockLocation } from './entry-rows.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
 import type { LogBatchWriter, SealedBatch } from './format/batch-writer.ts'
 import type { LogQueue } from './format/file-name.ts'
 import type { FileTable, LogFile } from './log-file.ts'
-import type { CopiedFrom, EntryRun, MemTable, StoredValue } from './memtable.ts'
+import type { EntryRun, MemTable, SourceLocation, StoredValue } from './memtable.ts'
 import type { MemTables, RewriteTombstones } from './memtables.ts'
 import type { RaftEngineMetrics } from './metrics.ts'
 import type { PipeLog } from './pipe-log.ts'
@@ -47,7 +47,7 @@ interface CopyPlan {
   readonly values: readonly StoredValue[]
 }
 
-interface PlannedRow extends CopiedFrom {
+interface PlannedRow extends SourceLocation {
   readonly storedBytes: number
   readonly isCompressed: boolean
   readonly entryOffset: number
@@ -61,7 +61,7 @@ interface WrittenPart {
   readonly file: LogFile
   readonly block: BlockLocation
   readonly run: EntryRun
-  readonly from: readonly CopiedFrom[]
+  readonly from: readonly SourceLocation[]
   readonly values: readonly StoredValue[]
 }
 
@@ -215,7 +215,7 @@ export class Rewriter {
       for (const { rows } of plans) payloads.push(await this.#read(rows))
       const { sealed, file, offset } = await this.#writeBatch((writer) => {
         if (group !== undefined) {
-          const { key, value } = groupMarker(group.position)
+          const { key, value } = encodeGroupMarker(group.position)
           writer.addPut(group.groupId, key, value)
         }
         for (const [at, { region, firstIndex, values }] of plans.entries()) {
@@ -223,7 +223,7 @@ export class Rewriter {
           for (const { key, value } of values) writer.addPut(region.id, key, value)
         }
       })
-      metrics.rewritten(plans[0]!.queue, clock.now() - started, sealed.totalBytes)
+      metrics.observeRewrite(plans[0]!.queue, clock.now() - started, sealed.totalBytes)
       const block = {
         slot: file.slot,
         offset: offset + batchHeaderBytes,

@@ -46,7 +46,7 @@ export class WriteGroup {
   readonly #writes: Write[] = []
   readonly #batches: Batch[] = []
   /** Writes in the batch that is being assembled. */
-  #members: Write[] = []
+  #openBatchWrites: Write[] = []
   #payloadBytes = 0
   #wantsSync = false
   /** End offsets of an append's entries. Reused for each append. */
@@ -90,20 +90,21 @@ export class WriteGroup {
     this.#payloadBytes += write.payloadBytes
     this.#wantsSync ||= write.sync
     if (write.changes.length === 0) return
-    if (this.#members.length > 0 && writer.entriesBytes + write.payloadBytes > maxMergedEntriesBytes) this.seal()
-    if (this.#members.length === 0) writer.begin()
-    this.#members.push(write)
+    if (this.#openBatchWrites.length > 0 && writer.entriesBytes + write.payloadBytes > maxMergedEntriesBytes)
+      this.seal()
+    if (this.#openBatchWrites.length === 0) writer.begin()
+    this.#openBatchWrites.push(write)
     for (const change of write.changes) addChange(writer, change)
   }
 
   /** Seals the batch that is being assembled, if there is one. */
   seal(): void {
-    if (this.#members.length === 0) return
+    if (this.#openBatchWrites.length === 0) return
     const { writer, metrics } = this.#deps
     const sealed = writer.seal()
-    if (sealed.compression === 'lz4') metrics.compressed(sealed.entriesBlockBytes / sealed.entriesBytes)
-    this.#batches.push({ sealed, writes: this.#members })
-    this.#members = []
+    if (sealed.compression === 'lz4') metrics.observeCompressionRatio(sealed.entriesBlockBytes / sealed.entriesBytes)
+    this.#batches.push({ sealed, writes: this.#openBatchWrites })
+    this.#openBatchWrites = []
   }
 
   /** True if there is nothing to write: the group holds only sync requests, if anything. */
@@ -117,7 +118,7 @@ export class WriteGroup {
   }
 
   /** All batches, signed for this file. The bytes are a view of the writer's memory. */
-  signedFor(file: LogFile): Uint8Array {
+  signForFile(file: LogFile): Uint8Array {
     const { writer } = this.#deps
     for (const { sealed } of this.#batches) writer.sign(sealed, file.header.version, file.seq)
     return writer.bytes(this.#batches[0]!.sealed.offset, writer.sealedBytes)
@@ -140,10 +141,10 @@ export class WriteGroup {
     for (const write of this.#writes) if (write.changes.length === 0) write.resolve(0)
     const now = this.#deps.clock.now()
     for (const { sealed, writes } of this.#batches) {
-      const total = writes.reduce((sum, write) => sum + weightOf(write), 0)
+      const total = writes.reduce((sum, write) => sum + estimateWriteBytes(write), 0)
       for (const write of writes) {
-        const writtenBytes = Math.max(1, Math.round((sealed.totalBytes * weightOf(write)) / total))
-        this.#deps.metrics.writeDone(now - write.calledAt, writtenBytes)
+        const writtenBytes = Math.max(1, Math.round((sealed.totalBytes * estimateWriteBytes(write)) / total))
+        this.#deps.metrics.observeWrite(now - write.calledAt, writtenBytes)
         write.resolve(writtenBytes)
       }
     }
@@ -170,7 +171,7 @@ export class WriteGroup {
               this.#entryEnds[at] = end
             }
             regions
-              .region(change.regionId)
+              .getOrCreate(change.regionId)
               .append(block, { firstIndex: change.firstIndex, count, begin, ends: this.#entryEnds })
             begin = end
             break
@@ -196,7 +197,7 @@ export class WriteGroup {
  * Estimates a write's size, in order to apportion a batch's bytes among its writes. Each change adds a fixed overhead,
  * because commands have no payload.
  */
-function weightOf({ payloadBytes, changes }: Write): number {
+function estimateWriteBytes({ payloadBytes, changes }: Write): number {
   return payloadBytes + 16 * changes.length
 }
 

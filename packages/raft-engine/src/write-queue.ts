@@ -78,7 +78,7 @@ export class WriteQueue {
 
   /** A write with `sync` and without changes is a plain sync. */
   write(changes: readonly RaftLogChange[], sync: boolean): Promise<number> {
-    const payloadBytes = payloadOf(changes)
+    const payloadBytes = countPayloadBytes(changes)
     return new Promise((resolve, reject) => {
       this.#deps.poison.check()
       if (payloadBytes > maxWriteBytes) throw new RaftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
@@ -93,7 +93,7 @@ export class WriteQueue {
   }
 
   /** Resolves when no write is queued or in flight. */
-  async idle(): Promise<void> {
+  async waitForIdle(): Promise<void> {
     while (this.#running !== undefined) await this.#running
   }
 
@@ -140,7 +140,7 @@ export class WriteQueue {
     if (pending === undefined) return undefined
     this.#next = undefined
     this.#pipeline.recordAssembly(pending.assemblyMs, pending.group.payloadBytes)
-    this.#deps.metrics.groupStarted(this.#deps.clock.now() - pending.group.writes[0]!.calledAt)
+    this.#deps.metrics.observeWriteWait(this.#deps.clock.now() - pending.group.writes[0]!.calledAt)
     return pending
   }
 
@@ -160,7 +160,7 @@ export class WriteQueue {
   #assemble(maxBytes: number): void {
     const { clock, poison } = this.#deps
     const started = clock.now()
-    const isAhead = this.#inFlight !== undefined
+    const hasGroupInFlight = this.#inFlight !== undefined
     let taken = 0
     const maxCount = this.#unbatchedCount > 0 ? 1 : this.#waiting.length
     while (taken < maxCount && (this.#next?.group.payloadBytes ?? 0) < maxBytes) {
@@ -171,7 +171,7 @@ export class WriteQueue {
         this.#next.group.reserve(write)
       } catch (error) {
         // The write may become valid once those ahead of it have completed or failed. Validate it again then.
-        if (isAhead || this.#next.group.writes.length > 0) break
+        if (hasGroupInFlight || this.#next.group.writes.length > 0) break
         taken++
         write.reject(error)
         continue
@@ -195,8 +195,8 @@ export class WriteQueue {
       return
     }
     const { group } = pending
-    const aheadBytes = this.#inFlight?.group.payloadBytes
-    if (aheadBytes === undefined || this.#pipeline.shouldPipeline(aheadBytes + group.payloadBytes)) group.seal()
+    const inFlightBytes = this.#inFlight?.group.payloadBytes
+    if (inFlightBytes === undefined || this.#pipeline.shouldPipeline(inFlightBytes + group.payloadBytes)) group.seal()
     pending.assemblyMs += clock.now() - started
   }
 
@@ -216,13 +216,13 @@ export class WriteQueue {
     this.#inFlight = pending
     let failure: { readonly error: unknown } | undefined
     try {
-      await this.#writeOut(pending.group)
+      await this.#writeToDisk(pending.group)
       this.#apply(pending.group)
     } catch (error) {
       failure = { error }
     }
     this.#inFlight = undefined
-    metrics.groupWritten(clock.now() - started)
+    metrics.observeGroupWrite(clock.now() - started)
     if (failure === undefined) return true
     // The next group was checked as if this one had succeeded, so it must be assembled again.
     const next = this.#next
@@ -232,7 +232,7 @@ export class WriteQueue {
     return false
   }
 
-  async #writeOut(group: WriteGroup): Promise<void> {
+  async #writeToDisk(group: WriteGroup): Promise<void> {
     const { pipe, clock, poison, hasFallbackSpace } = this.#deps
     if (group.isEmpty) {
       if (group.wantsSync) await pipe.sync()
@@ -252,7 +252,7 @@ export class WriteQueue {
 
   async #append(group: WriteGroup): Promise<void> {
     const { pipe } = this.#deps
-    await pipe.append(group.signedFor(pipe.active), group.wantsSync)
+    await pipe.append(group.signForFile(pipe.active), group.wantsSync)
   }
 
   #apply(group: WriteGroup): void {
@@ -266,7 +266,7 @@ export class WriteQueue {
       // This is a bug. The memtables no longer match the file, so nothing more may be written.
       throw poison.set(error)
     }
-    metrics.groupApplied(clock.now() - started)
+    metrics.observeGroupApply(clock.now() - started)
     for (const listener of listeners) listener.onApplied?.(pipe.queue, file.seq)
   }
 
@@ -316,7 +316,7 @@ function hasEffect(change: RaftLogChange): boolean {
   return change.type !== 'append' || change.entries.length > 0
 }
 
-function payloadOf(changes: readonly RaftLogChange[]): number {
+function countPayloadBytes(changes: readonly RaftLogChange[]): number {
   let bytes = 0
   for (const change of changes) {
     if (change.type === 'append') for (const entry of change.entries) bytes += entry.length

@@ -87,7 +87,7 @@ describe('copyRaftLogs', () => {
           await copyRaftLogs(source, middle, { bytesPerBatch: 500 })
           await source.close()
           // Durable once it resolves: a power failure loses nothing.
-          const afterCut = await onDisk(disk.clonePowerCut())
+          const afterCut = await onDisk(disk.cloneAfterPowerFailure())
           expect([seed, ...(await describeRaftLog(afterCut))]).toEqual([seed, ...state])
           expect(await isUnfinishedCopy(afterCut)).toBe(false)
           await afterCut.close()
@@ -207,9 +207,12 @@ describe('an interrupted copy', () => {
       const disk = createMemoryDisk({ random: seededRandom(seed) })
       const clones: MemoryDisk[] = []
       const target = await onDisk(disk)
-      const stop = disk.onSync(() => clones.push(disk.clonePowerCut()))
+      const stop = disk.onSync(() => clones.push(disk.cloneAfterPowerFailure()))
       // Between syncs too: after any batch.
-      await copyRaftLogs(source, target, { bytesPerBatch: 400, onProgress: () => clones.push(disk.clonePowerCut()) })
+      await copyRaftLogs(source, target, {
+        bytesPerBatch: 400,
+        onProgress: () => clones.push(disk.cloneAfterPowerFailure()),
+      })
       stop()
       await target.close()
       let completeCount = 0

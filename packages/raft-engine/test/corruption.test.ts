@@ -80,7 +80,7 @@ describe('a corrupt log', () => {
       const last = (await appendSeqs(disk)).at(-1)!
       await edit(disk, fileName(last), (bytes) => flipped(bytes, random))
       for (const mode of modes) {
-        const found = await outcome(disk.clonePowerCut(), mode)
+        const found = await outcome(disk.cloneAfterPowerFailure(), mode)
         if (mode === 'absolute-consistency') expect(['error', states.at(-1)]).toContain(found)
         else expect(['error', ...states]).toContain(found)
       }
@@ -94,7 +94,7 @@ describe('a corrupt log', () => {
       await edit(disk, fileName(1 + randomBelow(random, 2)), (bytes) => flipped(bytes, random))
       for (const mode of modes.slice(0, 2)) {
         // Recovery verifies only the items, so a flip in an entry is detected on read.
-        expect(['error', states.at(-1)]).toContain(await outcome(disk.clonePowerCut(), mode))
+        expect(['error', states.at(-1)]).toContain(await outcome(disk.cloneAfterPowerFailure(), mode))
       }
     })
   })
@@ -109,10 +109,10 @@ describe('a corrupt log', () => {
         cutAt = randomBelow(random, bytes.length)
         return bytes.slice(0, cutAt)
       })
-      expect(states).toContain(await outcome(disk.clonePowerCut(), 'tolerate-tail-corruption'))
-      expect(states).toContain(await outcome(disk.clonePowerCut(), 'tolerate-any-corruption'))
+      expect(states).toContain(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-tail-corruption'))
+      expect(states).toContain(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-any-corruption'))
       // Truncation between two batches is indistinguishable from a log that ended there.
-      expect(['error', ...states]).toContain(await outcome(disk.clonePowerCut(), 'absolute-consistency'))
+      expect(['error', ...states]).toContain(await outcome(disk.cloneAfterPowerFailure(), 'absolute-consistency'))
     })
   })
 
@@ -121,9 +121,9 @@ describe('a corrupt log', () => {
     const states = await writeLog(disk)
     const last = (await appendSeqs(disk)).at(-1)!
     await edit(disk, fileName(last), (bytes) => Uint8Array.from([...bytes, ...new Uint8Array(5000)]))
-    expect(await outcome(disk.clonePowerCut(), 'absolute-consistency')).toBe('error')
-    expect(await outcome(disk.clonePowerCut(), 'tolerate-tail-corruption')).toBe(states.at(-1))
-    expect(await outcome(disk.clonePowerCut(), 'tolerate-any-corruption')).toBe(states.at(-1))
+    expect(await outcome(disk.cloneAfterPowerFailure(), 'absolute-consistency')).toBe('error')
+    expect(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-tail-corruption')).toBe(states.at(-1))
+    expect(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-any-corruption')).toBe(states.at(-1))
   })
 
   it('with a missing file is rejected', async () => {
@@ -133,10 +133,10 @@ describe('a corrupt log', () => {
     const middle = seqs[1]!
     await disk.remove(fileName(middle))
     await disk.syncDirectory(directory)
-    expect(await outcome(disk.clonePowerCut(), 'absolute-consistency')).toBe('error')
-    expect(await outcome(disk.clonePowerCut(), 'tolerate-tail-corruption')).toBe('error')
+    expect(await outcome(disk.cloneAfterPowerFailure(), 'absolute-consistency')).toBe('error')
+    expect(await outcome(disk.cloneAfterPowerFailure(), 'tolerate-tail-corruption')).toBe('error')
     // The files after the gap form a valid log that starts later.
-    const engine = await open(disk.clonePowerCut(), { recoveryMode: 'tolerate-any-corruption' })
+    const engine = await open(disk.cloneAfterPowerFailure(), { recoveryMode: 'tolerate-any-corruption' })
     expect([engine.lastIndex(1), engine.lastIndex(2)]).toEqual([14, 13])
     expect(engine.firstIndex(1)).toBeGreaterThan(1)
     await engine.close()

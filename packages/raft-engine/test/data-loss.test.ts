@@ -56,7 +56,7 @@ describe('known data-loss scenarios', () => {
     await engine.sync()
     expect(disk.syncs.fileCount).toBe(before + 1)
     for (let cut = 0; cut < 20; cut++) {
-      const after = await open(disk.clonePowerCut())
+      const after = await open(disk.cloneAfterPowerFailure())
       expect(after.lastIndex(1)).toBe(1)
       await after.close()
     }
@@ -199,7 +199,7 @@ describe('known data-loss scenarios', () => {
     const replaced = (await describeRaftLog(engine))[0]
     await purgeAll(engine, 98)
     for (let cut = 0; cut < 20; cut++) {
-      const after = await open(disk.clonePowerCut())
+      const after = await open(disk.cloneAfterPowerFailure())
       expect([synced, replaced]).toContain((await describeRaftLog(after))[0])
       await after.close()
     }

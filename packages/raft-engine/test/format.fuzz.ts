@@ -1,19 +1,24 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import { type Random, randomBelow } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
-import type { BatchFault } from '../src/format/batch-fault.ts'
+import type { BatchDecodeError } from '../src/format/batch-decode-error.ts'
 import { readEntriesBlock } from '../src/format/batch-reader.ts'
-import { decodeFileHeader, encodeFileHeader, type FileHeader, type HeaderFault } from '../src/format/file-header.ts'
+import {
+  decodeFileHeader,
+  encodeFileHeader,
+  type FileHeader,
+  type HeaderDecodeError,
+} from '../src/format/file-header.ts'
 import { type LogFileName, logFileName, parseFileName, reservedFileName } from '../src/format/file-name.ts'
 import { checksum, compressor, type Item, readBatch } from './format/batch-items.ts'
 import { goldenBatches } from './format/golden-batches.ts'
 import { naiveBatch } from './format/naive-batch.ts'
 
-/** Wraps a fault of the format layer, because a fuzz target rejects an input by throwing. */
+/** Wraps a decode error, because a fuzz target rejects an input by throwing. */
 class Rejected extends Error {}
 
-function accepted<T extends object>(result: T | BatchFault | HeaderFault): T {
-  if ('fault' in result) throw new Rejected(`${result.fault}: ${result.detail}`)
+function accepted<T extends object>(result: T | BatchDecodeError | HeaderDecodeError): T {
+  if ('errorKind' in result) throw new Rejected(`${result.errorKind}: ${result.detail}`)
   return result
 }
 

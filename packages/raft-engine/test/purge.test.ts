@@ -148,10 +148,10 @@ describe('purging', () => {
     expect(engine.stats.recycledFileCount).toBeGreaterThan(0)
     expect(opened).toEqual(Array.from({ length: opened.length }, (_, at) => at + 1))
     // Crash without closing: the last file has stale batches after its current ones.
-    const after = disk.clonePowerCut()
+    const after = disk.cloneAfterPowerFailure()
     const indexes = regions.map(({ id }) => [engine.firstIndex(id), engine.lastIndex(id)])
     await engine.sync()
-    const synced = disk.clonePowerCut()
+    const synced = disk.cloneAfterPowerFailure()
     await engine.close()
     engine = await open(synced)
     expect(regions.map(({ id }) => [engine.firstIndex(id), engine.lastIndex(id)])).toEqual(indexes)

@@ -35,7 +35,7 @@ it('removes no file while an older one is being renamed', async () => {
   }
   await disk.createDirectory(directory)
   await recycled.retire(await purged(1), 1)
-  const taken = recycled.whileRenaming(async () => {
+  const taken = recycled.withRenameLock(async () => {
     const file = await recycled.take(9, header)
     await fileSystem.syncDirectory(directory)
     return file

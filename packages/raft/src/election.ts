@@ -7,7 +7,7 @@ import type { RaftCore } from './raft-core.ts'
  * The kind of campaign. `transfer` means that the leader asked this node to take over; voters then respond even if
  * their leader is still active.
  */
-export type Campaign = 'pre-election' | 'election' | 'transfer'
+export type CampaignType = 'pre-election' | 'election' | 'transfer'
 
 /** Context of a vote request that belongs to a leadership transfer. */
 const transferContext = new TextEncoder().encode('CampaignTransfer')
@@ -15,12 +15,12 @@ const transferContext = new TextEncoder().encode('CampaignTransfer')
 /** Log entries are read in pages of this size when looking for membership changes. */
 const scanPageBytes = 64 * 1024
 
-export function isForced({ context }: Message): boolean {
+export function isTransferCampaign({ context }: Message): boolean {
   return context.length === transferContext.length && context.every((byte, at) => byte === transferContext[at])
 }
 
 /** Starts a campaign, unless this node is already the leader or is not promotable. */
-export function startElection(core: RaftCore, campaign: Campaign): void {
+export function startElection(core: RaftCore, campaign: CampaignType): void {
   if (core.role === 'leader') {
     core.debug(() => `${core.name} ignoring MsgHup because already leader`)
     return
@@ -39,19 +39,19 @@ export function startElection(core: RaftCore, campaign: Campaign): void {
   requestVotes(core, campaign)
 }
 
-export function requestVotes(core: RaftCore, campaign: Campaign): void {
-  const isPre = campaign === 'pre-election'
-  if (isPre) core.becomePreCandidate()
+export function requestVotes(core: RaftCore, campaign: CampaignType): void {
+  const isPreVote = campaign === 'pre-election'
+  if (isPreVote) core.becomePreCandidate()
   else core.becomeCandidate()
-  const type = isPre ? 'pre-vote' : 'vote'
+  const type = isPreVote ? 'pre-vote' : 'vote'
   // A pre-vote is for the next term, which has not begun.
-  const term = isPre ? core.term + 1 : core.term
+  const term = isPreVote ? core.term + 1 : core.term
   const index = core.log.lastIndex
   const logTerm = core.log.lastTerm
   const context = campaign === 'transfer' ? { context: transferContext } : {}
   for (const id of votersOf(core.voters)) {
     // The node's own vote counts, like any other, only once it is durable.
-    if (id === core.id) core.send(isPre ? 'pre-vote-response' : 'vote-response', id, { term })
+    if (id === core.id) core.send(isPreVote ? 'pre-vote-response' : 'vote-response', id, { term })
     else {
       core.info(() => {
         return `${core.name} [logterm: ${logTerm}, index: ${index}] sent ${messageName(type)} request to ${formatId(id)} at term ${core.term}`
@@ -64,17 +64,17 @@ export function requestVotes(core: RaftCore, campaign: Campaign): void {
 /** Handles the vote request of a candidate or pre-candidate. (Raft paper, figure 2, RequestVote.) */
 export function handleVoteRequest(core: RaftCore, message: Message): void {
   const { from, type, term, index, logTerm } = message
-  const isPre = type === 'pre-vote'
-  const mayVote =
+  const isPreVote = type === 'pre-vote'
+  const canVote =
     // Grant a repeated request from the same candidate, any request while there is neither a vote nor a leader in this
     // term, and a pre-vote for a later term.
-    core.vote === from || (core.vote === 0 && core.leader === 0) || (isPre && term > core.term)
-  if (isPre && outranks(core, message)) {
+    core.vote === from || (core.vote === 0 && core.leader === 0) || (isPreVote && term > core.term)
+  if (isPreVote && winsPreVoteTie(core, message)) {
     core.info(() => formatVote(core, message, 'ignored'))
     return
   }
-  const responseType = isPre ? 'pre-vote-response' : 'vote-response'
-  if (!mayVote || !core.log.isUpToDate(index, logTerm)) {
+  const responseType = isPreVote ? 'pre-vote-response' : 'vote-response'
+  if (!canVote || !core.log.isUpToDate(index, logTerm)) {
     core.info(() => formatVote(core, message, 'rejected'))
     core.send(responseType, from, { term: core.term, reject: true })
     return
@@ -83,7 +83,7 @@ export function handleVoteRequest(core: RaftCore, message: Message): void {
   // The response carries the term of the request. A pre-candidate campaigns for the next term and would ignore a
   // response with the current one.
   core.send(responseType, from, { term })
-  if (isPre) {
+  if (isPreVote) {
     if (core.options.avoidSplitVotes) deferCampaign(core)
     return
   }
@@ -95,7 +95,7 @@ export function handleVoteRequest(core: RaftCore, message: Message): void {
  * Tie-break for `avoidSplitVotes`: true if this node and the sender of a pre-vote campaign for the same term with equal
  * logs, and this node has the greater id.
  */
-function outranks({ options, role, id, term, log }: RaftCore, message: Message): boolean {
+function winsPreVoteTie({ options, role, id, term, log }: RaftCore, message: Message): boolean {
   if (!options.avoidSplitVotes || role !== 'pre-candidate' || message.term !== term + 1) return false
   return id > message.from && message.logTerm === log.lastTerm && message.index === log.lastIndex
 }
@@ -123,9 +123,9 @@ export function resendPreVote(core: RaftCore): void {
   }
 }
 
-export function formatVote(core: RaftCore, { type, from, logTerm, index }: Message, what: string): string {
+export function formatVote(core: RaftCore, { type, from, logTerm, index }: Message, action: string): string {
   const { log, vote, term } = core
-  const verb = what === 'cast' ? `cast ${messageName(type)} for` : `${what} ${messageName(type)} from`
+  const verb = action === 'cast' ? `cast ${messageName(type)} for` : `${action} ${messageName(type)} from`
   return `${core.name} [logterm: ${log.lastTerm}, index: ${log.lastIndex}, vote: ${formatId(vote)}] ${verb} ${formatId(from)} [logterm: ${logTerm}, index: ${index}] at term ${term}`
 }
 

@@ -1,7 +1,7 @@
+import { switchToConfig } from './apply-conf-change.ts'
 import { formatConfState, formatId } from './describe.ts'
 import { startElection } from './election.ts'
 import { RaftProposalDroppedError } from './errors.ts'
-import { switchMembers } from './membership-step.ts'
 import { type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
 import { formatSnapshot, type RaftCore } from './raft-core.ts'
 
@@ -50,9 +50,9 @@ export function handleLeaderMessage(core: RaftCore, message: Message): void {
   } else restoreSnapshot(core, message)
 }
 
-function forward(core: RaftCore, message: Message, what: string): boolean {
+function forward(core: RaftCore, message: Message, description: string): boolean {
   if (core.leader === 0) {
-    core.info(() => `${core.name} no leader at term ${core.term}; dropping ${what}`)
+    core.info(() => `${core.name} no leader at term ${core.term}; dropping ${description}`)
     return false
   }
   const { type, from, entries, context } = message
@@ -133,7 +133,7 @@ function restore(core: RaftCore, snapshot: Snapshot): boolean {
   }
   core.needsSnapshot = false
   log.restore(snapshot)
-  switchMembers(core, core.changer.restore(confState))
+  switchToConfig(core, core.changer.restore(confState))
   core.info(() => `${describe()} restored snapshot ${formatSnapshot(snapshot)}`)
   return true
 }

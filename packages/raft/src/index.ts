@@ -32,9 +32,9 @@ export { entriesBytes, entryBytes, limitEntries } from './entry-bytes.ts'
 export { RaftLocalMessageError, RaftPeerNotFoundError, RaftProposalDroppedError } from './errors.ts'
 export { Lease } from './lease.ts'
 export { MemoryRaftStorage } from './log/memory-storage.ts'
-export { type RaftLogger, type RaftLogLevel, silentLogger } from './logger.ts'
+export { noopRaftLogger, type RaftLogger, type RaftLogLevel } from './logger.ts'
 export { type ChangerOptions, MembershipChanger, RaftMembershipError } from './membership/changer.ts'
-export { confStateOf, type Members, type Membership, noMembership } from './membership/membership.ts'
+export { confStateOf, emptyMembership, type Members, type Membership } from './membership/membership.ts'
 export {
   appendThread,
   applyThread,
@@ -54,8 +54,14 @@ export type { Ready, SoftState } from './node/ready.ts'
 export { SyncNode } from './node/sync-node.ts'
 export { Inflights } from './progress/inflights.ts'
 export { Progress, type ProgressState } from './progress/progress.ts'
-export { isJoint, isVoter, type JointVoters, jointCommitted, jointVote, votersOf } from './quorum/joint.ts'
-export { majorityCommitted, majorityOf, majorityVote, type VoteResult, type Voters } from './quorum/majority.ts'
+export { isJoint, isVoter, type JointVoters, jointCommittedIndex, jointVoteResult, votersOf } from './quorum/joint.ts'
+export {
+  majorityCommittedIndex,
+  majorityOf,
+  majorityVoteResult,
+  type VoteResult,
+  type Voters,
+} from './quorum/majority.ts'
 export type { ReadState } from './raft-core.ts'
 export type { RaftDeps, RaftOptions } from './raft-options.ts'
 export { RestartVoteGuard } from './restart-vote-guard.ts'

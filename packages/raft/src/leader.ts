@@ -1,13 +1,13 @@
+import { leavesJoint } from './apply-conf-change.ts'
 import type { ConfChange } from './conf-change.ts'
 import { formatConfChange, formatId, formatMembership, formatProgress, messageName } from './describe.ts'
 import type { Proposal } from './entry.ts'
 import { RaftProposalDroppedError } from './errors.ts'
-import { leavesJoint } from './membership-step.ts'
 import type { Message } from './message.ts'
 import type { Progress } from './progress/progress.ts'
 import { isJoint } from './quorum/joint.ts'
 import type { RaftCore } from './raft-core.ts'
-import type { PendingRead } from './read-indexes.ts'
+import type { PendingRead } from './read-index-queue.ts'
 import {
   broadcastAppend,
   broadcastCommit,
@@ -64,7 +64,7 @@ export function stepLeader(core: RaftCore, message: Message): void {
       })
       break
     case 'transfer-leader':
-      transfer(core, progress, message)
+      handleTransferLeader(core, progress, message)
   }
 }
 
@@ -80,7 +80,7 @@ export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
   }
   const lastIndex = core.log.lastIndex
   const { pendingConfIndex } = core
-  const checked = proposals.map((proposal, at) => withAllowedChange(core, proposal, lastIndex + 1 + at))
+  const checked = proposals.map((proposal, at) => validateConfChange(core, proposal, lastIndex + 1 + at))
   if (!core.appendProposals(checked)) {
     core.pendingConfIndex = pendingConfIndex
     throw new RaftProposalDroppedError()
@@ -91,13 +91,13 @@ export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
 /**
  * Returns the proposal unchanged, or an empty entry in its place if it is a membership change that is not allowed now.
  */
-function withAllowedChange(core: RaftCore, proposal: Proposal, index: number): Proposal {
+function validateConfChange(core: RaftCore, proposal: Proposal, index: number): Proposal {
   if (proposal.type === 'normal') return proposal
   const change = core.confChanges.decode(proposal.type, proposal.data)
   const rejection = core.options.disableConfChangeValidation ? undefined : rejectionReason(core, change)
   if (rejection === undefined) {
     core.pendingConfIndex = index
-    core.urgentIndex = index
+    core.expeditedIndex = index
     return proposal
   }
   core.info(() => {
@@ -196,21 +196,23 @@ function handleSnapshotStatus(core: RaftCore, progress: Progress, { from, reject
   progress.isFlowPaused = true
 }
 
-function transfer(core: RaftCore, progress: Progress, { from }: Message): void {
+function handleTransferLeader(core: RaftCore, progress: Progress, { from }: Message): void {
   if (progress.isLearner) {
     core.debug(() => `${core.name} is learner. Ignored transferring leadership`)
     return
   }
-  const before = core.transferee
-  if (before === from) {
+  const lastTransferee = core.transferee
+  if (lastTransferee === from) {
     core.info(() => {
       return `${core.name} [term ${core.term}] transfer leadership to ${formatId(from)} is in progress, ignores request to same node ${formatId(from)}`
     })
     return
   }
-  if (before !== 0) {
+  if (lastTransferee !== 0) {
     core.transferee = 0
-    core.info(() => `${core.name} [term ${core.term}] abort previous transferring leadership to ${formatId(before)}`)
+    core.info(
+      () => `${core.name} [term ${core.term}] abort previous transferring leadership to ${formatId(lastTransferee)}`,
+    )
   }
   if (from === core.id) {
     core.debug(() => `${core.name} is already leader. Ignored transferring leadership to self`)

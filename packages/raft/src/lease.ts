@@ -11,9 +11,9 @@ import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
  */
 export class Lease {
   readonly #durationMs: number
-  #until: Instant = Number.NEGATIVE_INFINITY
+  #expiresAt: Instant = Number.NEGATIVE_INFINITY
   #term: Term = 0
-  #forfeitedTerm: Term = 0
+  #revokedTerm: Term = 0
 
   constructor(durationMs: number) {
     checkArgument('durationMs', durationMs, is.anyNumber)
@@ -24,32 +24,32 @@ export class Lease {
   renew(term: Term, sentAt: Instant): void {
     checkArgument('term', term, is.anyNumber)
     checkArgument('sentAt', sentAt, is.anyNumber)
-    if (term === this.#forfeitedTerm) return
-    if (term !== this.#term) this.#until = Number.NEGATIVE_INFINITY
+    if (term === this.#revokedTerm) return
+    if (term !== this.#term) this.#expiresAt = Number.NEGATIVE_INFINITY
     this.#term = term
-    this.#until = Math.max(this.#until, sentAt + this.#durationMs)
+    this.#expiresAt = Math.max(this.#expiresAt, sentAt + this.#durationMs)
   }
 
   /** Disables the lease for the rest of `term`, because of a leader transfer. */
-  forfeit(term: Term): void {
+  revoke(term: Term): void {
     checkArgument('term', term, is.anyNumber)
-    this.#forfeitedTerm = term
+    this.#revokedTerm = term
     this.expire()
   }
 
   expire(): void {
-    this.#until = Number.NEGATIVE_INFINITY
+    this.#expiresAt = Number.NEGATIVE_INFINITY
   }
 
   isValid(term: Term, now: Instant): boolean {
     checkArgument('term', term, is.anyNumber)
     checkArgument('now', now, is.anyNumber)
-    return term === this.#term && now < this.#until
+    return term === this.#term && now < this.#expiresAt
   }
 
   /** True in the last quarter of the lease, when a read should trigger its renewal. */
   needsRenewal(now: Instant): boolean {
     checkArgument('now', now, is.anyNumber)
-    return now >= this.#until - this.#durationMs / 4
+    return now >= this.#expiresAt - this.#durationMs / 4
   }
 }

@@ -8,7 +8,7 @@ export interface RaftLogger {
   log(level: RaftLogLevel, text: string): void
 }
 
-export const silentLogger: RaftLogger = {
+export const noopRaftLogger: RaftLogger = {
   isEnabled: () => false,
   log: () => {},
 }

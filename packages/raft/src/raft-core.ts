@@ -7,14 +7,14 @@ import { payloadBytes } from './entry-bytes.ts'
 import { RaftLog } from './log/raft-log.ts'
 import type { RaftLogLevel } from './logger.ts'
 import { MembershipChanger } from './membership/changer.ts'
-import { ascending, type Members, noMembership } from './membership/membership.ts'
+import { ascending, emptyMembership, type Members } from './membership/membership.ts'
 import { type HardState, type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
 import { Inflights } from './progress/inflights.ts'
 import { Progress } from './progress/progress.ts'
-import { type JointVoters, jointCommitted, jointVote } from './quorum/joint.ts'
+import { type JointVoters, jointCommittedIndex, jointVoteResult } from './quorum/joint.ts'
 import type { VoteResult } from './quorum/majority.ts'
 import type { SanitizedRaftOptions } from './raft-options.ts'
-import { ReadIndexes } from './read-indexes.ts'
+import { ReadIndexQueue } from './read-index-queue.ts'
 import type { RaftRole } from './role.ts'
 import type { RaftStorage } from './storage.ts'
 
@@ -56,11 +56,11 @@ export class RaftCore {
   /** On a leader: no membership change may be proposed until the entry at this index is applied. */
   pendingConfIndex: LogIndex = 0
   /** On a leader: the commit of this entry is broadcast immediately, even with `skipBroadcastCommit`. */
-  urgentIndex: LogIndex = 0
+  expeditedIndex: LogIndex = 0
   /** On a leader: payload bytes of the entries that are proposed and not applied yet. */
   uncommittedBytes = 0
   readonly votes = new Map<NodeId, boolean>()
-  reads = new ReadIndexes()
+  reads = new ReadIndexQueue()
   /**
    * ReadIndex requests that arrived before the leader had committed an entry of its own term. They are deferred,
    * because the leader does not know the true commit index yet.
@@ -86,7 +86,7 @@ export class RaftCore {
     this.confChanges = confChanges
     this.#random = random
     this.log = new RaftLog({ storage, logger, maxApplyingBytes })
-    this.members = { membership: noMembership, progress: new Map() }
+    this.members = { membership: emptyMembership, progress: new Map() }
   }
 
   get voters(): JointVoters {
@@ -113,8 +113,13 @@ export class RaftCore {
 
   /** True if this node may become leader: it is a voter, needs no snapshot, and has no unstable snapshot. */
   get isPromotable(): boolean {
-    const own = this.progress(this.id)
-    return own !== undefined && !own.isLearner && !this.needsSnapshot && this.log.unstable.snapshot === undefined
+    const selfProgress = this.progress(this.id)
+    return (
+      selfProgress !== undefined &&
+      !selfProgress.isLearner &&
+      !this.needsSnapshot &&
+      this.log.unstable.snapshot === undefined
+    )
   }
 
   // Messages.
@@ -176,15 +181,15 @@ export class RaftCore {
     this.reset(this.term)
     this.leader = this.id
     this.role = 'leader'
-    const own = this.progress(this.id)!
-    own.becomeReplicate()
-    own.isRecentlyActive = true
+    const selfProgress = this.progress(this.id)!
+    selfProgress.becomeReplicate()
+    selfProgress.isRecentlyActive = true
     // One of the uncommitted entries may be a membership change, so no new membership change may be proposed until
     // they are applied.
     this.pendingConfIndex = this.log.lastIndex
     const isAccepted = this.appendProposals([{ type: 'normal', data: noBytes, context: noBytes }])
     assert(isAccepted, 'an empty entry is always accepted')
-    this.urgentIndex = this.log.lastIndex
+    this.expeditedIndex = this.log.lastIndex
     this.info(() => `${this.name} became leader at term ${this.term}`)
   }
 
@@ -210,7 +215,7 @@ export class RaftCore {
     this.members = { membership: this.members.membership, progress }
     this.pendingConfIndex = 0
     this.uncommittedBytes = 0
-    this.reads = new ReadIndexes()
+    this.reads = new ReadIndexQueue()
     this.pendingReadIndexMessages = []
   }
 
@@ -225,7 +230,7 @@ export class RaftCore {
       if (vote) granted++
       else rejected++
     }
-    return { granted, rejected, result: jointVote(this.voters, this.votes) }
+    return { granted, rejected, result: jointVoteResult(this.voters, this.votes) }
   }
 
   /** True when a majority of the voters has been active since the last quorum check. */
@@ -234,7 +239,7 @@ export class RaftCore {
     for (const [id, progress] of this.members.progress) {
       if (!progress.isLearner) active.set(id, progress.isRecentlyActive)
     }
-    return jointVote(this.voters, active) === 'won'
+    return jointVoteResult(this.voters, active) === 'won'
   }
 
   // The log.
@@ -264,7 +269,7 @@ export class RaftCore {
    * whether the commit index advanced.
    */
   maybeCommit(): boolean {
-    const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)
+    const index = jointCommittedIndex(this.voters, (id) => this.progress(id)?.match)
     return this.log.maybeCommit(Math.min(index, this.log.lastIndex), this.term)
   }
 
@@ -274,7 +279,7 @@ export class RaftCore {
   }
 
   /** Subtracts the payload size of applied entries from `uncommittedBytes`. */
-  releaseUncommitted(bytes: number): void {
+  reduceUncommittedBytes(bytes: number): void {
     // Entries of earlier terms were never counted.
     this.uncommittedBytes = Math.max(0, this.uncommittedBytes - bytes)
   }

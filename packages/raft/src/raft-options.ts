@@ -1,7 +1,7 @@
 import { assert, is, type LogIndex, type Random } from '@stratakv/core'
 import { type ConfChangeCodec, confChangeCodecCheck } from './conf-change.ts'
 import type { NodeId } from './conf-state.ts'
-import { type RaftLogger, raftLoggerCheck, silentLogger } from './logger.ts'
+import { noopRaftLogger, type RaftLogger, raftLoggerCheck } from './logger.ts'
 import { type RaftStorage, raftStorageCheck } from './storage.ts'
 
 /** The dependencies that the application supplies to a node. */
@@ -102,19 +102,19 @@ export type SanitizedRaftOptions = Required<Omit<RaftOptions, 'applied'>> & {
   readonly logger: RaftLogger
 }
 
-export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = silentLogger): SanitizedRaftOptions {
-  const none = Number.POSITIVE_INFINITY
-  const maxMessageBytes = options.maxMessageBytes ?? none
+export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = noopRaftLogger): SanitizedRaftOptions {
+  const noLimit = Number.POSITIVE_INFINITY
+  const maxMessageBytes = options.maxMessageBytes ?? noLimit
   const sanitized: SanitizedRaftOptions = {
     id: options.id,
     electionTicks: options.electionTicks,
     heartbeatTicks: options.heartbeatTicks,
     applied: options.applied,
     maxMessageBytes,
-    maxApplyingBytes: options.maxApplyingBytes ?? (maxMessageBytes > 0 ? maxMessageBytes : none),
-    maxUncommittedBytes: options.maxUncommittedBytes ?? none,
-    maxInflightCount: options.maxInflightCount ?? none,
-    maxInflightBytes: options.maxInflightBytes ?? none,
+    maxApplyingBytes: options.maxApplyingBytes ?? (maxMessageBytes > 0 ? maxMessageBytes : noLimit),
+    maxUncommittedBytes: options.maxUncommittedBytes ?? noLimit,
+    maxInflightCount: options.maxInflightCount ?? noLimit,
+    maxInflightBytes: options.maxInflightBytes ?? noLimit,
     checkQuorum: options.checkQuorum ?? false,
     preVote: options.preVote ?? false,
     reads: options.reads ?? 'safe',

@@ -1,15 +1,15 @@
 import { assert, type LogIndex } from '@stratakv/core'
+import { applyConfChange, switchToConfig } from './apply-conf-change.ts'
 import { stepCandidate } from './candidate.ts'
 import type { ConfChange } from './conf-change.ts'
 import type { ConfState } from './conf-state.ts'
 import { formatId, formatMembership, messageName } from './describe.ts'
-import { formatVote, handleVoteRequest, isForced, resendPreVote, startElection } from './election.ts'
+import { formatVote, handleVoteRequest, isTransferCampaign, resendPreVote, startElection } from './election.ts'
 import type { Entry } from './entry.ts'
 import { entriesBytes, payloadBytes } from './entry-bytes.ts'
 import { RaftProposalDroppedError } from './errors.ts'
 import { stepFollower } from './follower.ts'
 import { propose, stepLeader } from './leader.ts'
-import { applyConfChange, switchMembers } from './membership-step.ts'
 import { type Message, newLocalMessage } from './message.ts'
 import { votersOf } from './quorum/joint.ts'
 import { RaftCore } from './raft-core.ts'
@@ -17,7 +17,7 @@ import { type RaftDeps, type RaftOptions, sanitizeRaftOptions } from './raft-opt
 
 /**
  * The consensus state machine of one node. It consumes ticks and messages. Its output accumulates in `core`, and one of
- * the node types in `node/` returns it to the host.
+ * the node types in `node/` returns it to the application.
  */
 export class Raft {
   readonly core: RaftCore
@@ -27,7 +27,7 @@ export class Raft {
     this.core = core
     const { hardState, confState } = storage.initialState()
     const { log } = core
-    switchMembers(core, core.changer.restore(confState))
+    switchToConfig(core, core.changer.restore(confState))
     const { term, vote, commit } = hardState
     if (term > 0 || vote > 0 || commit > 0) {
       assert(commit >= log.committed && commit <= log.lastIndex, `commit index ${commit} is outside the log`)
@@ -114,7 +114,7 @@ export class Raft {
    */
   appliedTo(index: LogIndex, bytes: number, payload: number): void {
     this.#applied(index, bytes)
-    this.core.releaseUncommitted(payload)
+    this.core.reduceUncommittedBytes(payload)
   }
 
   /** Records that the application has persisted and applied the received snapshot. */
@@ -131,9 +131,9 @@ export class Raft {
     return applyConfChange(this.core, change)
   }
 
-  #applied(upTo: LogIndex, bytes: number): void {
+  #applied(appliedIndex: LogIndex, bytes: number): void {
     const { core } = this
-    const index = Math.max(upTo, core.log.applied)
+    const index = Math.max(appliedIndex, core.log.applied)
     core.log.appliedTo(index, bytes)
     const { membership } = core.members
     if (!membership.autoLeave || index < core.pendingConfIndex || core.role !== 'leader') return
@@ -162,11 +162,11 @@ export class Raft {
     const isVoteRequest = type === 'vote' || type === 'pre-vote'
     const { electionElapsed, options } = core
     const isInLease = options.checkQuorum && core.leader !== 0 && electionElapsed < options.electionTicks
-    if (isVoteRequest && isInLease && !isForced(message)) {
+    if (isVoteRequest && isInLease && !isTransferCampaign(message)) {
       // This node has a live leader. A node that was partitioned and returns with a higher term must not depose it.
       core.info(() => {
-        const left = options.electionTicks - electionElapsed
-        return `${formatVote(core, message, 'ignored')}: lease is not expired (remaining ticks: ${left})`
+        const remainingTicks = options.electionTicks - electionElapsed
+        return `${formatVote(core, message, 'ignored')}: lease is not expired (remaining ticks: ${remainingTicks})`
       })
       return false
     }

@@ -9,9 +9,9 @@ import { RaftCompactedError, RaftSnapshotUnavailableError, RaftUnavailableError 
 
 /**
  * Sends a follower the entries that it lacks, or a snapshot if the log no longer has them. Sends nothing while the follower's
- * progress is paused. An append without entries is sent only if `mayBeEmpty`. Returns whether a message was sent.
+ * progress is paused. An append without entries is sent only if `sendIfEmpty`. Returns whether a message was sent.
  */
-export function sendAppend(core: RaftCore, to: NodeId, mayBeEmpty: boolean): boolean {
+export function sendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean): boolean {
   const progress = core.progress(to)
   if (progress === undefined || progress.isPaused) return false
   const index = progress.next - 1
@@ -20,7 +20,7 @@ export function sendAppend(core: RaftCore, to: NodeId, mayBeEmpty: boolean): boo
     const logTerm = log.term(index)
     const isFull = progress.state === 'replicate' && progress.inflights.isFull
     const entries = isFull ? [] : log.entriesFrom(progress.next, core.options.maxMessageBytes)
-    if (entries.length === 0 && !mayBeEmpty) return false
+    if (entries.length === 0 && !sendIfEmpty) return false
     const commit = log.committed
     core.send('append', to, { index, logTerm, entries, commit })
     progress.entriesSent(entries.length, payloadBytes(entries))
@@ -50,15 +50,15 @@ export function broadcastCommit(core: RaftCore): void {
  * still has entries to acknowledge, because its acknowledgement triggers this check again, or if it has already been
  * sent every expedited commit.
  */
-export function canDeferCommit({ options, log, urgentIndex }: RaftCore, progress: Progress): boolean {
+export function canDeferCommit({ options, log, expeditedIndex }: RaftCore, progress: Progress): boolean {
   if (!options.skipBroadcastCommit || progress.state !== 'replicate') return false
-  return progress.match < log.lastIndex || progress.sentCommit >= urgentIndex
+  return progress.match < log.lastIndex || progress.sentCommit >= expeditedIndex
 }
 
 /** Broadcasts the commit index as soon as the entry at `index` is committed, or now if it already is. */
 export function expediteCommit(core: RaftCore, index: LogIndex): void {
-  if (!core.options.skipBroadcastCommit || index <= core.urgentIndex) return
-  core.urgentIndex = index
+  if (!core.options.skipBroadcastCommit || index <= core.expeditedIndex) return
+  core.expeditedIndex = index
   if (core.log.committed >= index) broadcastCommit(core)
 }
 

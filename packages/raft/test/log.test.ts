@@ -1,5 +1,5 @@
 import { type Random, randomBelow } from '@stratakv/core'
-import { type Entry, entryBytes, MemoryRaftStorage, type Snapshot, silentLogger } from '@stratakv/raft'
+import { type Entry, entryBytes, MemoryRaftStorage, noopRaftLogger, type Snapshot } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { RaftLog } from '../src/log/raft-log.ts'
@@ -65,7 +65,7 @@ class Run {
   readonly #storage = new MemoryRaftStorage()
   readonly #log = new RaftLog({
     storage: this.#storage,
-    logger: silentLogger,
+    logger: noopRaftLogger,
     maxApplyingBytes: Number.POSITIVE_INFINITY,
   })
   readonly #model = new Model()
@@ -133,7 +133,7 @@ class Run {
     const snapshot = unstable.nextSnapshot
     expect(entries).toEqual(model.between(model.handed + 1, model.lastIndex + 1))
     expect(snapshot).toBe(model.isSnapshotHanded ? undefined : model.snapshot)
-    unstable.accept()
+    unstable.acceptInProgress()
     model.handed = model.lastIndex
     model.isSnapshotHanded = model.snapshot !== undefined
     if (entries.length > 0 || snapshot !== undefined) this.#writes.push({ snapshot, entries })

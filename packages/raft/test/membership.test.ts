@@ -3,9 +3,9 @@ import {
   type ConfChangeSingle,
   type ConfState,
   confStateOf,
+  emptyMembership,
   type Members,
   MembershipChanger,
-  noMembership,
   RaftMembershipError,
 } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
@@ -90,7 +90,7 @@ describe('random membership changes', () => {
   it('match a naive model, are rejected when it rejects them, and survive a ConfState round trip', async () => {
     await forSeeds(seedCount, (_seed, random) => {
       const changer = new MembershipChanger({ lastIndex: 10, maxInflightCount: 4, maxInflightBytes: 1000 })
-      let members: Members = { membership: noMembership, progress: new Map() }
+      let members: Members = { membership: emptyMembership, progress: new Map() }
       let model: Model = { roles: new Map(), outgoing: [], autoLeave: false }
       for (let count = 0; count < 20; count++) {
         const step = someStep(random)

@@ -1,5 +1,5 @@
 import { randomBelow } from '@stratakv/core'
-import { type JointVoters, jointCommitted, jointVote } from '@stratakv/raft'
+import { type JointVoters, jointCommittedIndex, jointVoteResult } from '@stratakv/raft'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
@@ -44,8 +44,8 @@ describe('joint majorities', () => {
         if (randomBelow(random, 3) > 0) acked.set(id, randomBelow(random, 20))
         if (randomBelow(random, 3) > 0) votes.set(id, randomBelow(random, 2) === 0)
       }
-      expect(jointCommitted(voters, (id) => acked.get(id))).toBe(naiveCommitted(voters, acked))
-      expect(jointVote(voters, votes)).toBe(naiveVote(voters, votes))
+      expect(jointCommittedIndex(voters, (id) => acked.get(id))).toBe(naiveCommitted(voters, acked))
+      expect(jointVoteResult(voters, votes)).toBe(naiveVote(voters, votes))
     })
   })
 })

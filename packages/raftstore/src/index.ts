@@ -16,7 +16,7 @@
 export { PeerChangeError } from './apply/change-peers.ts'
 export { SplitError } from './apply/split-region.ts'
 export type { CommandBody, PeerConfChange, RegionCommand, SplitPart } from './command/region-command.ts'
-export { DiskSpaceGate, type DiskSpaceGateOptions } from './disk-space-gate.ts'
+export { DiskSpaceGuard, type DiskSpaceGuardOptions } from './disk-space-guard.ts'
 export {
   ApiVersionSwitchError,
   ClusterIdMismatchError,
@@ -66,15 +66,15 @@ export {
   type RegionView,
 } from './store/raft-store-options.ts'
 export { type MemberStatus, type ReplicaStatus, replicaStatus } from './store/replica-status.ts'
-export { StoreMessages, type StoreMessagesEvents } from './store/store-messages.ts'
+export { StoreTransport, type StoreTransportEvents } from './store/store-transport.ts'
 export {
-  adoptApiVersion,
   joinCluster,
   prepareRegions,
   type StoreDescription,
+  setStoreApiVersion,
 } from './store-bootstrap.ts'
-export { CommandRecordError } from './wire/command-record-error.ts'
-export { PeerMessageError } from './wire/peer-message-record.ts'
+export { CommandDecodeError } from './wire/command-decode-error.ts'
+export { PeerMessageError } from './wire/peer-message-codec.ts'
 export { PdWorker, type PdWorkerDeps, type PdWorkerOptions } from './worker/pd-worker.ts'
 export type { SplitCheckOptions } from './worker/split-checker.ts'
 export type { StalePeerCheckerOptions } from './worker/stale-peer-checker.ts'

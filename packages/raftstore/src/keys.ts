@@ -15,7 +15,7 @@ const regionRaftPrefix = 0x02
 const regionMetaPrefix = 0x03
 const regionStateSuffix = 0x01
 const applyStateSuffix = 0x03
-const restoredEpochSuffix = 0x7f
+const snapshotEpochSuffix = 0x7f
 const dataPrefix = 0x7a
 
 /** Key of the store ident, in CF default. */
@@ -50,8 +50,8 @@ export const regionStateKey = (regionId: RegionId): Uint8Array => {
   return regionKey(regionMetaPrefix, regionId, regionStateSuffix)
 }
 /** Key of the epoch of the last snapshot applied to a region, in CF raft. TiKV has no equivalent. */
-export const restoredEpochKey = (regionId: RegionId): Uint8Array =>
-  regionKey(regionMetaPrefix, regionId, restoredEpochSuffix)
+export const snapshotEpochKey = (regionId: RegionId): Uint8Array =>
+  regionKey(regionMetaPrefix, regionId, snapshotEpochSuffix)
 /** Key of a region's applied index and truncated log position, in CF raft. */
 export const applyStateKey = (regionId: RegionId): Uint8Array => {
   checkArgument('regionId', regionId, is.unsigned)

@@ -21,7 +21,7 @@ import {
   type RegionRecord,
   raftStateKey,
 } from './state-records.ts'
-import { claimLog } from './store/log-owner.ts'
+import { checkLogOwner } from './store/log-owner.ts'
 
 /** The two engines of a store that is not running. */
 export interface ClosedStore {
@@ -49,7 +49,7 @@ const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: i
 export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog[]> {
   checkArgument('store', store, closedStoreCheck)
   const { engine, logEngine } = store
-  await claimLog(engine, logEngine)
+  await checkLogOwner(engine, logEngine)
   const found: LostLog[] = []
   for (const record of await loadRegionRecords(engine)) {
     // Skip regions that are applying a snapshot: `RaftStore.open` finishes that and resets the log to the snapshot

@@ -28,19 +28,19 @@ import {
   type Timestamp,
   type WriteStage,
 } from '@stratakv/core'
-import { changesBytes } from './command/region-command.ts'
-import { type DiskSpaceGate, diskSpaceGateCheck } from './disk-space-gate.ts'
+import { estimateWriteBytes } from './command/region-command.ts'
+import { type DiskSpaceGuard, diskSpaceGuardCheck } from './disk-space-guard.ts'
 import { RegionSnapshot } from './region-snapshot.ts'
 import { isSoleVoter } from './region-voters.ts'
 import type { Replica } from './replica/replica.ts'
 import { type RaftStore, raftStoreCheck } from './store/raft-store.ts'
-import { writeRejection } from './write-rejection.ts'
+import { writeErrorAfterFailure } from './write-rejection.ts'
 
 export interface RaftKvDeps {
   readonly store: RaftStore
   /** In-memory pessimistic locks. The table's observer must be registered with the store. Default: none. */
   readonly locks?: MemoryLockTable
-  readonly diskSpace: DiskSpaceGate
+  readonly diskSpace: DiskSpaceGuard
   /**
    * Returns the safe ts for stale reads. A replica that has applied its log up to `appliedIndex` has every commit at or
    * below that timestamp. Default: 0, which rejects all stale reads.
@@ -68,7 +68,7 @@ const maxSiblingRegions = 10
 const raftKvDepsCheck = is.object<RaftKvDeps>({
   store: raftStoreCheck,
   locks: is.optional(is.implementing('MemoryLockTable', 'forRegion', 'removeRange')),
-  diskSpace: diskSpaceGateCheck,
+  diskSpace: diskSpaceGuardCheck,
   safeTs: is.optional(is.function),
 })
 const raftKvOptionsCheck = is.object<RaftKvOptions>({ raftEntryMaxBytes: is.nonNegative })
@@ -82,7 +82,7 @@ const changesCheck = is.arrayOf(modifyCheck)
 export class RaftKv implements Kv {
   readonly #store: RaftStore
   readonly #locks: MemoryLockTable | undefined
-  readonly #diskSpace: DiskSpaceGate
+  readonly #diskSpace: DiskSpaceGuard
   readonly #safeTs: (regionId: RegionId, appliedIndex: LogIndex) => Timestamp
   readonly #raftEntryMaxBytes: number
   #bytesWritten = 0
@@ -115,17 +115,17 @@ export class RaftKv implements Kv {
     checkArgument('context', context, kvContextCheck)
     if (read !== undefined) checkArgument('read', read, replicaReadCheck)
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
-    const replica = this.#admitRead(context)
+    const replica = this.#validateRead(context)
     // After a store failure, a region whose only voter is local can still be read, because no other store can become
     // its leader. This does not hold if some acknowledged writes have not reached the engine; a restart replays those
     // from the log.
     const isSoleLeader = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
     if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAcks)
-      return this.#snapshotOf(replica)
-    const readable = context.replicaRead ? replica.reads.readableOnReplica(read) : replica.reads.readable()
-    if (readable === undefined) return this.#snapshotOf(replica)
+      return this.#takeSnapshot(replica)
+    const readable = context.replicaRead ? replica.reads.waitReplicaReadable(read) : replica.reads.waitReadable()
+    if (readable === undefined) return this.#takeSnapshot(replica)
     // The region may have been split, moved or removed during the wait.
-    return readable.then(() => this.#snapshotOf(this.#admitRead(context)))
+    return readable.then(() => this.#takeSnapshot(this.#validateRead(context)))
   }
 
   /**
@@ -135,11 +135,11 @@ export class RaftKv implements Kv {
   localSnapshot(regionId: RegionId): KvSnapshot | undefined {
     checkArgument('regionId', regionId, is.unsigned)
     const replica = this.#store.replicas.get(regionId)
-    return replica?.hasData ? this.#snapshotOf(replica) : undefined
+    return replica?.hasData ? this.#takeSnapshot(replica) : undefined
   }
 
   /** Like `snapshot`, but also returns the applied index that the snapshot reflects. */
-  async indexedSnapshot(context: KvContext): Promise<{ readonly snapshot: KvSnapshot; readonly index: LogIndex }> {
+  async snapshotWithIndex(context: KvContext): Promise<{ readonly snapshot: KvSnapshot; readonly index: LogIndex }> {
     checkArgument('context', context, kvContextCheck)
     const snapshot = (await this.snapshot(context)) as RegionSnapshot
     try {
@@ -164,27 +164,27 @@ export class RaftKv implements Kv {
     checkArgument('context', context, kvContextCheck)
     checkArgument('read', read, replicaReadCheck)
     const replicaContext = { ...context, replicaRead: true }
-    const replica = this.#admitRead(replicaContext)
+    const replica = this.#validateRead(replicaContext)
     const guard = this.#store.readGuard
     // A follower's read is checked on the leader's store instead.
     const rejection = replica.isLeader ? guard?.check(read) : undefined
     if (rejection !== undefined) throw guard!.toError(rejection)
-    await replica.reads.readableOnReplica(read)
-    return this.#admitRead(replicaContext).progress.applied.index
+    await replica.reads.waitReplicaReadable(read)
+    return this.#validateRead(replicaContext).progress.applied.index
   }
 
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
     checkArgument('context', context, kvContextCheck)
     checkArgument('changes', changes, changesCheck)
     if (onStage !== undefined) checkArgument('onStage', onStage, is.function)
-    const replica = this.#admit(context)
+    const replica = this.#validateLeaderRequest(context)
     const { region } = replica
-    const writeBytes = changesBytes(changes)
+    const writeBytes = estimateWriteBytes(changes)
     if (writeBytes > this.#raftEntryMaxBytes) {
       throw new RaftEntryTooLargeError(region.id, writeBytes, this.#raftEntryMaxBytes)
     }
     const { failure } = this.#store
-    if (failure !== undefined) throw writeRejection(this.#store.storeId, failure)
+    if (failure !== undefined) throw writeErrorAfterFailure(this.#store.storeId, failure)
     const rejection = this.#diskSpace.rejectionReason(changes, context.addsData)
     if (rejection !== undefined) throw new StoreDiskFullError([this.#store.storeId], rejection)
     this.#diskSpace.recordWrite(writeBytes)
@@ -196,14 +196,14 @@ export class RaftKv implements Kv {
   }
 
   #staleSnapshot(context: KvContext, readTs: Timestamp): KvSnapshot {
-    const replica = this.#admitRead({ ...context, replicaRead: true })
+    const replica = this.#validateRead({ ...context, replicaRead: true })
     const { regionId, meta, progress } = replica
     const safeTs = this.#safeTs(regionId, progress.applied.index)
     if (readTs > safeTs) throw new DataIsNotReadyError(regionId, meta.id, safeTs)
-    return this.#snapshotOf(replica)
+    return this.#takeSnapshot(replica)
   }
 
-  #snapshotOf(replica: Replica): KvSnapshot {
+  #takeSnapshot(replica: Replica): KvSnapshot {
     return new RegionSnapshot(
       this.#store.engine.snapshot(),
       replica.region,
@@ -218,8 +218,8 @@ export class RaftKv implements Kv {
     )
   }
 
-  #admit(context: KvContext): Replica {
-    const replica = this.#find(context)
+  #validateLeaderRequest(context: KvContext): Replica {
+    const replica = this.#findReplica(context)
     if (!replica.isLeader) {
       replica.hibernation.wakeUp()
       throw new NotLeaderError(context.regionId, replica.leader)
@@ -227,14 +227,14 @@ export class RaftKv implements Kv {
     return this.#checkRequest(replica, context)
   }
 
-  #admitRead(context: KvContext): Replica {
-    if (!context.replicaRead) return this.#admit(context)
-    const replica = this.#find(context)
+  #validateRead(context: KvContext): Replica {
+    if (!context.replicaRead) return this.#validateLeaderRequest(context)
+    const replica = this.#findReplica(context)
     if (!replica.hasData) throw new ReadIndexNotReadyError(context.regionId, 'the replica is waiting for a snapshot')
     return this.#checkRequest(replica, context)
   }
 
-  #find({ regionId, peer: requestedPeer }: KvContext): Replica {
+  #findReplica({ regionId, peer: requestedPeer }: KvContext): Replica {
     const { storeId, replicas } = this.#store
     if (requestedPeer !== undefined && requestedPeer.storeId !== storeId)
       throw new StoreNotMatchError(requestedPeer.storeId, storeId)
@@ -255,7 +255,7 @@ export class RaftKv implements Kv {
     const { region } = replica
     if (epoch !== undefined && epoch.version !== region.epoch.version) {
       const neighbors =
-        epoch.version < region.epoch.version ? this.#store.replicas.before(region, maxSiblingRegions) : []
+        epoch.version < region.epoch.version ? this.#store.replicas.regionsBefore(region, maxSiblingRegions) : []
       throw new EpochNotMatchError(regionId, epoch, [region, ...neighbors])
     }
     return replica

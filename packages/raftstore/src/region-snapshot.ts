@@ -21,7 +21,7 @@ import { applyStateKey, dataEndKey, dataKey, logicalKey } from './keys.ts'
 import { decodeApplyState } from './state-records.ts'
 
 /** Read flow of a snapshot: the number of keys found, and the bytes of those keys and their values. */
-interface ReadCount {
+interface ReadFlow {
   bytes: number
   keys: number
 }
@@ -32,7 +32,7 @@ export class RegionSnapshot implements KvSnapshot {
   readonly term: Term
   readonly #engine: EngineSnapshot
   readonly #locks: MemoryLockTable | undefined
-  readonly #read: ReadCount = { bytes: 0, keys: 0 }
+  readonly #readFlow: ReadFlow = { bytes: 0, keys: 0 }
   readonly #onRead: ((bytes: number, keys: number) => void) | undefined
 
   /** @param onRead called with the read flow when the snapshot is released */
@@ -65,17 +65,17 @@ export class RegionSnapshot implements KvSnapshot {
 
   #countRead(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {
     if (value === undefined) return undefined
-    this.#read.keys++
-    this.#read.bytes += key.length + value.length
+    this.#readFlow.keys++
+    this.#readFlow.bytes += key.length + value.length
     return value
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    const inside = keys.filter((key) => this.#contains(key))
-    const values = this.#engine.getMany(cf, inside.map(dataKey))
+    const keysInRegion = keys.filter((key) => this.#contains(key))
+    const values = this.#engine.getMany(cf, keysInRegion.map(dataKey))
     return chain(values, (found) => {
-      for (const [at, key] of inside.entries()) this.#countRead(key, found[at])
-      if (inside.length === keys.length) return found
+      for (const [at, key] of keysInRegion.entries()) this.#countRead(key, found[at])
+      if (keysInRegion.length === keys.length) return found
       let next = 0
       return keys.map((key) => (this.#contains(key) ? found[next++] : undefined))
     })
@@ -91,31 +91,31 @@ export class RegionSnapshot implements KvSnapshot {
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    const lower = laterStart(options.lowerBound ?? emptyBytes, this.region.startKey)
-    const upper = earlierEnd(options.upperBound ?? emptyBytes, this.region.endKey)
+    const lower = maxStartKey(options.lowerBound ?? emptyBytes, this.region.startKey)
+    const upper = minEndKey(options.upperBound ?? emptyBytes, this.region.endKey)
     const inner = this.#engine.iterate(cf, {
       ...options,
       lowerBound: dataKey(lower),
       upperBound: dataEndKey(upper),
     })
-    return new DataIterator(inner, this.#read)
+    return new DataIterator(inner, this.#readFlow)
   }
 
   release(): void {
-    const { bytes, keys } = this.#read
+    const { bytes, keys } = this.#readFlow
     if (keys > 0) this.#onRead?.(bytes, keys)
-    this.#read.bytes = 0
-    this.#read.keys = 0
+    this.#readFlow.bytes = 0
+    this.#readFlow.keys = 0
     this.#engine.release()
   }
 }
 
-function laterStart(left: Uint8Array, right: Uint8Array): Uint8Array {
+function maxStartKey(left: Uint8Array, right: Uint8Array): Uint8Array {
   return compareBytes(left, right) >= 0 ? left : right
 }
 
 /** Returns the smaller of two exclusive end keys. An empty key means unbounded. */
-function earlierEnd(left: Uint8Array, right: Uint8Array): Uint8Array {
+function minEndKey(left: Uint8Array, right: Uint8Array): Uint8Array {
   if (left.length === 0) return right
   if (right.length === 0) return left
   return compareBytes(left, right) <= 0 ? left : right
@@ -124,7 +124,7 @@ function earlierEnd(left: Uint8Array, right: Uint8Array): Uint8Array {
 /** Translates between the logical keys of its caller and the data keys of the engine's iterator. */
 class DataIterator implements EngineIterator {
   readonly #inner: EngineIterator
-  readonly #read: ReadCount
+  readonly #readFlow: ReadFlow
   /**
    * Whether the current key has been added to the read flow. Each key and value is counted once, however often it is
    * accessed.
@@ -132,9 +132,9 @@ class DataIterator implements EngineIterator {
   #isKeyCounted = false
   #isValueCounted = false
 
-  constructor(inner: EngineIterator, read: ReadCount) {
+  constructor(inner: EngineIterator, readFlow: ReadFlow) {
     this.#inner = inner
-    this.#read = read
+    this.#readFlow = readFlow
   }
 
   #beforeMove(): EngineIterator {
@@ -155,8 +155,8 @@ class DataIterator implements EngineIterator {
     const key = logicalKey(this.#inner.key)
     if (!this.#isKeyCounted) {
       this.#isKeyCounted = true
-      this.#read.keys++
-      this.#read.bytes += key.length
+      this.#readFlow.keys++
+      this.#readFlow.bytes += key.length
     }
     return key
   }
@@ -165,7 +165,7 @@ class DataIterator implements EngineIterator {
     const { value } = this.#inner
     if (!this.#isValueCounted) {
       this.#isValueCounted = true
-      this.#read.bytes += value.length
+      this.#readFlow.bytes += value.length
     }
     return value
   }

@@ -4,14 +4,14 @@ import { checkArgument, is, type Peer, type Region } from '@stratakv/core'
  * True if the peers that satisfy `predicate` form a quorum. A joint configuration needs a majority of both the old and
  * the new voters.
  */
-export function isMajority(region: Region, agrees: (peer: Peer) => boolean): boolean {
+export function isMajority(region: Region, predicate: (peer: Peer) => boolean): boolean {
   checkArgument('region', region, is.anyObject)
-  checkArgument('predicate', agrees, is.function)
+  checkArgument('predicate', predicate, is.function)
   const { peers } = region
-  const isEnough = (voters: readonly Peer[]) => 2 * voters.filter(agrees).length > voters.length
-  const before = peers.filter(({ role }) => role === 'voter' || role === 'demoting-voter')
-  const after = peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter')
-  return isEnough(before) && isEnough(after)
+  const hasMajority = (voters: readonly Peer[]) => 2 * voters.filter(predicate).length > voters.length
+  const outgoing = peers.filter(({ role }) => role === 'voter' || role === 'demoting-voter')
+  const incoming = peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter')
+  return hasMajority(outgoing) && hasMajority(incoming)
 }
 
 /** True when `peer` is the region's only voter. */

@@ -134,8 +134,8 @@ export function decodeRegionState(key: Uint8Array, record: Uint8Array): Region |
   const state = decodeRecord(key, () => RegionLocalState.decode(record))
   // A tombstone written by an older version may lack the region.
   if (state.state === PeerState.Tombstone) return undefined
-  const known = decodeRegionRecord(key, record)
-  if (known.state === 'normal' || known.state === 'merging') return known.region
+  const decoded = decodeRegionRecord(key, record)
+  if (decoded.state === 'normal' || decoded.state === 'merging') return decoded.region
   throw new StateRecordError(key, 'its data is being replaced by a snapshot')
 }
 

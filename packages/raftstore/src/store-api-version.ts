@@ -10,9 +10,9 @@ import { ApiVersionSwitchError } from './errors.ts'
 import { dataEndKey, dataKey, logicalKey } from './keys.ts'
 import { loadRegionRecords } from './region-records.ts'
 import { loadReplica } from './replica/load-replica.ts'
-import { decodeCommand } from './wire/command-record.ts'
+import { decodeCommand } from './wire/command-codec.ts'
 
-const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
+const dataColumnFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
 /** All keys except TiDB's, which begin with `m` or `t` and are the same in V1 and V2. An empty end is unbounded. */
 const nonTidbRanges: readonly (readonly [Uint8Array, Uint8Array])[] = [
@@ -41,11 +41,11 @@ export async function checkApiVersionSwitch(
   if (from === to) return
   const ranges = from === 'V1ttl' || to === 'V1ttl' ? allKeys : nonTidbRanges
   if (logEngine !== undefined) {
-    for (const key of await loggedKeys(engine, logEngine)) {
+    for (const key of await unappliedKeys(engine, logEngine)) {
       if (ranges.some(([start, end]) => keyInRange(key, start, end))) throw new ApiVersionSwitchError(from, to, key)
     }
   }
-  for (const cf of dataFamilies) {
+  for (const cf of dataColumnFamilies) {
     for (const [start, end] of ranges) {
       const cursor = engine.iterate(cf, {
         lowerBound: dataKey(start),
@@ -63,7 +63,7 @@ export async function checkApiVersionSwitch(
 }
 
 /** The keys of all writes that are in the Raft log and not yet in the engine. */
-async function loggedKeys(engine: KvEngine, logEngine: RaftLogEngine): Promise<Uint8Array[]> {
+async function unappliedKeys(engine: KvEngine, logEngine: RaftLogEngine): Promise<Uint8Array[]> {
   const keys: Uint8Array[] = []
   for (const record of await loadRegionRecords(engine)) {
     // A snapshot that is being applied replaces the data, and the log starts after it.

@@ -72,14 +72,14 @@ export async function joinCluster(
   checkArgument('description', description, storeDescriptionCheck)
   checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
   if (logEngine !== undefined) checkArgument('logEngine', logEngine, is.raftLogEngine)
-  const identity = await identify(engine, placementDriver, apiVersion, logEngine)
+  const identity = await loadOrCreateIdent(engine, placementDriver, apiVersion, logEngine)
   const store: StoreMeta = { ...description, id: identity.storeId }
   await bootstrapCluster(engine, placementDriver, store)
   await placementDriver.putStore(store)
   return identity
 }
 
-async function identify(
+async function loadOrCreateIdent(
   engine: KvEngine,
   placementDriver: PlacementDriver,
   apiVersion: ApiVersionName,
@@ -90,9 +90,9 @@ async function identify(
   if (record !== undefined) {
     const identity = decodeStoreIdent(storeIdentKey, record)
     if (identity.clusterId !== clusterId) throw new ClusterIdMismatchError(identity.clusterId, clusterId)
-    const former = decodeStoreApiVersion(storeIdentKey, record)
-    await checkApiVersionSwitch(engine, former, apiVersion, logEngine)
-    if (former !== apiVersion) await writeIdent(engine, identity, apiVersion)
+    const storedApiVersion = decodeStoreApiVersion(storeIdentKey, record)
+    await checkApiVersionSwitch(engine, storedApiVersion, apiVersion, logEngine)
+    if (storedApiVersion !== apiVersion) await writeIdent(engine, identity, apiVersion)
     return identity
   }
   if (await hasData(engine)) throw new StoreNotEmptyError()
@@ -108,7 +108,7 @@ async function identify(
  *
  * @throws StateRecordError
  */
-export async function adoptApiVersion(engine: KvEngine, apiVersion: ApiVersionName): Promise<void> {
+export async function setStoreApiVersion(engine: KvEngine, apiVersion: ApiVersionName): Promise<void> {
   checkArgument('engine', engine, is.kvEngine)
   checkArgument('apiVersion', apiVersion, apiVersionNameCheck)
   const record = await engine.get('default', storeIdentKey)

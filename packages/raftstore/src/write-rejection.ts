@@ -3,7 +3,7 @@ import { NoSpaceError, type RegionError, StoreDiskFullError, type StoreId, Store
 const outOfSpaceReason = 'no space left on the disk: this store accepts no more writes; free disk space and restart it'
 
 /** The error for writes that arrive after an engine has failed. None of them is written. */
-export function writeRejection(storeId: StoreId, failure: Error): RegionError {
+export function writeErrorAfterFailure(storeId: StoreId, failure: Error): RegionError {
   // After running out of space once, an engine rejects later writes with a different error whose cause is the
   // NoSpaceError.
   const isOutOfSpace = failure instanceof NoSpaceError || failure.cause instanceof NoSpaceError

@@ -15,14 +15,14 @@ describe('an accepted snapshot', () => {
   it('is kept until it is applied, even if it arrives while an older one is being applied', () => {
     const taken = new AcceptedSnapshots()
     taken.add(name(2417), region(2))
-    taken.begin(name(2417))
+    taken.markApplying(name(2417))
     expect(taken.add(name(2535), region(2))).toEqual([])
     // Either may arrive again meanwhile, and its file has to stay.
     expect([taken.has(name(2417)), taken.has(name(2535))]).toEqual([true, true])
-    taken.end(name(2417))
+    taken.markApplied(name(2417))
     expect([taken.has(name(2417)), taken.has(name(2535))]).toEqual([false, true])
-    taken.begin(name(2535))
-    taken.end(name(2535))
+    taken.markApplying(name(2535))
+    taken.markApplied(name(2535))
     expect(taken.has(name(2535))).toBe(false)
   })
 
@@ -40,7 +40,7 @@ describe('an accepted snapshot', () => {
     expect(taken.overlaps(region(2, 'a', 'z'))).toBe(false)
     expect(taken.overlaps(region(3, 'c', 'f'))).toBe(true)
     expect(taken.overlaps(region(3, 'd', 'f'))).toBe(false)
-    taken.forget(2)
+    taken.dropPending(2)
     expect(taken.overlaps({ ...region(3), startKey: emptyBytes })).toBe(false)
   })
 })

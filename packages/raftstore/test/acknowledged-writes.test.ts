@@ -1,7 +1,7 @@
 import { type KeyChange, NoSpaceError } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
-import { DiskSpaceGate, prepareRegions, RaftKv } from '../src/index.ts'
+import { DiskSpaceGuard, prepareRegions, RaftKv } from '../src/index.ts'
 import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
 const context = { regionId: 1 }
@@ -28,8 +28,8 @@ async function startStore() {
   }
   await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
   const store = await openSingleStore(engine, logEngine)
-  await store.awaitSoleLeaders()
-  const kv = new RaftKv({ store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
+  await store.waitForSoleVoterLeaders()
+  const kv = new RaftKv({ store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
   const read = async () => {
     const snapshot = await kv.snapshot(context)
     try {

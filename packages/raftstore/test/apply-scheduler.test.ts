@@ -5,17 +5,17 @@ import { ApplyScheduler } from '../src/store/apply-scheduler.ts'
 function startScheduler() {
   const clock = simulatedClock()
   const scheduled: (() => void)[] = []
-  const state = { isWaiting: true, isUrgent: false, isPollScheduled: false, startCount: 0 }
+  const state = { hasUnflushedEntries: true, isUrgent: false, isPollScheduled: false, startCount: 0 }
   const applyLoop = {
-    get isWaiting() {
-      return state.isWaiting
+    get hasUnflushedEntries() {
+      return state.hasUnflushedEntries
     },
     get isUrgent() {
       return state.isUrgent
     },
     start: () => {
-      if (state.isWaiting) state.startCount++
-      state.isWaiting = false
+      if (state.hasUnflushedEntries) state.startCount++
+      state.hasUnflushedEntries = false
     },
   }
   const scheduler = new ApplyScheduler(
@@ -51,7 +51,7 @@ describe('ApplyScheduler', () => {
     expect(state.startCount).toBe(0)
     runScheduled()
     expect(state.startCount).toBe(1)
-    state.isWaiting = true
+    state.hasUnflushedEntries = true
     state.isPollScheduled = false
     scheduler.onRoundEnd()
     runScheduled()
@@ -60,15 +60,15 @@ describe('ApplyScheduler', () => {
 
   it('flushes immediately for a waiting read, and after every poll round for the next second', async () => {
     const { clock, scheduler, state, runScheduled } = startScheduler()
-    scheduler.onReaderWaits()
+    scheduler.onReadBlocked()
     expect(state.startCount).toBe(1)
     await clock.advance(999)
-    state.isWaiting = true
+    state.hasUnflushedEntries = true
     scheduler.onRoundEnd()
     runScheduled()
     expect(state.startCount).toBe(2)
     await clock.advance(1)
-    state.isWaiting = true
+    state.hasUnflushedEntries = true
     scheduler.onRoundEnd()
     runScheduled()
     expect(state.startCount).toBe(2)

@@ -1,7 +1,7 @@
 import type { KvEngine } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { newMessage } from '@stratakv/raft'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { prepareRegions, storeIdentKey } from '../src/index.ts'
 import type { PeerMessage } from '../src/peer-message.ts'
@@ -37,7 +37,7 @@ describe('a store does not open', () => {
   it('if its log has lost committed entries', async () => {
     const engine = await newEngine()
     const store = await openSingleStore(engine, createMemoryRaftLog())
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     await store.close()
     await expect(openSingleStore(engine, createMemoryRaftLog())).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST' })
   })
@@ -45,7 +45,7 @@ describe('a store does not open', () => {
   it('if its log has a gap that hides later entries', async () => {
     const [engine, log] = [await newEngine(), createMemoryRaftLog()]
     const store = await openSingleStore(engine, log)
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     await store.close()
     await log.write([{ type: 'compact', regionId: 1, index: log.lastIndex(1)! + 1 }], { sync: true })
     await expect(openSingleStore(engine, log)).rejects.toMatchObject({ code: 'RAFTSTORE_LOG_LOST', regionId: 1 })
@@ -58,7 +58,7 @@ describe('a message is dropped', () => {
 
   it('if it is for another store, an older peer, or an unknown region', async () => {
     const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     const replica = store.replicas.get(1)!
     const { term } = replica
     for (const message of [
@@ -77,7 +77,7 @@ describe('a message is dropped', () => {
 
   it('if it is a response from a peer whose addition has not been applied locally', async () => {
     const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     let failure: Error | undefined
     void store.failed.then((error) => {
       failure = error
@@ -89,7 +89,7 @@ describe('a message is dropped', () => {
         anyPeerMessage(response, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 9, version: 9 } }),
       )
     }
-    await settled()
+    await flushPromises()
     expect([failure, store.replicas.get(1)!.isLeader]).toEqual([undefined, true])
     await store.close()
   })
@@ -100,7 +100,7 @@ describe('a message is dropped', () => {
     const region = { ...wholeRegion([voter]), epoch: { confVer: 5, version: 1 } }
     await prepareRegions(engine, [region])
     const store = await openSingleStore(engine, createMemoryRaftLog(), sent)
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     const { term } = store.replicas.get(1)!
     store.receive(anyPeerMessage(vote, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 4, version: 1 } }))
     await Promise.resolve()
@@ -113,7 +113,7 @@ describe('a message is dropped', () => {
 
 it('a tombstone message destroys a stale peer even if it names another role', async () => {
   const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
-  await store.awaitSoleLeaders()
+  await store.waitForSoleVoterLeaders()
   const to = { ...voter, role: 'learner' } as const
   const epoch = { confVer: 9, version: 1 }
   store.receive(anyPeerMessage(newMessage('heartbeat', voter.id, 9, 0), { regionId: 1, to, epoch, isTombstone: true }))

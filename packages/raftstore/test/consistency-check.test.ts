@@ -4,7 +4,7 @@ import { simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { InconsistentReplicaError } from '../src/index.ts'
-import { ConsistencyCheck } from '../src/store/consistency-check.ts'
+import { ConsistencyChecker } from '../src/store/consistency-checker.ts'
 import { ReplicaTable } from '../src/store/replica-table.ts'
 import { wholeRegion } from './store-fixture.ts'
 
@@ -16,7 +16,7 @@ const emptyHash = Uint8Array.of(0x2f, 0x22, 0xd4, 0xf8)
 function startCheck(engine: KvEngine = createMemoryEngine()) {
   const clock = simulatedClock()
   const failures: Error[] = []
-  const check = new ConsistencyCheck(
+  const check = new ConsistencyChecker(
     {
       engine,
       clock,
@@ -65,7 +65,7 @@ describe("the leader's hash", () => {
     check.compute(region, 8, Uint8Array.of(1))
     check.verify(region.id, 8, Uint8Array.of(1, 2, 3, 4))
     check.compute(region, 9, raw)
-    check.forget(region.id)
+    check.onReplicaRemoved(region.id)
     check.verify(region.id, 9, Uint8Array.of(1, 2, 3, 4))
     await clock.advance(100)
     expect(failures).toEqual([])

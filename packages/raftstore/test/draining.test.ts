@@ -1,11 +1,11 @@
 import type { KvEngine, RaftLogEngine, Region } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
-import { eraftConfChanges } from '@stratakv/raft/wire'
+import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { expect, it } from 'vitest'
 import type { ApplyTarget } from '../src/apply/apply-entry.ts'
 import { ApplyLoop } from '../src/store/apply-loop.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
-import { encodeCommand } from '../src/wire/command-record.ts'
+import { encodeCommand } from '../src/wire/command-codec.ts'
 
 /** Holds calls until the test completes them. */
 class HeldCalls {
@@ -32,12 +32,12 @@ function watched(promise: Promise<void>): { isDone: boolean } {
   return state
 }
 
-function targetOf(id: number): ApplyTarget {
+function getMergeCandidate(id: number): ApplyTarget {
   const epoch = { confVer: 1, version: 1 }
   const region: Region = { id, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch, peers: [] }
   const position = { index: 5, term: 5 }
   const state = { region, progress: { applied: position, truncated: position }, merging: undefined }
-  return { state, isMerged: false, onStaged: () => {}, commandAt: () => undefined, onApplied: () => {} }
+  return { state, isMerged: false, onStaged: () => {}, getProposedCommand: () => undefined, onApplied: () => {} }
 }
 
 /** An apply loop whose batches hold one entry each. */
@@ -50,10 +50,10 @@ function heldLoop() {
   const loop = new ApplyLoop(
     {
       engine,
-      confChanges: eraftConfChanges,
+      confChanges: eraftConfChangeCodec,
       onFailed,
       reserveSplit: () => true,
-      targetOf: () => undefined,
+      getMergeCandidate: () => undefined,
       onDeleted: () => {},
       shouldAckEarly: () => true,
     },
@@ -71,18 +71,18 @@ function heldLoop() {
 
 it('applied() resolves although starting a full batch stages further entries', async () => {
   const { calls, loop, add } = heldLoop()
-  const target = targetOf(1)
+  const target = getMergeCandidate(1)
   add(target)
   add(target)
-  const applied = loop.applied()
+  const applied = loop.waitApplied()
   await calls.finishOldest()
   await applied
-  expect(loop.isWaiting).toBe(true)
+  expect(loop.hasUnflushedEntries).toBe(true)
 })
 
 it('draining the apply loop for one region finishes while another is written continuously', async () => {
   const { calls, loop, add } = heldLoop()
-  const [leaving, busy, idle] = [targetOf(1), targetOf(2), targetOf(3)]
+  const [leaving, busy, idle] = [getMergeCandidate(1), getMergeCandidate(2), getMergeCandidate(3)]
   const write = (target: ApplyTarget) => {
     add(target)
     loop.start()

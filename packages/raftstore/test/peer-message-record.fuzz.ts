@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { newMessage } from '@stratakv/raft'
 import type { FuzzTarget } from '@stratakv/testkit'
 import type { PeerMessage } from '../src/peer-message.ts'
-import { decodePeerMessage, encodePeerMessage, PeerMessageError } from '../src/wire/peer-message-record.ts'
+import { decodePeerMessage, encodePeerMessage, PeerMessageError } from '../src/wire/peer-message-codec.ts'
 import { anyPeerMessage } from './peer-messages.ts'
 
 export const peerMessageTarget: FuzzTarget<PeerMessage> = {

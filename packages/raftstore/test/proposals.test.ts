@@ -60,6 +60,6 @@ describe('proposals of a leader that was deposed', () => {
 
 it('are unknown if a snapshot covers them, and lost if they cannot follow it', () => {
   for (const index of [7, 8, 9]) propose(index, 5)
-  proposals.restored({ index: 8, term: 6 }, new WriteOutcomeUnknownError(1, 'replica-gone'))
+  proposals.onSnapshotApplied({ index: 8, term: 6 }, new WriteOutcomeUnknownError(1, 'replica-gone'))
   expect(outcomes).toEqual({ '7@5': unknown, '8@5': lost, '9@5': lost })
 })

@@ -1,7 +1,7 @@
 import { kvCompliance } from '@stratakv/core/compliance'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
-import { DiskSpaceGate, prepareRegions, RaftKv, type RaftStore } from '../src/index.ts'
+import { DiskSpaceGuard, prepareRegions, RaftKv, type RaftStore } from '../src/index.ts'
 import { failAt, failingSteps } from './failing-engines.ts'
 import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
@@ -18,9 +18,9 @@ describe('RaftKv over a region with one voter', () => {
         let store: RaftStore
         const open = async () => {
           store = await openSingleStore(engine, logEngine)
-          await store.awaitSoleLeaders()
+          await store.waitForSoleVoterLeaders()
           return new RaftKv(
-            { store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) },
+            { store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) },
             { raftEntryMaxBytes: entryMaxBytes },
           )
         }

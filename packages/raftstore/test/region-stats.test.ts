@@ -9,7 +9,7 @@ const replica = (version = 1): Replica => ({
   keysWritten: 0,
   bytesRead: 0,
   keysRead: 0,
-  restoredEpoch: undefined,
+  snapshotEpoch: undefined,
 })
 
 it('reports the read flow of each interval', () => {
@@ -41,11 +41,11 @@ it('measures a replica again after it was re-added, split, merged or restored fr
   peer.bytesWritten = 400
   stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, 400)
   peer.bytesWritten = 410
-  expect([stats.grownBytes(peer), stats.take(peer, 1).approximateSizeBytes]).toEqual([10, 50])
-  for (const changed of [replica(), Object.assign(peer, { restoredEpoch: { confVer: 3, version: 1 } })]) {
-    expect([stats.grownBytes(changed), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
+  expect([stats.bytesSinceMeasurement(peer), stats.take(peer, 1).approximateSizeBytes]).toEqual([10, 50])
+  for (const changed of [replica(), Object.assign(peer, { snapshotEpoch: { confVer: 3, version: 1 } })]) {
+    expect([stats.bytesSinceMeasurement(changed), stats.take(changed, 1).approximateSizeBytes]).toEqual([undefined, 0])
   }
   stats.recordSize(peer, { sizeBytes: 40, keyCount: 4 }, 410)
   peer.region = replica(2).region
-  expect(stats.grownBytes(peer)).toBeUndefined()
+  expect(stats.bytesSinceMeasurement(peer)).toBeUndefined()
 })

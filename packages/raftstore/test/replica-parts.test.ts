@@ -55,11 +55,11 @@ it('a replica read waits for its own read index, whatever a later read was given
 
 it('a peer that leads again counts the writes that it applied as a follower in the region size', () => {
   const stats = new RegionStats()
-  const replica = { region, bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, restoredEpoch: undefined }
+  const replica = { region, bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0, snapshotEpoch: undefined }
   stats.recordSize(replica, { sizeBytes: 100, keyCount: 1 }, 0)
   replica.bytesWritten = 5000
   stats.onBecomeLeader(replica)
-  expect([stats.take(replica, 1).approximateSizeBytes, stats.grownBytes(replica)]).toEqual([5100, 5000])
+  expect([stats.take(replica, 1).approximateSizeBytes, stats.bytesSinceMeasurement(replica)]).toEqual([5100, 5000])
 })
 
 it('no replica campaigns before all are loaded, because it could apply a merge whose source is missing', async () => {

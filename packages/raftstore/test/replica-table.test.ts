@@ -38,7 +38,7 @@ describe('the regions of a store by key', () => {
         const endKey = Uint8Array.of(...key, 0)
         expect(ids(table.overlapping({ startKey: key, endKey }).map(({ region }) => region))).toEqual(ids(naive))
         const before = regions.filter(({ startKey }) => compareBytes(startKey, key) < 0)
-        expect(ids(table.before({ startKey: key }, 3))).toEqual(ids(before.reverse().slice(0, 3)))
+        expect(ids(table.regionsBefore({ startKey: key }, 3))).toEqual(ids(before.reverse().slice(0, 3)))
       }
     })
   })
@@ -51,16 +51,16 @@ describe('the regions of a store by key', () => {
     const removal = new Promise<void>((resolve) => {
       finish = resolve
     })
-    table.change(region!.id, removal)
+    table.startTransition(region!.id, removal)
     expect([table.get(region!.id), [...table.values()]]).toEqual([undefined, []])
     expect([
-      table.occupant(region!.id),
+      table.getIncludingInactive(region!.id),
       table.overlapping({ startKey: region!.startKey, endKey: region!.endKey }),
     ]).toEqual([replica, [replica]])
-    table.markTombstone(region!.peers[0], { region: region!, restoredEpoch: undefined, mergedInto: undefined })
+    table.markTombstone(region!.peers[0], { region: region!, snapshotEpoch: undefined, mergedInto: undefined })
     finish()
-    await table.settled()
-    expect([table.isChanging(region!.id), table.occupant(region!.id)]).toEqual([false, undefined])
+    await table.waitForTransitions()
+    expect([table.isInTransition(region!.id), table.getIncludingInactive(region!.id)]).toEqual([false, undefined])
     expect(table.isRemoved(region!.id, { id: 1, storeId: 1, role: 'voter' })).toBe(true)
     expect(table.isRemoved(region!.id, { id: 2, storeId: 1, role: 'voter' })).toBe(false)
   })

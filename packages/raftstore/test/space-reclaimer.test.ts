@@ -24,11 +24,11 @@ it('the region with the most deleted keys is compacted first, and none again wit
     [2, 3],
     [3, Number.POSITIVE_INFINITY],
   ] as const) {
-    space.deleted(regionOf(id), keyCount)
+    space.recordDeletes(regionOf(id), keyCount)
   }
   for (let round = 0; round < 4; round++) await space.reclaim()
   expect(compacted).toEqual([3, 2, 1])
-  space.deleted(regionOf(2), 1)
+  space.recordDeletes(regionOf(2), 1)
   await space.reclaim()
   expect(compacted).toHaveLength(3)
   await clock.advance(60_000)

@@ -2,7 +2,7 @@ import { type ApiVersionName, emptyBytes, type KvEngine } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import {
   ApiVersionSwitchError,
-  DiskSpaceGate,
+  DiskSpaceGuard,
   dataKey,
   prepareRegions,
   RaftKv,
@@ -66,11 +66,11 @@ describe('switching the API version', () => {
     const [engine, logEngine] = [createMemoryEngine(), createMemoryRaftLog()]
     await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
     const store = await openSingleStore(engine, logEngine)
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     await store.awaitApplied()
     // From now on engine writes are dropped, as if the machine had crashed before it was synced.
     engine.write = () => new Promise(() => {})
-    const kv = new RaftKv({ store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
+    const kv = new RaftKv({ store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
     await kv.write({ regionId: 1 }, [{ type: 'put', cf: 'default', key: bytes('raw'), value: emptyBytes }])
     await checkApiVersionSwitch(engine, 'V1', 'V2')
     await expect(checkApiVersionSwitch(engine, 'V1', 'V2', logEngine)).rejects.toThrow('"726177"')

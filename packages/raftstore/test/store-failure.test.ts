@@ -1,7 +1,7 @@
 import { FileIoError, NoSpaceError } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
-import { DiskSpaceGate, prepareRegions, RaftKv } from '../src/index.ts'
+import { DiskSpaceGuard, prepareRegions, RaftKv } from '../src/index.ts'
 import { LogWriter } from '../src/store/log-writer.ts'
 import { openSingleStore, wholeRegion } from './store-fixture.ts'
 
@@ -16,7 +16,7 @@ async function startStore(fault: () => Error = () => new FileIoError('sync', '/r
   }
   await prepareRegions(engine, [wholeRegion([{ id: 3, storeId: 1, role: 'voter' }])])
   const store = await openSingleStore(engine, logEngine)
-  const kv = new RaftKv({ store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
+  const kv = new RaftKv({ store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) }, { raftEntryMaxBytes: 1024 })
   return { store, kv, state }
 }
 
@@ -25,7 +25,7 @@ const change = { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8
 describe('a store whose log fails', () => {
   it('fails in-flight writes with an unknown outcome, and rejects later ones', async () => {
     const { store, kv, state } = await startStore()
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     state.isBroken = true
     await expect(kv.write({ regionId: 1 }, [change])).rejects.toMatchObject({ code: 'KV_WRITE_OUTCOME_UNKNOWN' })
     await expect(kv.write({ regionId: 1 }, [change])).rejects.toMatchObject({ code: 'REGION_STORE_STOPPED' })
@@ -36,7 +36,7 @@ describe('a store whose log fails', () => {
   it('rejects callers that are waiting for it to become leader', async () => {
     const { store, state } = await startStore()
     state.isBroken = true
-    await expect(store.awaitSoleLeaders()).rejects.toMatchObject({ code: 'REGION_STORE_STOPPED' })
+    await expect(store.waitForSoleVoterLeaders()).rejects.toMatchObject({ code: 'REGION_STORE_STOPPED' })
     await store.close()
   })
 })
@@ -49,7 +49,7 @@ describe('an unexpected exception', () => {
 
   it('stops the store with its reason', async () => {
     const { store, kv } = await startStore()
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     // It runs within a poll round.
     await expect(kv.write({ regionId: 1 }, [change], throwing)).rejects.toMatchObject({
       code: 'KV_WRITE_OUTCOME_UNKNOWN',
@@ -80,7 +80,7 @@ describe('an unexpected exception', () => {
 describe('a store whose disk is full', () => {
   it('returns an actionable error to writers, and keeps serving reads of single-replica regions', async () => {
     const { store, kv, state } = await startStore(() => new NoSpaceError('/raft'))
-    await store.awaitSoleLeaders()
+    await store.waitForSoleVoterLeaders()
     await kv.write({ regionId: 1 }, [change])
     state.isBroken = true
     await expect(kv.write({ regionId: 1 }, [change])).rejects.toMatchObject({

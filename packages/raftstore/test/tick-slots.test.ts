@@ -7,7 +7,7 @@ const tickMs = 1000
 describe('tick slots', () => {
   it('tick all replicas of a small store together', () => {
     const slots = new TickSlots(tickMs, 0)
-    slots.spread(199, 0)
+    slots.growSlots(199, 0)
     expect(slots.dueAt).toBe(1000)
     expect(slots.take(999)).toBe(undefined)
     const isDue = slots.take(1000)!
@@ -17,7 +17,7 @@ describe('tick slots', () => {
 
   it('spread the ticks of many replicas over the interval', () => {
     const slots = new TickSlots(tickMs, 0)
-    slots.spread(3000, 0)
+    slots.growSlots(3000, 0)
     const counts: number[] = []
     for (let now = slots.dueAt; now < 2000; now = slots.dueAt) {
       const isDue = slots.take(now)!
@@ -45,7 +45,7 @@ describe('tick slots', () => {
             expect(now - (tickedAt.get(id) ?? 0)).toBeGreaterThanOrEqual(tickMs)
             tickedAt.set(id, now)
           }
-          slots.spread(replicaCount, now)
+          slots.growSlots(replicaCount, now)
         }
       }),
     )

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path'
 import { checkArgument, EngineCorruptionError, is } from '@stratakv/core'
-import { type Entry, EntryRead } from './entry-read.ts'
 import { checkFormat, checkManifest } from './open-database.ts'
+import { type Entry, RangeRead } from './range-read.ts'
 import { createDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 
@@ -117,7 +117,7 @@ async function readAll(
   for (let after: Uint8Array | undefined; ; ) {
     let entries: readonly Entry[]
     try {
-      entries = await new EntryRead(db, after === undefined ? {} : { gt: after }, readCount).entries
+      entries = await new RangeRead(db, after === undefined ? {} : { gt: after }, readCount).entries
     } catch (thrown) {
       const error = fromRocksdbError(path, 'inspect', thrown)
       if (!(error instanceof EngineCorruptionError)) throw error

@@ -1,17 +1,17 @@
 import { access, mkdir, readdir, readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { equalBytes, MiB } from '@stratakv/core'
-import { EntryRead } from './entry-read.ts'
 import { formatKey, formatValue } from './key-space.ts'
+import { RangeRead } from './range-read.ts'
 import { createDatabase, type RocksdbDatabase, walRecoveryMode } from './rocksdb-binding.ts'
 import { defaultMaxMemtableCount, type RocksdbEngineOptions } from './rocksdb-engine-options.ts'
-import { corruption, fromRocksdbError } from './rocksdb-errors.ts'
-import { syncDirectory, WriteAheadLog } from './write-ahead-log.ts'
+import { createCorruptionError, fromRocksdbError } from './rocksdb-errors.ts'
+import { syncDirectory, WalSyncer } from './wal-syncer.ts'
 
 /** An open database with its WAL syncer. */
 export interface OpenedDatabase {
   readonly db: RocksdbDatabase
-  readonly log: WriteAheadLog
+  readonly walSyncer: WalSyncer
 }
 
 export async function openDatabase(options: RocksdbEngineOptions): Promise<OpenedDatabase> {
@@ -38,7 +38,7 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
     const isNew = await checkFormat(db, path)
     if (isNew) await writeFormat(db)
     // Called after the format is written, so that this write becomes durable too.
-    return { db, log: await WriteAheadLog.watch(path) }
+    return { db, walSyncer: await WalSyncer.watch(path) }
   } catch (thrown) {
     await db.close()
     throw fromRocksdbError(path, 'open', thrown)
@@ -72,19 +72,20 @@ export async function checkManifest(path: string): Promise<void> {
   if (!names.includes('CURRENT')) {
     const orphan = names.find((name) => /^\d+\.(?:ldb|sst|log)$/.test(name))
     if (orphan === undefined) return
-    throw corruption(join(path, 'CURRENT'), `file is missing, but ${orphan} exists`)
+    throw createCorruptionError(join(path, 'CURRENT'), `file is missing, but ${orphan} exists`)
   }
   // RocksDB writes IDENTITY, synced, before CURRENT; LevelDB has no such file.
-  if (!names.includes('IDENTITY')) throw corruption(path, 'it contains a database that was not created by RocksDB')
+  if (!names.includes('IDENTITY'))
+    throw createCorruptionError(path, 'it contains a database that was not created by RocksDB')
   const current = await readFile(join(path, 'CURRENT'), 'latin1')
   const name = /^(MANIFEST-\d+)\n$/.exec(current)?.[1]
   if (name === undefined) {
     const found = JSON.stringify(current.slice(0, 40))
-    throw corruption(join(path, 'CURRENT'), `file contains ${found} instead of a MANIFEST name`)
+    throw createCorruptionError(join(path, 'CURRENT'), `file contains ${found} instead of a MANIFEST name`)
   }
   const manifest = join(path, name)
   await access(manifest).catch((cause: unknown) => {
-    throw corruption(manifest, 'CURRENT refers to it, but it is missing', cause)
+    throw createCorruptionError(manifest, 'CURRENT refers to it, but it is missing', cause)
   })
 }
 
@@ -98,12 +99,13 @@ export async function checkFormat(db: RocksdbDatabase, path: string): Promise<bo
   batch.tryFlush()
   const written = await reading
   if (written === null) {
-    const [entry] = await new EntryRead(db, {}, 1).entries
-    if (entry !== undefined) throw corruption(path, 'it is a RocksDB database, but was not created by this engine')
+    const [entry] = await new RangeRead(db, {}, 1).entries
+    if (entry !== undefined)
+      throw createCorruptionError(path, 'it is a RocksDB database, but was not created by this engine')
     return true
   }
   if (!equalBytes(written, formatValue)) {
-    throw corruption(
+    throw createCorruptionError(
       path,
       `its format is ${[...written].join(' ')}, but this engine supports only ${formatValue.join(' ')}`,
     )

@@ -15,7 +15,7 @@ import {
   type KvEngine,
   keyChangeCheck,
 } from '@stratakv/core'
-import { diskEnd, diskKey, diskStart } from './key-space.ts'
+import { toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
 import { openDatabase } from './open-database.ts'
 import type { RocksdbDatabase } from './rocksdb-binding.ts'
 import {
@@ -27,7 +27,7 @@ import { fromRocksdbError } from './rocksdb-errors.ts'
 import { RocksdbFlowSignals } from './rocksdb-flow-signals.ts'
 import { RocksdbIterator } from './rocksdb-iterator.ts'
 import { RocksdbVersion } from './rocksdb-version.ts'
-import type { WriteAheadLog } from './write-ahead-log.ts'
+import type { WalSyncer } from './wal-syncer.ts'
 import { WriteQueue } from './write-queue.ts'
 
 const batchCheck = is.arrayOf(keyChangeCheck)
@@ -40,9 +40,9 @@ const batchCheck = is.arrayOf(keyChangeCheck)
  */
 export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
-  const { db, log } = await openDatabase(options)
+  const { db, walSyncer } = await openDatabase(options)
   const flowSignals = await RocksdbFlowSignals.watch(db, options.maxMemtableCount ?? defaultMaxMemtableCount)
-  return new RocksdbEngine(db, log, options.path, flowSignals)
+  return new RocksdbEngine(db, walSyncer, options.path, flowSignals)
 }
 
 /** The engine or a snapshot. Closing it closes its iterators. */
@@ -57,18 +57,18 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   readonly path: string
   readonly flowSignals: RocksdbFlowSignals
   readonly #db: RocksdbDatabase
-  readonly #log: WriteAheadLog
+  readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
   /** The database version (a shared snapshot) that new readers use. Created on demand, and reset by every write. */
   #current: RocksdbVersion | undefined
   #closing: Promise<void> | undefined
 
-  constructor(db: RocksdbDatabase, log: WriteAheadLog, path: string, flowSignals: RocksdbFlowSignals) {
+  constructor(db: RocksdbDatabase, walSyncer: WalSyncer, path: string, flowSignals: RocksdbFlowSignals) {
     this.#db = db
     this.path = path
     this.flowSignals = flowSignals
-    this.#log = log
-    this.#queue = new WriteQueue({ db, log, path, afterChange: () => this.#dropVersion() })
+    this.#walSyncer = walSyncer
+    this.#queue = new WriteQueue({ db, walSyncer, path, afterChange: () => this.#dropVersion() })
   }
 
   async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -98,7 +98,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => {
+    return this.#runIfOpen(() => {
       checkArgument('batch', batch, batchCheck)
       checkArgument('options', options, engineWriteOptionsCheck)
       return this.#queue.write(batch, options)
@@ -106,7 +106,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   syncWal(): Promise<void> {
-    return this.#whileOpen(() => this.#queue.write([], { sync: true }))
+    return this.#runIfOpen(() => this.#queue.write([], { sync: true }))
   }
 
   snapshot(): EngineSnapshot {
@@ -117,7 +117,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    return this.#whileOpen(() => {
+    return this.#runIfOpen(() => {
       checkArgument('cf', cf, is.columnFamily)
       checkBytes('start', start)
       checkBytes('end', end)
@@ -131,7 +131,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     checkBytes('start', start)
     checkBytes('end', end)
     this.#checkOpen()
-    const [first, last] = [diskStart(cf, start), diskEnd(cf, end)]
+    const [first, last] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
     if (compareBytes(first, last) >= 0) return 0
     try {
       return await this.#db.approximateSize(first, last)
@@ -162,7 +162,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   /** Calls `run` unless the engine is closed. Synchronous exceptions become rejections. */
-  #whileOpen(run: () => Promise<void>): Promise<void> {
+  #runIfOpen(run: () => Promise<void>): Promise<void> {
     try {
       this.#checkOpen()
       return run()
@@ -177,7 +177,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     for (const snapshot of [...this.snapshots]) snapshot.release()
     await this.#queue.drain()
     this.#dropVersion()
-    await this.#log.close()
+    await this.#walSyncer.close()
     // This waits for running reads.
     await this.#db.close()
   }
@@ -196,20 +196,20 @@ class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
   async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
-    const [value] = await readMany(this.#engine.path, this.#open(), cf, [key])
+    const [value] = await readMany(this.#engine.path, this.#checkedVersion(), cf, [key])
     return value
   }
 
   async getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
-    return readMany(this.#engine.path, this.#open(), cf, keys)
+    return readMany(this.#engine.path, this.#checkedVersion(), cf, keys)
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
-    const version = this.#open()
+    const version = this.#checkedVersion()
     version.acquire()
     return createIterator(this.#engine.path, this, version, cf, options)
   }
@@ -222,7 +222,7 @@ class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
     this.#engine.snapshots.delete(this)
   }
 
-  #open(): RocksdbVersion {
+  #checkedVersion(): RocksdbVersion {
     if (this.#version === undefined) throw new ClosedError('engine snapshot')
     return this.#version
   }
@@ -237,7 +237,7 @@ async function readMany(
 ): Promise<(Uint8Array | undefined)[]> {
   if (keys.length === 0) return []
   const batch = version.session.read({ capacity: keys.length, autoDestroy: true })
-  const values = keys.map((key) => batch.get(diskKey(cf, key)))
+  const values = keys.map((key) => batch.get(toDiskKey(cf, key)))
   batch.tryFlush()
   try {
     return (await Promise.all(values)).map((value) => value ?? undefined)

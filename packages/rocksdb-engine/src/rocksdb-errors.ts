@@ -28,7 +28,7 @@ interface NativeError extends Error {
  */
 export function fromRocksdbError(path: string, operation: string, thrown: unknown): StrataError {
   if (thrown instanceof StrataError) return thrown
-  const error = innermost(thrown)
+  const error = rootCause(thrown)
   const text = error.message
   if (error.code === 'ENOSPC' || error.code === 'EDQUOT' || error.message.includes('Disk quota exceeded')) {
     return new NoSpaceError(path, { cause: thrown })
@@ -37,23 +37,23 @@ export function fromRocksdbError(path: string, operation: string, thrown: unknow
     return new FileLockedError(path, undefined, { cause: thrown })
   }
   const isSystemCall = error.code !== 'EIO' || /^While /.test(text) || 'syscall' in error
-  const isFileMissing = error.code === 'ENOENT' && fileIn(text) !== undefined
+  const isFileMissing = error.code === 'ENOENT' && extractFileName(text) !== undefined
   if (isSystemCall && !isFileMissing) {
     return new FileIoError(path, operation, /^E[A-Z]+$/.test(error.code ?? '') ? error.code! : 'EIO', { cause: thrown })
   }
-  const file = fileIn(text)
-  return corruption(file === undefined ? path : `${path}/${file}`, text, error)
+  const file = extractFileName(text)
+  return createCorruptionError(file === undefined ? path : `${path}/${file}`, text, error)
 }
 
 /** Creates an EngineCorruptionError whose message includes recovery steps. */
-export function corruption(path: string, detail: string, cause?: unknown): EngineCorruptionError {
+export function createCorruptionError(path: string, detail: string, cause?: unknown): EngineCorruptionError {
   const advice =
     'stop the node, back up the directory, and restart the store empty so that its regions are restored from their ' +
     'other replicas; without replicas, restore a backup'
   return new EngineCorruptionError(path, `${detail}; ${advice}`, cause === undefined ? undefined : { cause })
 }
 
-function innermost(thrown: unknown): NativeError {
+function rootCause(thrown: unknown): NativeError {
   let error = thrown instanceof Error ? (thrown as NativeError) : new Error(String(thrown))
   while (error.cause instanceof Error) error = error.cause
   return error
@@ -63,6 +63,6 @@ function innermost(thrown: unknown): NativeError {
  * The database file named in a RocksDB message, if any. Used for display, and to distinguish a missing file from a
  * missing directory.
  */
-function fileIn(text: string): string | undefined {
+function extractFileName(text: string): string | undefined {
   return /\d+\.(?:sst|log)|MANIFEST-\d+|CURRENT/.exec(text)?.[0]
 }

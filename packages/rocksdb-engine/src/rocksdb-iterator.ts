@@ -10,8 +10,8 @@ import {
   KiB,
   type MaybePromise,
 } from '@stratakv/core'
-import { type Entry, EntryRead } from './entry-read.ts'
-import { diskEnd, diskKey, diskStart, keyOfDiskKey, laterKey } from './key-space.ts'
+import { fromDiskKey, maxKey, toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
+import { type Entry, RangeRead } from './range-read.ts'
 import type { RocksdbRange } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import type { RocksdbVersion } from './rocksdb-version.ts'
@@ -54,7 +54,7 @@ export class RocksdbIterator implements EngineIterator {
   readonly #end: Uint8Array
   readonly #options: IterateOptions
   #closed = false
-  #reading: EntryRead | undefined
+  #reading: RangeRead | undefined
   /** The entries of the last read, in the order of `#direction`. */
   #entries: Entry[] = []
   #direction: Direction = 'forward'
@@ -68,8 +68,8 @@ export class RocksdbIterator implements EngineIterator {
     this.#deps = deps
     this.#cf = cf
     this.#options = options
-    this.#start = diskStart(cf, options.lowerBound)
-    this.#end = diskEnd(cf, options.upperBound)
+    this.#start = toDiskLowerBound(cf, options.lowerBound)
+    this.#end = toDiskUpperBound(cf, options.upperBound)
   }
 
   get valid(): boolean {
@@ -77,7 +77,7 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   get key(): Uint8Array {
-    return keyOfDiskKey(this.#current()[0])
+    return fromDiskKey(this.#current()[0])
   }
 
   get value(): Uint8Array {
@@ -87,14 +87,14 @@ export class RocksdbIterator implements EngineIterator {
   seek(key: Uint8Array): MaybePromise<boolean> {
     checkBytes('key', key)
     this.#checkOpen()
-    const target = laterKey(diskKey(this.#cf, key), this.#start)
+    const target = maxKey(toDiskKey(this.#cf, key), this.#start)
     return this.#seekWithin(target) || this.#restart('forward', { gte: target, lt: this.#end })
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
     checkBytes('key', key)
     this.#checkOpen()
-    const target = diskKey(this.#cf, key)
+    const target = toDiskKey(this.#cf, key)
     if (compareBytes(target, this.#end) >= 0) return this.seekToLast()
     return this.#restart('backward', { gte: this.#start, lte: target })
   }
@@ -135,7 +135,7 @@ export class RocksdbIterator implements EngineIterator {
         this.#index--
         return true
       }
-      return this.#restart(direction, this.#beyond(direction, this.#entries[0]![0]))
+      return this.#restart(direction, this.#rangeBeyond(direction, this.#entries[0]![0]))
     }
     this.#index++
     if (this.#index < this.#entries.length) return true
@@ -143,10 +143,10 @@ export class RocksdbIterator implements EngineIterator {
       this.#valid = false
       return false
     }
-    return this.#read(this.#beyond(direction, this.#entries.at(-1)![0]))
+    return this.#read(this.#rangeBeyond(direction, this.#entries.at(-1)![0]))
   }
 
-  #beyond(direction: Direction, key: Uint8Array): RocksdbRange {
+  #rangeBeyond(direction: Direction, key: Uint8Array): RocksdbRange {
     return direction === 'forward' ? { gt: key, lt: this.#end } : { gte: this.#start, lt: key }
   }
 
@@ -190,7 +190,7 @@ export class RocksdbIterator implements EngineIterator {
     this.#index = 0
     const reverse = this.#direction === 'backward'
     const values = this.#options.keysOnly !== true
-    const reading = new EntryRead(this.#deps.version.session, { ...range, reverse, values }, this.#readCount)
+    const reading = new RangeRead(this.#deps.version.session, { ...range, reverse, values }, this.#readCount)
     this.#reading = reading
     let entries: Entry[]
     try {
@@ -212,8 +212,8 @@ export class RocksdbIterator implements EngineIterator {
     if (this.#readCount === 0) return Math.min(Math.max(this.#options.expectedCount ?? firstReadCount, 1), maxReadCount)
     let bytes = 0
     for (const [key, value] of this.#entries) bytes += key.length + (value?.length ?? 0)
-    const fitting = Math.floor((readBytesTarget * this.#entries.length) / Math.max(bytes, 1))
-    return Math.max(Math.min(this.#readCount * readGrowth, maxReadCount, fitting), 1)
+    const countForTargetBytes = Math.floor((readBytesTarget * this.#entries.length) / Math.max(bytes, 1))
+    return Math.max(Math.min(this.#readCount * readGrowth, maxReadCount, countForTargetBytes), 1)
   }
 
   #current(): Entry {

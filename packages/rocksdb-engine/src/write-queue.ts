@@ -8,10 +8,10 @@ import {
   MiB,
   type StrataError,
 } from '@stratakv/core'
-import { diskEnd, diskKey, diskStart } from './key-space.ts'
+import { toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
 import type { RocksdbDatabase, RocksdbWriteBatch } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
-import type { WriteAheadLog } from './write-ahead-log.ts'
+import type { WalSyncer } from './wal-syncer.ts'
 
 /** Maximum changes per group. Passing a change to the binding costs about 2 us on the event loop. */
 const maxGroupChangeCount = 4096
@@ -24,7 +24,7 @@ const maxGroupBytes = MiB(1)
 
 export interface WriteQueueDeps {
   readonly db: RocksdbDatabase
-  readonly log: WriteAheadLog
+  readonly walSyncer: WalSyncer
   readonly path: string
   /** Called after RocksDB has applied a change, before the promises of its writes settle. */
   afterChange(): void
@@ -70,7 +70,7 @@ export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #waiting: (Group | RangeDeletion)[] = []
   /** The last group in `#waiting`, if it can accept more batches. */
-  #open: Group | undefined
+  #currentGroup: Group | undefined
   #running: Promise<void> | undefined
   /** True if there are writes that have not been synced yet. */
   #unsynced = false
@@ -85,27 +85,27 @@ export class WriteQueue {
     for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     const group = this.#openGroup()
     for (const change of batch) {
-      const key = diskKey(change.cf, change.key)
+      const key = toDiskKey(change.cf, change.key)
       const value = change.type === 'put' ? change.value : undefined
       group.changes.push({ key, value })
       group.bytes += key.length + (value?.length ?? 0)
     }
     group.sync ||= options.sync
-    return this.#await(group)
+    return this.#waitFor(group)
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    this.#open = undefined
+    this.#currentGroup = undefined
     const deletion: RangeDeletion = {
       kind: 'range deletion',
       cf,
-      start: diskStart(cf, start),
-      end: diskEnd(cf, end),
+      start: toDiskLowerBound(cf, start),
+      end: toDiskUpperBound(cf, end),
       sync: options.sync,
       waiters: [],
     }
     this.#waiting.push(deletion)
-    return this.#await(deletion)
+    return this.#waitFor(deletion)
   }
 
   /** Resolves when no write is queued or in flight. */
@@ -114,15 +114,20 @@ export class WriteQueue {
   }
 
   #openGroup(): Group {
-    const open = this.#open
-    if (open !== undefined && open.changes.length < maxGroupChangeCount && open.bytes < maxGroupBytes) return open
+    const currentGroup = this.#currentGroup
+    if (
+      currentGroup !== undefined &&
+      currentGroup.changes.length < maxGroupChangeCount &&
+      currentGroup.bytes < maxGroupBytes
+    )
+      return currentGroup
     const group: Group = { kind: 'group', changes: [], waiters: [], bytes: 0, sync: false }
-    this.#open = group
+    this.#currentGroup = group
     this.#waiting.push(group)
     return group
   }
 
-  #await(item: Group | RangeDeletion): Promise<void> {
+  #waitFor(item: Group | RangeDeletion): Promise<void> {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
@@ -133,7 +138,7 @@ export class WriteQueue {
 
   async #run(): Promise<void> {
     for (let item = this.#waiting.shift(); item !== undefined; item = this.#waiting.shift()) {
-      if (item === this.#open) this.#open = undefined
+      if (item === this.#currentGroup) this.#currentGroup = undefined
       try {
         if (this.#poison !== undefined) throw this.#poisonedError(this.#poison)
         await (item.kind === 'group' ? this.#writeGroup(item) : this.#runDeletion(item))
@@ -147,7 +152,7 @@ export class WriteQueue {
 
   async #writeGroup(group: Group): Promise<void> {
     if (group.changes.length > 0) {
-      await this.#change('write', group.changes.length, (batch) => {
+      await this.#applyWrite('write', group.changes.length, (batch) => {
         for (const { key, value } of group.changes) {
           if (value === undefined) batch.tryDelete(key)
           else batch.tryPut(key, value)
@@ -159,17 +164,18 @@ export class WriteQueue {
 
   async #runDeletion({ start, end, sync }: RangeDeletion): Promise<void> {
     // This writes a single range tombstone. RocksDB rejects a range that ends before it starts.
-    if (compareBytes(start, end) < 0) await this.#change('delete range', 1, (batch) => batch.tryDeleteRange(start, end))
+    if (compareBytes(start, end) < 0)
+      await this.#applyWrite('delete range', 1, (batch) => batch.tryDeleteRange(start, end))
     if (sync) await this.#makeDurable()
   }
 
-  async #change(operation: string, count: number, fill: (batch: RocksdbWriteBatch) => void): Promise<void> {
+  async #applyWrite(operation: string, count: number, fill: (batch: RocksdbWriteBatch) => void): Promise<void> {
     this.#unsynced = true
     const batch = this.#deps.db.write({ capacity: count })
     try {
       fill(batch)
       await batch.flush()
-      this.#deps.log.noteWrite()
+      this.#deps.walSyncer.onWrite()
     } catch (thrown) {
       throw this.#poisonWith(operation, thrown)
     } finally {
@@ -181,7 +187,7 @@ export class WriteQueue {
   async #makeDurable(): Promise<void> {
     if (!this.#unsynced) return
     try {
-      await this.#deps.log.makeDurable()
+      await this.#deps.walSyncer.makeDurable()
     } catch (thrown) {
       throw this.#poisonWith('sync', thrown)
     }

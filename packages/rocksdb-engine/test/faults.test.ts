@@ -91,7 +91,7 @@ describe('a corrupt database', () => {
     await rm(join(path, 'CURRENT'))
     const error = await caught(() => openRocksdbEngine({ path }))
     expect(error).toBeInstanceOf(EngineCorruptionError)
-    expect(String(error)).toMatch(/CURRENT is corrupted: it is missing, but \d+\.(sst|log) exists/)
+    expect(String(error)).toMatch(/CURRENT is corrupted: file is missing, but \d+\.(sst|log) exists/)
     expect(await readdir(path)).toEqual(expect.arrayContaining(tables))
     await writeFile(join(path, 'CURRENT'), current)
     const engine = await openRocksdbEngine({ path })

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { columnFamilies, toHex } from '@stratakv/core'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 import { expect, it } from 'vitest'
-import { EntryRead } from '../src/entry-read.ts'
-import { diskEnd, diskKey, diskStart, keyOfDiskKey } from '../src/key-space.ts'
+import { fromDiskKey, toDiskKey, toDiskLowerBound, toDiskUpperBound } from '../src/key-space.ts'
+import { RangeRead } from '../src/range-read.ts'
 import { createDatabase } from '../src/rocksdb-binding.ts'
 
 it('writes the bytes that FORMAT.md shows', async () => {
@@ -25,7 +25,7 @@ it('writes the bytes that FORMAT.md shows', async () => {
     await engine.close()
     const raw = createDatabase(path, { readOnly: true })
     await raw.ready()
-    const entries = (await new EntryRead(raw, {}, 100).entries).map(
+    const entries = (await new RangeRead(raw, {}, 100).entries).map(
       ([key, value]) => `${toHex(key)} -> ${toHex(value!)}`,
     )
     await raw.close()
@@ -42,16 +42,16 @@ it('writes the bytes that FORMAT.md shows', async () => {
 })
 
 it('bounds a column family by its byte and the next', () => {
-  expect(toHex(diskStart('lock'))).toBe('6C')
-  expect(toHex(diskStart('lock', new Uint8Array(0)))).toBe('6C')
-  expect(toHex(diskEnd('lock'))).toBe('6D')
-  expect(toHex(diskEnd('lock', new Uint8Array(0)))).toBe('6D')
-  expect(toHex(diskStart('raft', Uint8Array.of(0)))).toBe('7200')
-  expect(toHex(diskEnd('raft', Uint8Array.of(0xff)))).toBe('72FF')
+  expect(toHex(toDiskLowerBound('lock'))).toBe('6C')
+  expect(toHex(toDiskLowerBound('lock', new Uint8Array(0)))).toBe('6C')
+  expect(toHex(toDiskUpperBound('lock'))).toBe('6D')
+  expect(toHex(toDiskUpperBound('lock', new Uint8Array(0)))).toBe('6D')
+  expect(toHex(toDiskLowerBound('raft', Uint8Array.of(0)))).toBe('7200')
+  expect(toHex(toDiskUpperBound('raft', Uint8Array.of(0xff)))).toBe('72FF')
 })
 
 it('extracts the user key at any buffer offset', () => {
   const page = new Uint8Array(10)
-  page.set(diskKey('write', Uint8Array.of(1, 2, 3)), 5)
-  expect(toHex(keyOfDiskKey(page.subarray(5, 9)))).toBe('010203')
+  page.set(toDiskKey('write', Uint8Array.of(1, 2, 3)), 5)
+  expect(toHex(fromDiskKey(page.subarray(5, 9)))).toBe('010203')
 })

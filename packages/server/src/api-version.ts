@@ -6,7 +6,7 @@ import type { StorageOptions } from '@stratakv/storage'
 import type { Config } from './config/keys.ts'
 
 /** The API version that `storage.api-version` and `storage.enable-ttl` select. */
-export function apiVersionOf(config: Config): ApiVersion {
+export function apiVersionFromConfig(config: Config): ApiVersion {
   if (config['storage.api-version'] === 2) return v2()
   return config['storage.enable-ttl'] ? v1Ttl() : v1()
 }
@@ -22,7 +22,7 @@ export function rawTimestampOptions(config: Config): StorageOptions['rawTimestam
 }
 
 /** The engine key range that holds raw key versions; `undefined` if raw keys are not versioned. */
-export function rawVersionKeys({ rawVersions }: ApiVersion): RecordCacheOptions['rawVersions'] {
+export function rawVersionKeyRange({ rawVersions }: ApiVersion): RecordCacheOptions['rawVersions'] {
   return rawVersions && { start: dataKey(rawVersions.range.start), end: dataEndKey(rawVersions.range.end) }
 }
 
@@ -30,7 +30,7 @@ export function rawVersionKeys({ rawVersions }: ApiVersion): RecordCacheOptions[
  * Makes the record cache store API V2 raw values as they are written. If PD is unreachable, they are cached only when
  * read.
  */
-export function learnRawWrites(cache: RecordCache, placementDriver: Pick<PlacementDriver, 'timestamps'>): void {
+export function enableRawWriteCaching(cache: RecordCache, placementDriver: Pick<PlacementDriver, 'timestamps'>): void {
   placementDriver.timestamps(1).then(
     (timestamp) => cache.cacheRawWritesAbove(timestamp),
     () => {},

@@ -2,8 +2,8 @@ import { type HttpResponse, StrataError } from '@stratakv/core'
 import type { ClusterAccess } from '@stratakv/dashboard'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { ClusterToken } from './access/cluster-token.ts'
-import { callHttp, type HttpCall } from './pd-http/http-call.ts'
-import type { PdHttp } from './pd-http/pd-http.ts'
+import { type HttpRequestOptions, sendHttpRequest } from './pd-http/http-request.ts'
+import type { PdHttpClient } from './pd-http/pd-http.ts'
 
 /** A store has no status port, so it cannot be queried over HTTP. */
 class NoStatusPortError extends StrataError {
@@ -45,19 +45,19 @@ const requestTimeoutMs = 5000
 const profilesTimeoutMs = 60_000
 
 /** Creates HTTP access to PD and to all stores' status ports, using this node's certificate and the cluster token. */
-export function clusterAccess({ requestPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
+export function createClusterAccess({ requestPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
   const callStore = async (
     storeId: number,
-    call: Pick<HttpCall, 'method' | 'path' | 'body' | 'signal'>,
+    call: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'signal'>,
   ): Promise<HttpResponse> => {
     const found = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, call.signal)
-    const text = textOf(found)
+    const text = bodyText(found)
     if (found.status !== 200) throw new StoreNotFoundError(storeId, text)
     const { store } = JSON.parse(text) as { readonly store: { readonly status_address?: string } }
     if (!store.status_address) throw new NoStatusPortError(storeId)
     const headers = { authorization: `Bearer ${await token.current()}` }
     const timeoutMs = call.path.startsWith('/profiles/') ? profilesTimeoutMs : requestTimeoutMs
-    const reply = await callHttp({ ...call, address: store.status_address, headers, security, timeoutMs })
+    const reply = await sendHttpRequest({ ...call, address: store.status_address, headers, security, timeoutMs })
     return { status: reply.status, contentType: reply.contentType, body: reply.body }
   }
   return {
@@ -68,12 +68,12 @@ export function clusterAccess({ requestPlacementDriver, token, security }: Clust
 }
 
 /** Returns a response body as a string. */
-export function textOf({ body }: Pick<HttpResponse, 'body'>): string {
+export function bodyText({ body }: Pick<HttpResponse, 'body'>): string {
   return typeof body === 'string' ? body : new TextDecoder().decode(body)
 }
 
 /** Queries PD over the network. */
-export function remotePdQuery(pd: PdHttp): ClusterAccess['requestPlacementDriver'] {
+export function createRemotePdQuery(pd: PdHttpClient): ClusterAccess['requestPlacementDriver'] {
   return async (path, signal) => {
     const { status, text } = await pd.getRaw(path, signal)
     return { status, contentType: 'application/json', body: text }

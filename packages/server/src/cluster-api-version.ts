@@ -7,13 +7,13 @@ const recordName = 'stratakv/api-version'
 /** A new store's API version differs from that of the cluster it is joining. */
 export class ClusterApiVersionError extends StrataError {
   readonly code = 'SERVER_CLUSTER_API_VERSION'
-  readonly ownVersion: ApiVersionName
+  readonly localVersion: ApiVersionName
   readonly clusterVersion: string
-  constructor(ownVersion: ApiVersionName, clusterVersion: string) {
+  constructor(localVersion: ApiVersionName, clusterVersion: string) {
     super(
-      `the cluster uses API version ${clusterVersion}, but this store is configured for ${ownVersion}: change storage.api-version and storage.enable-ttl`,
+      `the cluster uses API version ${clusterVersion}, but this store is configured for ${localVersion}: change storage.api-version and storage.enable-ttl`,
     )
-    this.ownVersion = ownVersion
+    this.localVersion = localVersion
     this.clusterVersion = clusterVersion
   }
 }
@@ -28,15 +28,15 @@ export class ClusterApiVersionError extends StrataError {
 export async function claimClusterApiVersion(
   engine: KvEngine,
   records: ClusterRecords,
-  ownVersion: ApiVersionName,
+  localVersion: ApiVersionName,
 ): Promise<void> {
   if ((await engine.get('default', storeIdentKey)) !== undefined) return
   for (;;) {
     const [record] = await records.read(recordName)
-    if (record?.text === ownVersion) return
-    if (record !== undefined) throw new ClusterApiVersionError(ownVersion, record.text)
+    if (record?.text === localVersion) return
+    if (record !== undefined) throw new ClusterApiVersionError(localVersion, record.text)
     // If another new store wins the race, the next iteration checks its version.
-    if (await records.replace(recordName, 0, ownVersion)) return
+    if (await records.replace(recordName, 0, localVersion)) return
   }
 }
 
@@ -44,8 +44,8 @@ export async function claimClusterApiVersion(
  * Publishes the API version that new stores must use. Every store calls it after joining, so stores can be reconfigured
  * one at a time.
  */
-export async function publishClusterApiVersion(records: ClusterRecords, ownVersion: ApiVersionName): Promise<void> {
+export async function publishClusterApiVersion(records: ClusterRecords, localVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)
   // If two stores write concurrently, either value is acceptable.
-  if (record?.text !== ownVersion) await records.replace(recordName, record?.revision ?? 0, ownVersion)
+  if (record?.text !== localVersion) await records.replace(recordName, record?.revision ?? 0, localVersion)
 }

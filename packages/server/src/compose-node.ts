@@ -4,7 +4,7 @@ import {
   type ApiVersionName,
   ByteQuota,
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   columnFamilies,
   compareBytes,
   type DiskSpace,
@@ -20,7 +20,7 @@ import {
 import { createMemoryDisk, createMemoryRaftLog } from '@stratakv/memory'
 import { openRecordCache } from '@stratakv/mvcc'
 import {
-  DiskSpaceGate,
+  DiskSpaceGuard,
   dataEndKey,
   dataKey,
   joinCluster,
@@ -30,19 +30,19 @@ import {
   RaftStore,
   replicaStatus,
   type StoreDescription,
-  StoreMessages,
+  StoreTransport,
 } from '@stratakv/raftstore'
 import { defaultStorageOptions, GcWorker, SafePointGuard, Storage } from '@stratakv/storage'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import {
   checkRangeDeletion,
-  effectiveVersion,
   gcApiVersion,
-  switchedVersion,
+  migrationAwareVersion,
+  resolveEffectiveVersion,
 } from './api-migration/effective-version.ts'
 import { type ApiMigrationHandle, openApiMigration } from './api-migration/open-api-migration.ts'
-import { apiVersionOf, learnRawWrites, rawTimestampOptions, rawVersionKeys } from './api-version.ts'
-import { openChangeData } from './change-data.ts'
+import { apiVersionFromConfig, enableRawWriteCaching, rawTimestampOptions, rawVersionKeyRange } from './api-version.ts'
+import { openCdcService } from './cdc-service.ts'
 import { claimClusterApiVersion, publishClusterApiVersion } from './cluster-api-version.ts'
 import { type ComposedNode, validStoreAddresses } from './composed-node.ts'
 import { checkConfigArgument } from './config/config.ts'
@@ -53,7 +53,7 @@ import { openFlowControl } from './flow-manager.ts'
 import { GcCoordinator } from './gc/gc-coordinator.ts'
 import { logGcEvent } from './gc/gc-log.ts'
 import { openTtlSweeper } from './gc/ttl-sweeper.ts'
-import { Heartbeats } from './heartbeats.ts'
+import { LockCfScanner } from './lock-cf-scanner.ts'
 import { openLockManager } from './lock-manager.ts'
 import { silentLogger, withComponent } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
@@ -62,12 +62,12 @@ import { type NodeParts, validNodeParts } from './node-parts.ts'
 import { PdErrorLog } from './pd-error-log.ts'
 import { pdWorkerOptions, raftStoreOptions } from './raft-options.ts'
 import { ResolvedTsManager } from './resolved-ts-manager.ts'
-import { FaultyCalls } from './service/faulty-calls.ts'
 import type { ReadIndex } from './service/read-index.ts'
+import { RpcFaultInjector } from './service/rpc-fault-injector.ts'
 import type { SplitRegion } from './service/split-region.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
-import { SlowCommands } from './slow/slow-commands.ts'
-import { StoredLocks } from './stored-locks.ts'
+import { SlowCommandLog } from './slow/slow-command-log.ts'
+import { StoreHeartbeater } from './store-heartbeater.ts'
 
 /** The TiKV version reported to clients, which use it for feature detection. */
 export const tikvVersion = '6.1.0'
@@ -91,20 +91,20 @@ export class LogEngineMissingError extends StrataError {
  * ApiVersionSwitchError, StateRecordError, RaftLogLostError, or any error from a part. In these cases both engines are
  * closed.
  */
-export async function composeNode(parts: NodeParts, config: Config, ...surplus: []): Promise<ComposedNode> {
+export async function composeNode(parts: NodeParts, config: Config, ...extraArgs: []): Promise<ComposedNode> {
   checkArgument('parts', parts, validNodeParts)
   checkConfigArgument(config)
-  checkNoSurplus(2, surplus)
+  checkNoExtraArguments(2, extraArgs)
   const { engine } = parts
-  const undo: ShutdownStep[] = [() => engine.close()]
+  const cleanupSteps: ShutdownStep[] = [() => engine.close()]
   try {
     if (engine.supports.durable && !parts.logEngine?.supports.durable) throw new LogEngineMissingError()
     const logEngine = parts.logEngine ?? createMemoryRaftLog()
-    undo.push(() => logEngine.close())
-    return await compose({ ...parts, logEngine }, config, undo)
+    cleanupSteps.push(() => logEngine.close())
+    return await compose({ ...parts, logEngine }, config, cleanupSteps)
   } catch (error) {
     // Cleanup errors are ignored so that they do not mask the original error.
-    await shutDown(undo.reverse()).catch(() => {})
+    await shutDown(cleanupSteps.reverse()).catch(() => {})
     throw error
   }
 }
@@ -112,10 +112,10 @@ export async function composeNode(parts: NodeParts, config: Config, ...surplus: 
 async function compose(
   parts: NodeParts & { readonly logEngine: RaftLogEngine },
   config: Config,
-  undo: ShutdownStep[],
+  cleanupSteps: ShutdownStep[],
 ): Promise<ComposedNode> {
   const { logEngine, placementDriver } = parts
-  const live = new LiveConfig(config, parts.saveConfig, parts.loadConfig)
+  const liveConfig = new LiveConfig(config, parts.saveConfig, parts.loadConfig)
   const memory = memoryBudgets(config, machineMemoryBytes())
   const responseQuota = new ByteQuota(memory.maxResponseBytes)
   const clock = parts.clock ?? systemClock()
@@ -124,16 +124,16 @@ async function compose(
   const logger = parts.logger ?? silentLogger()
   const raftLogger = withComponent(logger, 'raftstore')
   const gcLogger = withComponent(logger, 'gc')
-  const { apiVersion, canMigrate, hasMigrated } = await effectiveVersion(
+  const { apiVersion, canMigrate, hasMigrated } = await resolveEffectiveVersion(
     { engine: parts.engine, records: parts.records, logger: withComponent(logger, 'api-migration') },
-    parts.apiVersion ?? apiVersionOf(config),
+    parts.apiVersion ?? apiVersionFromConfig(config),
   )
   const recordCache =
     memory.maxRecordCacheBytes === 0
       ? undefined
       : openRecordCache(
           { engine: parts.engine, telemetry },
-          { maxBytes: memory.maxRecordCacheBytes, rawVersions: rawVersionKeys(apiVersion) },
+          { maxBytes: memory.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) },
         )
   const engine = recordCache ?? parts.engine
   const checksum = parts.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })
@@ -156,18 +156,18 @@ async function compose(
   if (records !== undefined) await publishClusterApiVersion(records, apiVersion.name)
   const { storeId } = identity
   const transport = parts.transport?.(identity)
-  if (transport !== undefined) undo.push(() => transport.close())
+  if (transport !== undefined) cleanupSteps.push(() => transport.close())
   const messages =
     transport &&
-    new StoreMessages(transport, {
+    new StoreTransport(transport, {
       onRejected: (from, error) =>
         raftLogger.warn('rejected a message from another store', { from, error: String(error) }),
     })
   const isMemoryEngine = config['storage.engine'] === 'memory'
-  const diskSpaceGate = new DiskSpaceGate({
-    reserveBytes: () => live.current['storage.reserve-space'],
+  const diskSpaceGate = new DiskSpaceGuard({
+    reserveBytes: () => liveConfig.current['storage.reserve-space'],
     // A memory engine stores each key and value once.
-    ...(isMemoryEngine ? { copyCount: 1 } : {}),
+    ...(isMemoryEngine ? { writeAmplification: 1 } : {}),
   })
   const raftStore = await RaftStore.open(
     {
@@ -190,16 +190,16 @@ async function compose(
     },
     raftStoreOptions(config, { storeId, snapshotDirectory: snapshots.directory }),
   )
-  undo.push(() => raftStore.close())
+  cleanupSteps.push(() => raftStore.close())
   messages?.deliverTo(raftStore)
-  const lockManager = openLockManager({ clock, telemetry, placementDriver, rpc: parts.rpc, config: live })
+  const lockManager = openLockManager({ clock, telemetry, placementDriver, rpc: parts.rpc, config: liveConfig })
   const memoryLocks = parts.memoryLocks ?? lockManager.table
   const raftKv = new RaftKv(
     {
       store: raftStore,
       diskSpace: diskSpaceGate,
       locks: memoryLocks,
-      safeTs: (regionId, appliedIndex) => resolvedTs.safe.at(regionId, appliedIndex),
+      safeTs: (regionId, appliedIndex) => resolvedTs.safe.getSafeTs(regionId, appliedIndex),
     },
     { raftEntryMaxBytes: config['raftstore.raft-entry-max-size'] },
   )
@@ -214,14 +214,14 @@ async function compose(
           random,
           telemetry,
           logger: withComponent(logger, 'flow-control'),
-          config: live,
+          config: liveConfig,
         })
       : undefined
-  undo.push(async () => flowControl?.close())
+  cleanupSteps.push(async () => flowControl?.close())
   const kv = parts.faults?.wrapKv(raftKv, storeId) ?? raftKv
-  const slowCommands = new SlowCommands(clock, live)
+  const slowCommands = new SlowCommandLog(clock, liveConfig)
   const safePointGuard = new SafePointGuard({ clock, placementDriver }, config['gc.life-time'])
-  undo.push(async () => safePointGuard.close())
+  cleanupSteps.push(async () => safePointGuard.close())
   const storage = new Storage(
     {
       checkSafePoint: (timestamp) => safePointGuard.check(timestamp),
@@ -230,7 +230,7 @@ async function compose(
       clock,
       telemetry,
       placementDriver,
-      apiVersion: switchedVersion(apiVersion, () => apiMigration),
+      apiVersion: migrationAwareVersion(apiVersion, () => apiMigration),
       admission: parts.admission ?? flowControl?.controller ?? unlimitedAdmission(),
       checksum,
       responseQuota,
@@ -252,7 +252,7 @@ async function compose(
         await engine.deleteRange(cf, dataKey(from), dataEndKey(end), { sync: true })
         if (cf !== 'lock') return
         memoryLocks.removeRange(start, end)
-        resolvedTs.timestamps.locksDestroyed(start, end)
+        resolvedTs.timestamps.onLocksDestroyed(start, end)
       },
     },
     {
@@ -260,19 +260,19 @@ async function compose(
       maxKeyBytes: config['storage.max-key-size'],
       latchSlotCount: config['storage.scheduler-concurrency'],
       get pendingWriteThresholdBytes() {
-        return live.current['storage.scheduler-pending-write-threshold']
+        return liveConfig.current['storage.scheduler-pending-write-threshold']
       },
       raftEntryMaxBytes: config['raftstore.raft-entry-max-size'],
       rawTimestamps: rawTimestampOptions(config),
       pessimisticLocks: {
         get pipelined() {
-          return live.current['pessimistic-txn.pipelined']
+          return liveConfig.current['pessimistic-txn.pipelined']
         },
         get inMemory() {
-          return live.current['pessimistic-txn.in-memory']
+          return liveConfig.current['pessimistic-txn.in-memory']
         },
         get maxWaitMs() {
-          return live.current['pessimistic-txn.wait-for-lock-timeout']
+          return liveConfig.current['pessimistic-txn.wait-for-lock-timeout']
         },
       },
     },
@@ -287,18 +287,18 @@ async function compose(
       telemetry,
       logger: withComponent(logger, 'resolved-ts'),
       placementDriver,
-      config: live,
+      config: liveConfig,
       storeId,
     },
     rpc: parts.rpc,
     resolveLocks: (region, maxTs, signal) => client.resolveRegionLocks(region, maxTs, signal),
   })
-  undo.push(async () => resolvedTs.close())
+  cleanupSteps.push(async () => resolvedTs.close())
   const readIndex: ReadIndex = (context, read) => raftKv.readIndex(context, read)
   const diskSpace =
     parts.diskSpace ?? (isMemoryEngine ? memoryEngineSpace(engine, memory.maxMemoryEngineBytes) : undefined)
   const pdLog = new PdErrorLog(withComponent(logger, 'pd-client'))
-  const changeData = openChangeData(
+  const changeData = openCdcService(
     {
       ...{
         clock,
@@ -316,8 +316,8 @@ async function compose(
     },
     config,
   )
-  undo.push(async () => changeData.close())
-  const heartbeats = new Heartbeats(
+  cleanupSteps.push(async () => changeData.close())
+  const heartbeats = new StoreHeartbeater(
     {
       ...{ clock, telemetry, placementDriver, store: raftStore, kv: raftKv, engine, diskSpaceGate, diskSpace },
       logAvailableBytes: parts.logAvailableBytes,
@@ -330,19 +330,26 @@ async function compose(
       startTimestamp: description.startTimestamp,
     },
   )
-  const ledRegions = () =>
+  const leaderRegions = () =>
     raftStore
       .views()
       .filter(({ isLeader }) => isLeader)
       .map(({ region }) => region)
   const ttlSweeper = openTtlSweeper(
-    { storage, kv, clock, telemetry, apiVersion, ledRegions: () => (apiMigration?.hasCopies ? [] : ledRegions()) },
-    { logger: gcLogger, config: live },
+    {
+      storage,
+      kv,
+      clock,
+      telemetry,
+      apiVersion,
+      leaderRegions: () => (apiMigration?.hasCopies ? [] : leaderRegions()),
+    },
+    { logger: gcLogger, config: liveConfig },
   )
   const { faults } = parts
-  const faultyCalls =
+  const rpcFaultInjector =
     faults &&
-    new FaultyCalls({
+    new RpcFaultInjector({
       faults,
       clock,
       node: {
@@ -360,7 +367,7 @@ async function compose(
   const createClient = (apiVersion: () => ApiVersionName, options: ClientOptions = {}) =>
     new EmbeddedClient({
       changeDataMethods: changeData.methods,
-      faultyCalls,
+      rpcFaultInjector,
       store: {
         clock,
         telemetry,
@@ -375,7 +382,7 @@ async function compose(
       apiVersion,
       placementDriver,
       random,
-      others: parts.rpc,
+      remoteRpc: parts.rpc,
       ownAddress: () => ownAddress,
       options,
     })
@@ -406,7 +413,7 @@ async function compose(
     get apiVersion() {
       return gcApiVersion(apiVersion, apiMigration)
     },
-    ledRegions,
+    leaderRegions,
     onEvent: (event) => logGcEvent({ logger: gcLogger, pdLog }, event),
   })
   const client = createClient(() => apiMigration?.clientVersion ?? storage.apiVersion.name)
@@ -423,18 +430,19 @@ async function compose(
     },
     { lifeTimeMs: config['gc.life-time'], runIntervalMs: config['gc.run-interval'] },
   )
-  undo.push(() => storage.close())
+  cleanupSteps.push(() => storage.close())
   const failed = raftStore.failed.then((error) => {
     raftLogger.error('the store has stopped: fix the cause, usually a failed or full disk, and restart it', {
       error: String(error),
     })
     return error
   })
-  await raftStore.awaitSoleLeaders()
+  await raftStore.waitForSoleVoterLeaders()
   // Registering the observer only now lets all current leader regions share one TSO request.
   raftStore.observe(storage.observer)
   await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
-  if (recordCache !== undefined && apiVersion.rawVersions !== undefined) learnRawWrites(recordCache, placementDriver)
+  if (recordCache !== undefined && apiVersion.rawVersions !== undefined)
+    enableRawWriteCaching(recordCache, placementDriver)
   resolvedTs.start()
   const pdWorker = new PdWorker(
     {
@@ -445,18 +453,18 @@ async function compose(
     },
     workerOptions,
   )
-  undo.push(() => pdWorker.close())
+  cleanupSteps.push(() => pdWorker.close())
   if (apiMigration !== undefined) await apiMigration.start()
   // After this, PD can route clients to the regions.
   await pdWorker.reportAll()
-  undo.push(() => heartbeats.close())
+  cleanupSteps.push(() => heartbeats.close())
   await heartbeats.start()
   gcWorker.start()
   ttlSweeper?.start()
   if (config['gc.enable']) gcCoordinator.start()
   let draining: Promise<void> | undefined
   const drain = async () => {
-    const timeoutMs = live.current['server.graceful-shutdown-timeout']
+    const timeoutMs = liveConfig.current['server.graceful-shutdown-timeout']
     // Without a quorum, a write would block forever, and so would the shutdown steps. Closing the store fails such
     // writes.
     const timeout = clock.after(timeoutMs, () => {
@@ -474,9 +482,9 @@ async function compose(
       // Clear faults first, because frozen or delayed calls would block the other steps.
       async () => {
         faults?.close()
-        faultyCalls?.close()
+        rpcFaultInjector?.close()
       },
-      async () => heartbeats.announceShutdown(),
+      async () => heartbeats.reportShutdown(),
       // Leader transfer gets half of the timeout, and in-flight commands get the rest.
       () => raftStore.evictLeaders(timeoutMs / 2),
       async () => gcCoordinator.close(),
@@ -514,7 +522,7 @@ async function compose(
     },
     replicaStatus: (regionId) => replicaStatus(raftStore, regionId),
     get leaderCount() {
-      return ledRegions().length
+      return leaderRegions().length
     },
     get diskSpace() {
       return heartbeats.diskSpace
@@ -523,11 +531,11 @@ async function compose(
     telemetry,
     logger,
     get config() {
-      return live.current
+      return liveConfig.current
     },
-    liveConfig: live,
+    liveConfig,
     lockManager,
-    storedLocks: new StoredLocks({ engine, clock, regions: () => raftStore.views() }),
+    lockScanner: new LockCfScanner({ engine, clock, regions: () => raftStore.views() }),
     resolvedTs,
     changeData,
     flowControl,
@@ -545,7 +553,7 @@ async function compose(
     changes: (...args) => client.get().changes(...args),
     versions: (...args) => client.get().versions(...args),
     keyspace: (...args) => client.keyspace(...args),
-    async announce(addresses) {
+    async registerStore(addresses) {
       checkArgument('addresses', addresses, validStoreAddresses)
       await placementDriver.putStore({ ...description, ...addresses, id: storeId })
       ownAddress = addresses.address

@@ -13,31 +13,31 @@ import {
 import type { ReplicaStatus } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
 import type { ApiMigrationHandle } from './api-migration/open-api-migration.ts'
-import type { ChangeData } from './change-data.ts'
+import type { CdcService } from './cdc-service.ts'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
 import type { FlowManager } from './flow-manager.ts'
+import type { LockCfScanner } from './lock-cf-scanner.ts'
 import type { LockManager } from './lock-manager.ts'
 import type { Logger } from './log/logger.ts'
 import type { ResolvedTsManager } from './resolved-ts-manager.ts'
 import type { ReadIndex } from './service/read-index.ts'
 import type { SplitRegion } from './service/split-region.ts'
-import type { SlowCommands } from './slow/slow-commands.ts'
-import type { StoredLocks } from './stored-locks.ts'
+import type { SlowCommandLog } from './slow/slow-command-log.ts'
 
 /** The in-process RawKV and transaction API. After `close`, calls fail with ClosedError. */
-export type EmbeddedCalls = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
+export type EmbeddedClientApi = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
 
 /** A running store with no network listeners. It has joined its cluster and sends heartbeats to PD. */
 export interface ComposedNode {
-  readonly raw: EmbeddedCalls['raw']
-  readonly txn: EmbeddedCalls['txn']
-  readonly begin: EmbeddedCalls['begin']
-  readonly snapshot: EmbeddedCalls['snapshot']
-  readonly changes: EmbeddedCalls['changes']
-  readonly versions: EmbeddedCalls['versions']
+  readonly raw: EmbeddedClientApi['raw']
+  readonly txn: EmbeddedClientApi['txn']
+  readonly begin: EmbeddedClientApi['begin']
+  readonly snapshot: EmbeddedClientApi['snapshot']
+  readonly changes: EmbeddedClientApi['changes']
+  readonly versions: EmbeddedClientApi['versions']
   /** Returns the client API for a keyspace other than `DEFAULT`. @throws the same errors as `StorageNode.keyspace` */
-  readonly keyspace: (name: string) => Promise<EmbeddedCalls>
+  readonly keyspace: (name: string) => Promise<EmbeddedClientApi>
   readonly clusterId: ClusterId
   readonly storeId: StoreId
   /** The store's start time in Unix seconds, as reported to PD. */
@@ -65,18 +65,18 @@ export interface ComposedNode {
   /** Manages the store's pessimistic locks and lock waits. */
   readonly lockManager: LockManager
   /** @internal Reads the locks persisted in the lock CF. */
-  readonly storedLocks: StoredLocks
+  readonly lockScanner: LockCfScanner
   /** @internal The resolved timestamps of the regions that the store leads. */
   readonly resolvedTs: ResolvedTsManager
   /** The change data capture (CDC) service. */
-  readonly changeData: ChangeData
+  readonly changeData: CdcService
   /**
    * Throttles writes when compaction falls behind. `undefined` if the engine reports no compaction backlog or
    * NodeParts.admission was provided.
    */
   readonly flowControl: FlowManager | undefined
   /** The slow log: the most recent slow commands. */
-  readonly slowCommands: SlowCommands
+  readonly slowCommands: SlowCommandLog
   /**
    * Runs the API V2 migration and its rollback. `undefined` if the store is configured for API V2 or NodeParts.records
    * was not provided.
@@ -93,7 +93,7 @@ export interface ComposedNode {
    * Registers the store's addresses with PD, then wakes up the hibernated regions on the other stores. Call it once the
    * ports are listening.
    */
-  announce(addresses: StoreAddresses): Promise<void>
+  registerStore(addresses: StoreAddresses): Promise<void>
   /**
    * Transfers leaders to other stores and lets in-flight commands finish, for at most
    * `server.graceful-shutdown-timeout`. Writes still waiting for replication after that fail with an undetermined

@@ -3,10 +3,10 @@ import { constants, gzip } from 'node:zlib'
 import { type HttpResponse, KiB } from '@stratakv/core'
 
 /** Responses up to this size are sent uncompressed. */
-const maxPlainBytes = KiB(4)
+const compressionThresholdBytes = KiB(4)
 
 /** Runs on the libuv thread pool, so it does not block the event loop. */
-const zip = promisify(gzip)
+const gzipAsync = promisify(gzip)
 
 /**
  * Compresses a large text response if the client accepts gzip, as browsers and Prometheus do. A five-week Key
@@ -14,20 +14,27 @@ const zip = promisify(gzip)
  *
  * @param acceptEncoding the request's `accept-encoding` header
  */
-export async function compressResponse(response: HttpResponse, accepted = ''): Promise<HttpResponse> {
+export async function compressResponse(response: HttpResponse, acceptEncoding = ''): Promise<HttpResponse> {
   const { body, contentType, headers } = response
   const isText = /^(text\/|application\/json\b)/.test(contentType)
-  if (!isText || body.length <= maxPlainBytes || headers?.['content-encoding'] || !acceptsGzip(accepted))
+  if (
+    !isText ||
+    body.length <= compressionThresholdBytes ||
+    headers?.['content-encoding'] ||
+    !acceptsGzip(acceptEncoding)
+  )
     return response
   return {
     ...response,
     // Higher levels take several times as long for little gain.
-    body: await zip(body, { level: constants.Z_BEST_SPEED }),
+    body: await gzipAsync(body, { level: constants.Z_BEST_SPEED }),
     headers: { ...headers, 'content-encoding': 'gzip', vary: 'accept-encoding' },
   }
 }
 
 /** A weight of `q=0` means that gzip is not acceptable. */
-function acceptsGzip(accepted: string): boolean {
-  return accepted.split(',').some((coding) => /^\s*gzip\s*(;|$)/.test(coding) && !/;\s*q=0(\.0*)?\s*$/.test(coding))
+function acceptsGzip(acceptEncoding: string): boolean {
+  return acceptEncoding
+    .split(',')
+    .some((coding) => /^\s*gzip\s*(;|$)/.test(coding) && !/;\s*q=0(\.0*)?\s*$/.test(coding))
 }

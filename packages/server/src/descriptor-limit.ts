@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 const fallbackLimit = 1024
 
 /** The process's file descriptor limit (`ulimit -n`). Node.js raises the soft limit to the hard limit at startup. */
-export function maxDescriptorCount(): number {
+export function fileDescriptorLimit(): number {
   try {
     const limit = /^Max open files +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1]
     return limit === undefined ? Number.POSITIVE_INFINITY : Number(limit)

@@ -11,7 +11,7 @@ import {
 import {
   type ApiVersionName,
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   InProcessServers,
   inProcessRpc,
   is,
@@ -23,23 +23,23 @@ import {
   StrataError,
   type Timestamp,
 } from '@stratakv/core'
-import type { FaultyCalls } from './service/faulty-calls.ts'
-import { type ServedStore, tikvService } from './service/tikv-service.ts'
+import type { RpcFaultInjector } from './service/rpc-fault-injector.ts'
+import { type TikvServiceNode, tikvService } from './service/tikv-service.ts'
 
 export interface EmbeddedClientDeps {
-  readonly store: ServedStore
+  readonly store: TikvServiceNode
   /** Returns the store's current API version. */
   readonly apiVersion: () => ApiVersionName
   /** The store's CDC methods. */
   readonly changeDataMethods: readonly MethodBinding[]
   /** If `undefined`, no faults are injected. */
-  readonly faultyCalls: FaultyCalls | undefined
+  readonly rpcFaultInjector: RpcFaultInjector | undefined
   readonly placementDriver: PlacementDriver
   readonly random: Random
   /** Default: `requestSource` is `embedded`. */
   readonly options?: Omit<ClientOptions, 'keyspace'>
   /** The RPC client for other stores. If `undefined`, every address refers to this store. */
-  readonly others: Rpc | undefined
+  readonly remoteRpc: Rpc | undefined
   /** This store's address as registered in PD. */
   readonly ownAddress: () => string
 }
@@ -67,27 +67,27 @@ export class EmbeddedClient {
 
   /** Returns the client for the node's current API version. With API V2, it uses the `DEFAULT` keyspace. */
   get(): TikvClient {
-    return this.#clientOf(this.#deps.apiVersion() === 'V2' ? defaultKeyspace : undefined)
+    return this.#getClient(this.#deps.apiVersion() === 'V2' ? defaultKeyspace : undefined)
   }
 
   /** Resolves locks in all keyspaces for GC. It uses the API V1 client, the only one not bound to a keyspace. */
   resolveLocksBefore(safePoint: Timestamp, options: ResolveLocksOptions): Promise<ResolveLocksResult> {
-    return this.#clientOf(undefined).resolveLocksBefore(safePoint, {}, options)
+    return this.#getClient(undefined).resolveLocksBefore(safePoint, {}, options)
   }
 
   /** Like `resolveLocksBefore`, for the key range of one region. */
   resolveRegionLocks({ startKey, endKey }: Region, maxTs: Timestamp, signal: AbortSignal): Promise<ResolveLocksResult> {
     const range = { start: firstKeyFrom(startKey), end: firstKeyFrom(endKey) }
-    return this.#clientOf(undefined).resolveLocksBefore(maxTs, range, { signal })
+    return this.#getClient(undefined).resolveLocksBefore(maxTs, range, { signal })
   }
 
   /** @throws KeyspacesDisabledError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
-  async keyspace(name: string, ...surplus: []): Promise<TikvClient> {
+  async keyspace(name: string, ...extraArgs: []): Promise<TikvClient> {
     checkArgument('name', name, is.nonEmptyString)
-    checkNoSurplus(1, surplus)
+    checkNoExtraArguments(1, extraArgs)
     const apiVersion = this.#deps.apiVersion()
     if (apiVersion !== 'V2') throw new KeyspacesDisabledError(apiVersion)
-    return this.#clientOf(await findKeyspace(this.#deps.placementDriver, name))
+    return this.#getClient(await findKeyspace(this.#deps.placementDriver, name))
   }
 
   /** Aborts in-flight calls, and waits for commits whose second phase has begun. Idempotent. */
@@ -101,7 +101,7 @@ export class EmbeddedClient {
     await this.#rpc?.close()
   }
 
-  #clientOf(keyspace: ClientKeyspace | undefined): TikvClient {
+  #getClient(keyspace: ClientKeyspace | undefined): TikvClient {
     let client = this.#clients.get(keyspace?.id)
     if (client === undefined) {
       client = this.#create(keyspace)
@@ -123,16 +123,16 @@ export class EmbeddedClient {
   }
 
   #connect(): Rpc {
-    const { store, faultyCalls, changeDataMethods } = this.#deps
+    const { store, rpcFaultInjector, changeDataMethods } = this.#deps
     const onUnexpectedError = (path: string, error: unknown) => {
       store.logger.error(`${path} failed unexpectedly`, { error: String(error) })
     }
     const servers = new InProcessServers()
     const methods = [
-      ...tikvService({ node: store, transport: 'call', faultyCalls, onUnexpectedError }),
+      ...tikvService({ node: store, transport: 'call', rpcFaultInjector, onUnexpectedError }),
       ...changeDataMethods,
     ]
-    servers.serve(inProcessAddress, faultyCalls?.storeMethods(methods) ?? methods)
+    servers.serve(inProcessAddress, rpcFaultInjector?.wrapStoreMethods(methods) ?? methods)
     return routeByAddress(inProcessRpc({ clock: store.clock }, servers), this.#deps)
   }
 }
@@ -150,16 +150,18 @@ export class KeyspacesDisabledError extends StrataError {
 }
 
 /** Routes calls for this store's address to `localRpc`, and all other calls to `remoteRpc`. */
-function routeByAddress(own: Rpc, { others, ownAddress }: EmbeddedClientDeps): Rpc {
-  const isOwn = (address: string) => others === undefined || address === ownAddress()
+function routeByAddress(localRpc: Rpc, { remoteRpc, ownAddress }: EmbeddedClientDeps): Rpc {
+  const isLocal = (address: string) => remoteRpc === undefined || address === ownAddress()
   return {
-    supports: own.supports,
+    supports: localRpc.supports,
     unary: (address, method, request, options) =>
-      isOwn(address)
-        ? own.unary(inProcessAddress, method, request, options)
-        : others!.unary(address, method, request, options),
+      isLocal(address)
+        ? localRpc.unary(inProcessAddress, method, request, options)
+        : remoteRpc!.unary(address, method, request, options),
     stream: (address, method, options) =>
-      isOwn(address) ? own.stream(inProcessAddress, method, options) : others!.stream(address, method, options),
-    close: () => own.close(),
+      isLocal(address)
+        ? localRpc.stream(inProcessAddress, method, options)
+        : remoteRpc!.stream(address, method, options),
+    close: () => localRpc.close(),
   }
 }

@@ -1,5 +1,5 @@
 import { type CompactionBacklog, type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
-import type { FlowController, FlowLimits, RecordedFlowStep } from '@stratakv/flow-control'
+import type { FlowController, FlowLimits, RecordedFlowAction } from '@stratakv/flow-control'
 
 /** The current write limits; `null` means unlimited. */
 export interface FlowLimitsReport {
@@ -37,26 +37,26 @@ export interface FlowReport extends FlowLimitsReport {
  * Serves the state and history of flow control at `GET /flow-control`. `controller` is `undefined` if the engine
  * reports no compaction backlog.
  */
-export function flowHttp(controller: FlowController | undefined): HttpHandler {
+export function createFlowControlHandler(controller: FlowController | undefined): HttpHandler {
   return ({ method, path }) => {
     if (path !== '/flow-control') return undefined
     if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
-    return jsonResponse(200, reportOf(controller))
+    return jsonResponse(200, toFlowReport(controller))
   }
 }
 
-function reportOf(controller: FlowController | undefined): FlowReport {
+function toFlowReport(controller: FlowController | undefined): FlowReport {
   if (controller === undefined)
     return { policy: null, bytes_per_second: null, rejected_ratio: 0, backlogs: [], steps: [] }
   return {
     policy: controller.policy?.name ?? null,
     ...limitsReport(controller.limits),
     backlogs: controller.backlogs.map(backlogReport),
-    steps: controller.steps.map(stepReport),
+    steps: controller.actions.map(stepReport),
   }
 }
 
-function stepReport({ unixMs, action, cause, cf, limits, backlogs }: RecordedFlowStep): FlowStepReport {
+function stepReport({ unixMs, action, cause, cf, limits, backlogs }: RecordedFlowAction): FlowStepReport {
   const time = new Date(unixMs).toISOString()
   return { time, action, cause, column_family: cf, ...limitsReport(limits), backlogs: backlogs.map(backlogReport) }
 }

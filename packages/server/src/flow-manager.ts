@@ -10,8 +10,8 @@ import {
 } from '@stratakv/flow-control'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import { FlowLog } from './flow-log.ts'
 import type { Logger } from './log/logger.ts'
+import { ThrottleLogger } from './throttle-logger.ts'
 
 export interface FlowManagerDeps {
   readonly signals: FlowSignals
@@ -31,63 +31,64 @@ export interface FlowManager {
 /** Sets up `@stratakv/flow-control` from `storage.flow-control.*` and applies online changes of these keys. */
 export function openFlowControl(deps: FlowManagerDeps): FlowManager {
   const { signals, clock, logger, config } = deps
-  const flowLog = new FlowLog(clock, logger)
-  let chosen = choosePolicy(config.current, signals.stallThresholds, logger)
-  const controller = new FlowController({ ...deps, onStep: (step) => flowLog.record(step) }, chosen?.policy)
+  const throttleLogger = new ThrottleLogger(clock, logger)
+  let active = createPolicy(config.current, signals.stallThresholds, logger)
+  const controller = new FlowController({ ...deps, onAction: (step) => throttleLogger.record(step) }, active?.policy)
   config.onChange((values) => {
-    const isSame = chosen?.name === nameOf(values)
-    if (isSame) chosen?.update(values)
+    const isSame = active?.name === policyName(values)
+    if (isSame) active?.update(values)
     else {
-      chosen = choosePolicy(values, signals.stallThresholds, logger)
-      controller.policy = chosen?.policy
+      active = createPolicy(values, signals.stallThresholds, logger)
+      controller.policy = active?.policy
     }
   })
   return {
     controller,
     close() {
       controller.close()
-      flowLog.close()
+      throttleLogger.close()
     },
   }
 }
 
-interface ChosenPolicy {
+interface ActivePolicy {
   readonly name: string
   readonly policy: FlowPolicy
   /** Applies changed thresholds, keeping the policy's state. */
   update(values: Config): void
 }
 
-function nameOf(values: Config): string | undefined {
+function policyName(values: Config): string | undefined {
   return values['storage.flow-control.enable'] ? values['storage.flow-control.policy'] : undefined
 }
 
-function choosePolicy(values: Config, stallThresholds: WriteStallThresholds, logger: Logger): ChosenPolicy | undefined {
-  const name = nameOf(values)
+function createPolicy(values: Config, stallThresholds: WriteStallThresholds, logger: Logger): ActivePolicy | undefined {
+  const name = policyName(values)
   if (name === undefined) return undefined
   if (name === 'adaptive') {
-    const of = (from: Config) => adaptiveThresholds(from['storage.flow-control.l0-files-threshold'], stallThresholds)
-    const policy = new AdaptivePolicy(of(values))
+    const thresholdsFor = (from: Config) =>
+      adaptiveThresholds(from['storage.flow-control.l0-files-threshold'], stallThresholds)
+    const policy = new AdaptivePolicy(thresholdsFor(values))
     logger.debug('flow control', { policy: name, ...policy.thresholds })
     return {
       name,
       policy,
       update(changed) {
-        policy.thresholds = of(changed)
+        policy.thresholds = thresholdsFor(changed)
       },
     }
   }
-  const of = (from: Config): FlowThresholds => {
+  const thresholdsFor = (from: Config): FlowThresholds => {
     const { thresholds, notes } = thresholdsBelowWriteStall(tikvThresholds(from), stallThresholds)
     for (const note of notes) logger.info(note)
     return thresholds
   }
-  const policy = tikvPolicy(of(values))
+  const policy = tikvPolicy(thresholdsFor(values))
   return {
     name,
     policy,
     update(changed) {
-      policy.thresholds = of(changed)
+      policy.thresholds = thresholdsFor(changed)
     },
   }
 }

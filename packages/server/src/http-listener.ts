@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { assert, type HttpHandler, type HttpResponse, textResponse } from '@stratakv/core'
-import type { HttpGate } from './access/http-gate.ts'
+import type { HttpAuthorizer } from './access/http-authorizer.ts'
 import { audienceOf } from './access/path-audience.ts'
 import { compressResponse } from './compress-response.ts'
 
@@ -10,12 +10,12 @@ const maxBodyBytes = 1024 * 1024
 export interface HttpListenerDeps {
   readonly handle: HttpHandler
   /** Authorizes requests. */
-  readonly gate: HttpGate
-  readonly report: (path: string, error: unknown) => void
+  readonly httpAuthorizer: HttpAuthorizer
+  readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
 /** Serves `handle` over HTTP to the clients that `httpAuthorizer` authorizes. */
-export function httpListener(deps: HttpListenerDeps): RequestListener {
+export function createHttpListener(deps: HttpListenerDeps): RequestListener {
   return async (request, response) => {
     const reply = await handleRequest(request, deps, disconnectSignal(response))
     // Close the connection, so that the unread rest of an oversized body is not parsed as the next request.
@@ -28,7 +28,7 @@ export function httpListener(deps: HttpListenerDeps): RequestListener {
 /** Never rejects. An unhandled rejection in a request listener would terminate the process. */
 async function handleRequest(
   request: IncomingMessage,
-  { handle, gate, report }: HttpListenerDeps,
+  { handle, httpAuthorizer, onUnexpectedError }: HttpListenerDeps,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
   const url = parseTarget(request.url)
@@ -36,7 +36,7 @@ async function handleRequest(
   const { method = 'GET' } = request
   const { pathname: path, searchParams: query, search } = url
   try {
-    const rejection = await gate.authorize(request, path)
+    const rejection = await httpAuthorizer.authorize(request, path)
     if (rejection !== undefined) return rejection
     const body = await readBody(request)
     if (body === undefined) return textResponse(413, `the request body exceeds the limit of ${maxBodyBytes} bytes\n`)
@@ -47,7 +47,7 @@ async function handleRequest(
     return method === 'HEAD' ? reply : await compressResponse(reply, request.headers['accept-encoding']?.toString())
   } catch (error) {
     // A client disconnecting mid-request is not a server error.
-    if (!request.socket.destroyed) report(path, error)
+    if (!request.socket.destroyed) onUnexpectedError(path, error)
     return textResponse(500, error instanceof Error ? error.message : String(error))
   }
 }

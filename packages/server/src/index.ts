@@ -13,31 +13,31 @@
 
 export { InvalidArgumentError } from '@stratakv/core'
 export {
+  type ActiveWaitReport,
   type ClusterStatus,
   expiredLocks,
   type LockReport,
   type LocksReport,
   type OperatorCount,
   type RegionCounts,
-  type RunningWaitReport,
   type SchedulerStatus,
   type StoreStatus,
   type WaitReport,
 } from '@stratakv/dashboard'
-export { readToken, replaceToken } from './access/cluster-token.ts'
+export { readToken, rotateToken } from './access/cluster-token.ts'
 export { txnRecordKindOf } from './api-migration/blockers.ts'
 export type { StoredPair } from './api-migration/region-scan.ts'
-export type { ChangeData } from './change-data.ts'
+export type { CdcService } from './cdc-service.ts'
 export { ClusterApiVersionError } from './cluster-api-version.ts'
 export { composeNode, LogEngineMissingError, tikvVersion } from './compose-node.ts'
-export type { ComposedNode, EmbeddedCalls, StoreAddresses } from './composed-node.ts'
+export type { ComposedNode, EmbeddedClientApi, StoreAddresses } from './composed-node.ts'
 export {
   type CheckedConfig,
   checkConfig,
   completeConfig,
-  configToml,
   defaultConfig,
   describeKeys,
+  formatConfigToml,
   readToml,
   showConfig,
   type UnknownKey,
@@ -58,7 +58,7 @@ export {
 } from './config/live-config.ts'
 export { formatDuration, formatSize, parseDuration, parseSize } from './config/quantities.ts'
 export {
-  DataDirectoryClusterError,
+  DataDirectoryClusterMismatchError,
   DataDirectoryIncompleteError,
   DataDirectoryInUseError,
   DataDirectoryTooNewError,
@@ -67,20 +67,21 @@ export {
   MarkerCorruptionError,
 } from './data-directory/errors.ts'
 export { DiskHangError } from './disk-watchdog.ts'
-export { DataDirectoryNotFoundError, type DoctorOptions, examineDirectory } from './doctor/doctor.ts'
 export type {
-  DirectoryFacts,
+  DirectoryInfo,
   DoctorDeps,
   DoctorProgress,
   DoctorReport,
-  ExaminationOptions,
-} from './doctor/examination.ts'
+  InspectionOptions,
+} from './doctor/directory-inspection.ts'
+export { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
 export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
-export type { RecordCounts } from './doctor/record-check.ts'
+export type { RecordCounts } from './doctor/mvcc-record-checker.ts'
 export { KeyspacesDisabledError } from './embedded-client.ts'
 export { FaultRuleError, FaultsDisabledError, FaultsExposedError } from './faults/errors.ts'
 export {
   type CallFaultRule,
+  type CallFilter,
   callFaults,
   type DelayFault,
   type DelayRule,
@@ -88,7 +89,6 @@ export {
   type DiskFaultRule,
   delayFaults,
   diskFaults,
-  type FaultedCalls,
   type FaultRule,
   type FaultTrigger,
   type RegionFault,
@@ -97,15 +97,15 @@ export {
 export type { ActiveFault } from './faults/fault-table.ts'
 export type { FaultOptions, Faults, FrozenPart } from './faults/node-faults.ts'
 export type { FlowManager } from './flow-manager.ts'
-export { AddressTakenError } from './listen.ts'
+export { ListenAddressInUseError } from './listen.ts'
 export type { LockManager, RecentDeadlock } from './lock-manager.ts'
 export { LogFileError, type LogFileOptions } from './log/log-file.ts'
 export { type LogFields, type Logger, type LogLevel, type LogOptions, pinoLogger, silentLogger } from './log/logger.ts'
 export type { LoopDelay } from './loop-delay.ts'
 export type { MemoryBudgets } from './memory-budgets.ts'
-export { IoBackendUnavailableError } from './node-disk.ts'
+export { IoBackendUnavailableError } from './node-file-system.ts'
 export type { NodeIdentity, NodeParts, SnapshotLocation } from './node-parts.ts'
-export { JoinMissingError } from './node-pd.ts'
+export { MissingJoinConfigError } from './node-pd.ts'
 export type { NodeProfiler } from './node-profiler.ts'
 export {
   type Endpoints,
@@ -114,24 +114,24 @@ export {
   serveNode,
 } from './node-server.ts'
 export { type AwaitPlacementDriverDeps, awaitPlacementDriver, PdConnection } from './pd-connection.ts'
-export { clusterStatus } from './pd-http/cluster-status.ts'
-export { callHttp, type HttpCall, type HttpReply } from './pd-http/http-call.ts'
+export { fetchClusterStatus } from './pd-http/cluster-status.ts'
+export { type HttpReply, type HttpRequestOptions, sendHttpRequest } from './pd-http/http-request.ts'
 export {
   type HttpTransport,
-  PdHttp,
+  PdHttpClient,
   type PdHttpOptions,
   PdHttpStatusError,
   PdHttpUnreachableError,
 } from './pd-http/pd-http.ts'
 export type { PdPeer, PdRegion, PdRegions, PdStore, PdStores } from './pd-http/pd-responses.ts'
-export { drainOf, type StoreDrain, StoreDrains } from './pd-http/store-drains.ts'
+export { getStoreDrain, type StoreDrain, StoreDrainClient } from './pd-http/store-drain-client.ts'
 export { PlacementDriverMemberNode } from './placement-driver-member-node.ts'
 export { PlacementDriverNode, type PlacementDriverNodeOptions } from './placement-driver-node.ts'
 export { type MetricDistribution, type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 export { raftStoreOptions } from './raft-options.ts'
 export type { ReadIndex } from './service/read-index.ts'
 export type { SplitRegion } from './service/split-region.ts'
-export type { SlowCommand, SlowCommands } from './slow/slow-commands.ts'
+export type { SlowCommand, SlowCommandLog } from './slow/slow-command-log.ts'
 export { StorageNode, type StorageNodeOptions } from './storage-node.ts'
 export { storeMethods } from './store-methods.ts'
 export { productVersion } from './version.ts'

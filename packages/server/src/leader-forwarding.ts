@@ -1,7 +1,7 @@
 import type { HttpRequest, HttpResponse } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import type { GroupMember } from '@stratakv/pd-scheduler'
-import { callHttp } from './pd-http/http-call.ts'
+import { sendHttpRequest } from './pd-http/http-request.ts'
 
 export interface LeaderForwardingOptions {
   /** This member's name. It marks the request as forwarded, so that the leader does not forward it again. */
@@ -12,13 +12,13 @@ export interface LeaderForwardingOptions {
 const timeoutMs = 10_000
 
 /** Forwards HTTP requests to the PD leader, as PD 6.1 does (pkg/apiutil/serverapi/middleware.go). */
-export function leaderForwarder({ name, security }: LeaderForwardingOptions) {
+export function createLeaderForwarder({ name, security }: LeaderForwardingOptions) {
   return async (request: HttpRequest, leader: GroupMember): Promise<HttpResponse> => {
     // Forward the raw query string: keys in it are bytes, which `query` would decode as UTF-8.
     const { method, path, query, search = query.toString(), body } = request
     // The leader requires the same token as this member.
     const authorization = request.headers?.authorization
-    const response = await callHttp({
+    const response = await sendHttpRequest({
       method,
       address: new URL(leader.clientUrls[0]!).host,
       path: search === '' ? path : `${path}?${search.replace(/^\?/, '')}`,

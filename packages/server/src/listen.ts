@@ -1,27 +1,27 @@
 import { type ByteQuota, StrataError } from '@stratakv/core'
-import { AddressInUseError, type ReportUnexpected, type RpcServer, type RpcServerOptions } from '@stratakv/grpc'
+import { AddressInUseError, type RpcServer, type RpcServerOptions, type UnexpectedErrorHandler } from '@stratakv/grpc'
 import { type HostPort, parseAddress } from './config/addresses.ts'
 import type { Config, ConfigKeyName } from './config/keys.ts'
-import { maxDescriptorCount } from './descriptor-limit.ts'
+import { fileDescriptorLimit } from './descriptor-limit.ts'
 import type { Logger } from './log/logger.ts'
 
 /** Per-port limits on connections, streams, and request and response sizes. */
-export type ServingLimits = Omit<RpcServerOptions, 'host' | 'port'>
+export type ListenerLimits = Omit<RpcServerOptions, 'host' | 'port'>
 
 /** @param responseQuota memory quota for responses, shared by all ports of a node */
-export function servingLimits(config: Config, responseQuota: ByteQuota): ServingLimits {
+export function listenerLimits(config: Config, responseQuota: ByteQuota): ListenerLimits {
   return {
-    unreadReplies: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
+    unreadResponses: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
     maxReceiveBytes: config['server.grpc-receive-size-max'],
     maxConcurrentStreams: config['server.grpc-concurrent-stream'],
     // Each of the up to three ports gets a quarter of the file descriptors. The rest is reserved for files, because a
     // store that cannot open its Raft log must stop.
-    maxConnectionCount: Math.floor(maxDescriptorCount() / 4),
+    maxConnectionCount: Math.floor(fileDescriptorLimit() / 4),
   }
 }
 
 /** Logs errors that no handler mapped to a response. Each is a bug, so the stack is logged too. */
-export function unexpectedErrorLogger(logger: Logger): ReportUnexpected {
+export function createUnexpectedErrorLogger(logger: Logger): UnexpectedErrorHandler {
   return (path, error) => {
     logger.error(`${path} failed unexpectedly`, {
       error: error instanceof Error ? (error.stack ?? error.message) : String(error),
@@ -30,8 +30,8 @@ export function unexpectedErrorLogger(logger: Logger): ReportUnexpected {
 }
 
 /** A configured listen address is already in use. */
-export class AddressTakenError extends StrataError {
-  readonly code = 'SERVER_ADDRESS_TAKEN'
+export class ListenAddressInUseError extends StrataError {
+  readonly code = 'SERVER_ADDRESS_IN_USE'
   readonly address: string
   /** The configuration key that holds the address. */
   readonly key: ConfigKeyName
@@ -43,9 +43,9 @@ export class AddressTakenError extends StrataError {
 }
 
 /** Grace period for in-flight requests when a port closes. Idle connections and streams are closed immediately. */
-export const graceMs = 500
+export const closeGracePeriodMs = 500
 
-/** Calls `start` with the address that the configuration key `key` holds. @throws AddressTakenError naming the key */
+/** Calls `start` with the address that the configuration key `key` holds. @throws ListenAddressInUseError naming the key */
 export async function listen(
   key: 'server.addr' | 'embedded-pd.addr' | 'server.status-addr',
   config: Config,
@@ -54,7 +54,7 @@ export async function listen(
   try {
     return await start(parseAddress(config[key])!)
   } catch (cause) {
-    if (cause instanceof AddressInUseError) throw new AddressTakenError(config[key], key, { cause })
+    if (cause instanceof AddressInUseError) throw new ListenAddressInUseError(config[key], key, { cause })
     throw cause
   }
 }
@@ -63,6 +63,6 @@ export async function listen(
  * The configured address with its port replaced by the one that was actually bound. They differ when the configured
  * port is 0.
  */
-export function bound(configured: string, port: number): string {
+export function boundAddress(configured: string, port: number): string {
   return `${configured.slice(0, configured.lastIndexOf(':'))}:${port}`
 }

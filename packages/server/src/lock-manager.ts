@@ -9,7 +9,7 @@ import {
 } from '@stratakv/pessimistic-lock'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import { deadlockLink } from './service/deadlock-link.ts'
+import { createDeadlockLink } from './service/deadlock-link.ts'
 import { deadlockService } from './service/deadlock-service.ts'
 
 export interface LockManagerDeps {
@@ -29,7 +29,7 @@ export interface RecentDeadlock {
 }
 
 /** Number of recent deadlocks retained for `GET /locks`. */
-const maxRecentCount = 100
+const maxRecentDeadlocks = 100
 
 /** A store's pessimistic locking: the in-memory lock table, the lock waiters and the deadlock detector. */
 export interface LockManager {
@@ -53,7 +53,7 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
   })
   const recentDeadlocks: RecentDeadlock[] = []
   const detector = createDeadlockDetector(
-    { clock, telemetry, link: deadlockLink({ placementDriver, rpc }) },
+    { clock, telemetry, link: createDeadlockLink({ placementDriver, rpc }) },
     { edgeTtlMs: timeoutOf(config.current) },
   )
   const waits = createWaiterManager(
@@ -66,7 +66,7 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
         listen: (onDeadlock) =>
           detector.listen((deadlock) => {
             recentDeadlocks.push({ unixMs: clock.unixMs(), deadlock })
-            if (recentDeadlocks.length > maxRecentCount) recentDeadlocks.shift()
+            if (recentDeadlocks.length > maxRecentDeadlocks) recentDeadlocks.shift()
             onDeadlock(deadlock)
           }),
       },

@@ -9,33 +9,33 @@ import {
 } from '@stratakv/core'
 import type { LockReport, LocksReport, WaitReport } from '@stratakv/dashboard'
 import { decodeKey, lockFromMemory } from '@stratakv/mvcc'
+import type { LockCfScanner, LockScanResult } from './lock-cf-scanner.ts'
 import type { LockManager } from './lock-manager.ts'
-import { type FoundLock, oldestLocks } from './oldest-locks.ts'
-import type { StoredLockList, StoredLocks } from './stored-locks.ts'
+import { type ListedLock, oldestLocks } from './oldest-locks.ts'
 
 /** Serves a store's locks and lock waiters at `GET /locks`. */
-export function locksHttp(clock: Clock, manager: LockManager, storedLocks: StoredLocks): HttpHandler {
+export function createLocksHandler(clock: Clock, manager: LockManager, lockScanner: LockCfScanner): HttpHandler {
   return ({ method, path }) => {
     if (path !== '/locks') return undefined
     if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
-    return storedLocks.list().then((stored) => jsonResponse(200, reportOf(clock, manager, stored)))
+    return lockScanner.list().then((stored) => jsonResponse(200, toLocksReport(clock, manager, stored)))
   }
 }
 
-function reportOf(
+function toLocksReport(
   clock: Clock,
   { table, waits, recentDeadlocks }: LockManager,
-  { locks: onDisk, foundCount, isComplete }: StoredLockList,
+  { locks: onDisk, foundCount, isComplete }: LockScanResult,
 ): LocksReport {
   const now = clock.unixMs()
   const inMemory = table
     .locks()
-    .map(({ regionId, key, lock }): FoundLock => ({ regionId, key, lock: lockFromMemory(lock), place: 'memory' }))
+    .map(({ regionId, key, lock }): ListedLock => ({ regionId, key, lock: lockFromMemory(lock), place: 'memory' }))
   return {
     locks: oldestLocks([...inMemory, ...onDisk]).map((found) => lockReport(found, now)),
     lock_count: inMemory.length + foundCount,
     is_complete: isComplete,
-    waits: waits.running.map(({ edge, startedAt }) => ({
+    waits: waits.activeWaits.map(({ edge, startedAt }) => ({
       ...waitReport(edge),
       waited_ms: Math.round(clock.now() - startedAt),
     })),
@@ -46,7 +46,7 @@ function reportOf(
   }
 }
 
-function lockReport({ regionId, key, lock, place }: FoundLock, now: number): LockReport {
+function lockReport({ regionId, key, lock, place }: ListedLock, now: number): LockReport {
   return {
     region_id: regionId,
     key: toEscapedText(decodeKey(key)),

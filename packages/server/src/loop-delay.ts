@@ -8,17 +8,17 @@ export interface LoopDelay {
 }
 
 /** Time between two samples. */
-const sampleMs = 10
+const sampleIntervalMs = 10
 const nsPerMs = 1e6
 
 /**
  * Measures the event loop of this process. Each sample wakes the thread, which costs about half a percent of a core.
  */
 export function systemLoopDelay(): LoopDelay {
-  const histogram = monitorEventLoopDelay({ resolution: sampleMs })
+  const histogram = monitorEventLoopDelay({ resolution: sampleIntervalMs })
   histogram.enable()
   // Node.js reports the time between samples, so an idle loop shows `sampleIntervalMs`.
-  const delayOf = (ns: number) => Math.max(0, ns / nsPerMs - sampleMs)
+  const delayOf = (ns: number) => Math.max(0, ns / nsPerMs - sampleIntervalMs)
   return {
     take() {
       if (histogram.count === 0) return undefined

@@ -40,21 +40,22 @@ const defaultFraction = 0.75
  * @throws ConfigValueError if the configured limit is too small for the fixed overhead and the response budget
  */
 export function memoryBudgets(config: Config, machineBytes: number): MemoryBudgets {
-  const given = config['memory-usage-limit']
+  const configuredBytes = config['memory-usage-limit']
   const isMemoryEngine = config['storage.engine'] === 'memory'
   const cacheBytes = isMemoryEngine ? 0 : config['storage.block-cache.capacity']
   const fixedBytes = baseBytes + cacheBytes + config['storage.scheduler-pending-write-threshold']
   const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
-  if (given !== 0 && given < minLimitBytes) {
+  if (configuredBytes !== 0 && configuredBytes < minLimitBytes) {
     throw new ConfigValueError(
       'memory-usage-limit',
-      formatSize(given),
+      formatSize(configuredBytes),
       `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity and storage.scheduler-pending-write-threshold (or reduce those)`,
     )
   }
   // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
   // start.
-  const limitBytes = given === 0 ? Math.max(minLimitBytes, Math.floor(machineBytes * defaultFraction)) : given
+  const limitBytes =
+    configuredBytes === 0 ? Math.max(minLimitBytes, Math.floor(machineBytes * defaultFraction)) : configuredBytes
   const restBytes = limitBytes - fixedBytes
   return {
     limitBytes,

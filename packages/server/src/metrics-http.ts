@@ -17,7 +17,7 @@ export interface MetricsHttpDeps {
  * Serves `GET /metrics`: this process's metrics and, if it is the PD leader, the cluster metrics. The latter are
  * recomputed for each request, so a former leader does not export stale values.
  */
-export function metricsHttp({ clock, telemetry, placementDriver }: MetricsHttpDeps): HttpHandler {
+export function createMetricsHandler({ clock, telemetry, placementDriver }: MetricsHttpDeps): HttpHandler {
   const render = async (): Promise<HttpResponse> => {
     const pd = placementDriver()
     const cluster = prometheusTelemetry({ clock }, { processMetrics: false })

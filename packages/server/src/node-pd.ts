@@ -9,13 +9,13 @@ import {
 import type { Config } from './config/keys.ts'
 import type { DataDirectory } from './data-directory/data-directory.ts'
 import { type Logger, withComponent } from './log/logger.ts'
-import { isSecured } from './node-security.ts'
+import { isTlsEnabled } from './node-security.ts'
 import { awaitPlacementDriver, PdConnection } from './pd-connection.ts'
-import { type OpenPdMember, openPdMember } from './pd-member.ts'
+import { openPdMember, type PdMemberHandle } from './pd-member.ts'
 import { logPlacementSettings } from './placement-settings-log.ts'
 import type { PprofHttpDeps } from './pprof/pprof-http.ts'
 import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
-import { placementConfigOf } from './raft-options.ts'
+import { placementConfigOverrides } from './raft-options.ts'
 import { ReplicationReporter } from './replication-log.ts'
 
 /** The PD that a node uses, embedded or external. */
@@ -25,9 +25,9 @@ export interface NodePlacementDriver {
   /** `undefined` if PD is external or has several members. */
   readonly embedded: EmbeddedPlacementDriver | undefined
   /** This node's member, in a multi-member embedded PD. */
-  readonly member?: OpenPdMember
-  /** See {@link PdConnection.duringStartup}. The signal of `openNodePd` cancels it too. */
-  duringStartup<T>(phase: () => Promise<T>, isCancelled?: () => boolean): Promise<T>
+  readonly member?: PdMemberHandle
+  /** See {@link PdConnection.withStartupRetries}. The signal of `openNodePd` cancels it too. */
+  withStartupRetries<T>(phase: () => Promise<T>, isCancelled?: () => boolean): Promise<T>
   close(): Promise<void>
 }
 
@@ -45,7 +45,7 @@ export interface NodePdDeps extends EmbeddedPdDeps {
 }
 
 /** A PD running in this process. */
-export interface OpenEmbeddedPd {
+export interface EmbeddedPdHandle {
   readonly placementDriver: EmbeddedPlacementDriver
   close(): Promise<void>
 }
@@ -73,8 +73,8 @@ export async function openNodePd(
       api: client,
       records: client.records,
       embedded: undefined,
-      duringStartup: (phase, isCancelled) =>
-        connection.duringStartup(phase, () => Boolean(signal?.aborted || isCancelled?.())),
+      withStartupRetries: (phase, isCancelled) =>
+        connection.withStartupRetries(phase, () => Boolean(signal?.aborted || isCancelled?.())),
       close: async () => client.close(),
     }
   }
@@ -85,7 +85,7 @@ export async function openNodePd(
     const member = await openPdMember({ rpc, profiler, ...deps }, pdDirectory, config)
     try {
       // The store always reaches the PD leader through the PD client, even if the leader is in this process.
-      const remote = await connect(join, await member.joined(signal))
+      const remote = await connect(join, await member.waitUntilJoined(signal))
       return { ...remote, member, close: () => remote.close().then(member.close) }
     } catch (error) {
       await member.close()
@@ -97,13 +97,13 @@ export async function openNodePd(
     api: placementDriver,
     records: etcdRecords(placementDriver.etcd),
     embedded: placementDriver,
-    duringStartup: (phase) => phase(),
+    withStartupRetries: (phase) => phase(),
     close,
   }
 }
 
 /** The directory belongs to a multi-member PD, but `embedded-pd.join` is not set. */
-export class JoinMissingError extends StrataError {
+export class MissingJoinConfigError extends StrataError {
   readonly code = 'SERVER_JOIN_MISSING'
   readonly directory: string
   constructor(directory: string, options?: ErrorOptions) {
@@ -120,14 +120,14 @@ export async function openEmbeddedPd(
   { logger, ...deps }: EmbeddedPdDeps,
   directory: string,
   config: Config,
-): Promise<OpenEmbeddedPd> {
+): Promise<EmbeddedPdHandle> {
   const address = config['embedded-pd.advertise-addr'] || config['embedded-pd.addr']
-  const clientUrls = [`${isSecured(config) ? 'https' : 'http'}://${address}`]
-  const placement = placementConfigOf(config)
+  const clientUrls = [`${isTlsEnabled(config) ? 'https' : 'http'}://${address}`]
+  const placement = placementConfigOverrides(config)
   const keyVisualizer = { columnMs: config['embedded-pd.key-visualizer-interval'] }
   const placementDriver = await openPlacementDriver(deps, { directory, clientUrls, placement, keyVisualizer }).catch(
     (error) => {
-      throw error instanceof GroupDirectoryError ? new JoinMissingError(directory, { cause: error }) : error
+      throw error instanceof GroupDirectoryError ? new MissingJoinConfigError(directory, { cause: error }) : error
     },
   )
   logPlacementSettings(placementDriver, withComponent(logger, 'pd'))

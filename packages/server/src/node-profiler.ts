@@ -1,7 +1,7 @@
 import { type Clock, ClosedError, type FileSystem, MiB, type Random, type Telemetry } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import type { AdjustableOptions, AdjustableProfiler, ContinuousProfiler } from '@stratakv/profiler'
-import { findBundledSources } from './bundled-sources.ts'
+import { loadBundleSourceMap } from './bundle-source-map.ts'
 import type { ComposedNode } from './composed-node.ts'
 import type { Config } from './config/keys.ts'
 import { LiveConfig } from './config/live-config.ts'
@@ -46,7 +46,7 @@ const minFreeBytes = MiB(256)
 /** @param directory if `undefined`, profiles are kept in memory */
 export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | undefined): NodeProfiler {
   const { clock, logger, config } = deps
-  const options = () => optionsOf(config.current, directory === undefined)
+  const options = () => profilerOptions(config.current, directory === undefined)
   let starting: Promise<AdjustableProfiler> | undefined
   let isClosed = false
   /** The profiler's current options, as JSON. */
@@ -57,15 +57,15 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
     starting ??= start(deps, options(), directory)
     return starting
   }
-  const begin = () => {
+  const startIfEnabled = () => {
     if (!config.current['continuous-profiling.enable']) return
     get().catch((error) => logger.warn('failed to start the profiler', { error: String(error) }))
   }
-  const timer = clock.after(startDelayMs, begin)
+  const timer = clock.after(startDelayMs, startIfEnabled)
   config.onChange(() => {
     // Skip changes of unrelated keys, because reconfiguring ends the current profile.
     if (isClosed || JSON.stringify(options()) === appliedOptions) return
-    if (starting === undefined) return begin()
+    if (starting === undefined) return startIfEnabled()
     appliedOptions = JSON.stringify(options())
     starting.then((profiler) => profiler.adjust(options())).catch(() => {})
   })
@@ -96,13 +96,13 @@ export function openPdProfiler(
 }
 
 async function start(
-  { fs, clock, random, telemetry, logger, config, describe }: NodeProfilerDeps,
+  { fs, clock, random, telemetry, logger, config, describe: describeActivity }: NodeProfilerDeps,
   options: AdjustableOptions,
   directory: string | undefined,
 ): Promise<AdjustableProfiler> {
   // Imported lazily to speed up startup.
   const { startProfiler } = await import('@stratakv/profiler')
-  const locate = await findBundledSources(import.meta.filename)
+  const locate = await loadBundleSourceMap(import.meta.filename)
   const onStoreFailure = (reason: string | undefined) => {
     if (reason === undefined) logger.info('resumed storing profiles')
     else logger.warn('cannot store profiles', { reason })
@@ -113,7 +113,7 @@ async function start(
       clock,
       random,
       telemetry,
-      describe,
+      describeActivity,
       onErrorChange: onStoreFailure,
       ...(locate && { locate }),
     },
@@ -125,20 +125,20 @@ async function start(
   )
 }
 
-function optionsOf(config: Config, isInMemory: boolean): AdjustableOptions {
+function profilerOptions(config: Config, isInMemory: boolean): AdjustableOptions {
   const sizeLimit = config['continuous-profiling.size-limit']
   return {
     isEnabled: config['continuous-profiling.enable'],
     intervalMs: config['continuous-profiling.interval'],
     maxOverloadDelayMs: config['continuous-profiling.overload-delay'],
-    maxRecentMs: config['continuous-profiling.retention'],
-    maxMergedMs: config['continuous-profiling.merged-retention'],
+    recentRetentionMs: config['continuous-profiling.retention'],
+    mergedRetentionMs: config['continuous-profiling.merged-retention'],
     maxBytes: isInMemory ? Math.min(maxMemoryBytes, sizeLimit) : sizeLimit,
     minFreeBytes: Math.max(minFreeBytes, reserveFactor * config['storage.reserve-space']),
   }
 }
 
 /** Formats the node's section of an `activity` profile. */
-export function activityOf({ regions, lockManager }: ComposedNode): string {
-  return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waits.running.length}\n`
+export function formatActivity({ regions, lockManager }: ComposedNode): string {
+  return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waits.activeWaits.length}\n`
 }

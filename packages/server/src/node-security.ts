@@ -6,7 +6,7 @@ import type { Config } from './config/keys.ts'
 import type { Logger } from './log/logger.ts'
 
 /** True if `security.*` enables TLS, which then applies to every port. */
-export function isSecured(config: Config): boolean {
+export function isTlsEnabled(config: Config): boolean {
   return config['security.cert-path'] !== '' || config['security.key-path'] !== '' || config['security.ca-path'] !== ''
 }
 
@@ -16,7 +16,7 @@ export function isSecured(config: Config): boolean {
  * @throws ConfigValueError naming the key that is missing, SecurityFilesError
  */
 export async function openNodeSecurity(config: Config, logger: Logger): Promise<ServerSecurity | undefined> {
-  if (!isSecured(config)) warnAboutOpenPorts(config, logger)
+  if (!isTlsEnabled(config)) warnAboutUnprotectedPorts(config, logger)
   return openServerSecurity(config, logger)
 }
 
@@ -26,7 +26,7 @@ export async function openNodeSecurity(config: Config, logger: Logger): Promise<
  */
 export async function openServerSecurity(config: Config, logger: Logger): Promise<ServerSecurity | undefined> {
   checkSecurityKeys(config)
-  if (!isSecured(config)) return undefined
+  if (!isTlsEnabled(config)) return undefined
   const caPath = config['security.ca-path']
   return ServerSecurity.open(
     {
@@ -43,7 +43,7 @@ export async function openServerSecurity(config: Config, logger: Logger): Promis
   )
 }
 
-function warnAboutOpenPorts(config: Config, logger: Logger): void {
+function warnAboutUnprotectedPorts(config: Config, logger: Logger): void {
   for (const key of ['server.addr', 'embedded-pd.addr', 'server.status-addr'] as const) {
     const address = config[key]
     if (address === '' || isLoopback(address)) continue
@@ -60,16 +60,16 @@ function warnAboutOpenPorts(config: Config, logger: Logger): void {
 }
 
 /** TLS options for calls that this node makes to other stores and to PD. @throws ConfigValueError */
-export function channelSecurityOf(config: Config): { readonly security?: ChannelSecurityOptions } {
+export function clientTlsOptions(config: Config): { readonly security?: ChannelSecurityOptions } {
   checkSecurityKeys(config)
-  if (!isSecured(config)) return {}
+  if (!isTlsEnabled(config)) return {}
   const caPath = config['security.ca-path']
   const security = { certPath: config['security.cert-path'], keyPath: config['security.key-path'] }
   return { security: caPath === '' ? security : { ...security, caPath } }
 }
 
 function checkSecurityKeys(config: Config): void {
-  if (isSecured(config)) {
+  if (isTlsEnabled(config)) {
     for (const key of ['security.cert-path', 'security.key-path'] as const) {
       if (config[key] === '') throw new ConfigValueError(key, '', 'the path of a PEM file when TLS is on')
     }

@@ -1,7 +1,7 @@
 import {
   type ClusterRecords,
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   type HttpHandler,
   is,
   type MethodBinding,
@@ -11,41 +11,41 @@ import {
 import type { ClusterAccess } from '@stratakv/dashboard'
 import {
   healthService,
-  type ReportUnexpected,
   type RpcServer,
   type ServerSecurity,
   startRpcServer,
+  type UnexpectedErrorHandler,
 } from '@stratakv/grpc'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords } from '@stratakv/pd-scheduler'
 import { ClusterToken } from './access/cluster-token.ts'
-import { dashboardUrl, portGate, reachableAddress } from './access/port-access.ts'
-import { remotePdQuery } from './cluster-access.ts'
+import { createHttpAuthorizer, dashboardUrl, reachableAddress } from './access/port-access.ts'
+import { createRemotePdQuery } from './cluster-access.ts'
 import { type ComposedNode, validComposedNode } from './composed-node.ts'
-import { dashboardPages } from './dashboard-pages.ts'
-import { dataHttp } from './data/data-http.ts'
-import { DrainWatch } from './drain-watch.ts'
-import { faultsHttp } from './faults/faults-http.ts'
+import { createDashboardHandler } from './dashboard-handler.ts'
+import { createDataHandler } from './data/data-http.ts'
+import { DrainWatcher } from './drain-watcher.ts'
+import { createFaultsHandler } from './faults/faults-http.ts'
 import type { NodeFaults } from './faults/node-faults.ts'
-import { flowHttp } from './flow-http.ts'
-import { type HistoryLocation, openHistory, type ServedHistory } from './history/open-history.ts'
-import { bound, graceMs, listen, servingLimits, unexpectedErrorLogger } from './listen.ts'
-import { locksHttp } from './locks-http.ts'
-import { storeLogLevelHttp } from './log/log-level-http.ts'
-import { metricsHttp } from './metrics-http.ts'
+import { createFlowControlHandler } from './flow-http.ts'
+import { type HistoryLocation, type HistoryService, openHistory } from './history/open-history.ts'
+import { boundAddress, closeGracePeriodMs, createUnexpectedErrorLogger, listen, listenerLimits } from './listen.ts'
+import { createLocksHandler } from './locks-http.ts'
+import { createStoreLogLevelHandler } from './log/log-level-http.ts'
+import { createMetricsHandler } from './metrics-http.ts'
 import type { NodeProfiler } from './node-profiler.ts'
-import { channelSecurityOf, openNodeSecurity } from './node-security.ts'
-import { PdHttp } from './pd-http/pd-http.ts'
+import { clientTlsOptions, openNodeSecurity } from './node-security.ts'
+import { PdHttpClient } from './pd-http/pd-http.ts'
 import { openPdListener, type PdListenerDeps } from './pd-listener.ts'
-import { pprofHttp } from './pprof/pprof-http.ts'
-import { profilesHttp } from './profiles-http.ts'
+import { createPprofHandler } from './pprof/pprof-http.ts'
+import { createProfilesHandler } from './profiles-http.ts'
 import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
-import { regionHttp } from './region-http.ts'
-import { FaultyCalls } from './service/faulty-calls.ts'
+import { createRegionHandler } from './region-http.ts'
+import { RpcFaultInjector } from './service/rpc-fault-injector.ts'
 import { tikvService } from './service/tikv-service.ts'
-import { sharedProfilesHttp } from './shared-profiles.ts'
-import { openSlowLog, type ServedSlowLog } from './slow/slow-http.ts'
-import { statusListener } from './status-server.ts'
+import { createSharedProfilesHandler } from './shared-profiles.ts'
+import { openSlowLog, type SlowLogService } from './slow/slow-http.ts'
+import { createStatusListener } from './status-server.ts'
 
 /** The node's listen addresses, each as `host:port` with the bound port. */
 export interface Endpoints {
@@ -89,10 +89,10 @@ export interface ServeNodeDeps {
   /** The process's profiler. Omit it if the process is not profiled, or is profiled by another node. */
   readonly profiler?: NodeProfiler | undefined
   /** @internal Id of another store in this process that records its profiles, if any. */
-  readonly recordingStore?: StoreId | undefined
+  readonly profilingStoreId?: StoreId | undefined
 }
 
-const validDeps = is.having<Omit<ServeNodeDeps, 'faults' | 'historyLocation' | 'recordingStore'>>({
+const validDeps = is.having<Omit<ServeNodeDeps, 'faults' | 'historyLocation' | 'profilingStoreId'>>({
   node: validComposedNode,
   placementDriver: is.optional(is.implementing('EmbeddedPlacementDriver', 'setClientUrls', 'timestamps')),
   memberAddress: is.optional(is.string),
@@ -107,30 +107,30 @@ const validDeps = is.having<Omit<ServeNodeDeps, 'faults' | 'historyLocation' | '
  * Opens the configured ports (store, PD, status) and registers their addresses with PD. `close` terminates calls and
  * closes the ports; the caller then closes the node and PD.
  *
- * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError. On failure, all
+ * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError. On failure, all
  * ports are closed.
  */
-export async function serveNode(deps: ServeNodeDeps, ...surplus: []): Promise<ServedNode> {
+export async function serveNode(deps: ServeNodeDeps, ...extraArgs: []): Promise<ServedNode> {
   checkArgument('deps', deps, validDeps)
-  checkNoSurplus(1, surplus)
+  checkNoExtraArguments(1, extraArgs)
   const { node, placementDriver } = deps
   const { clock, config, logger } = node
   const closers: (() => Promise<void>)[] = []
   const close = async () => {
     await Promise.all(closers.map((closer) => closer()))
   }
-  const onUnexpectedError = unexpectedErrorLogger(logger)
-  const limits = servingLimits(config, node.responseQuota)
+  const onUnexpectedError = createUnexpectedErrorLogger(logger)
+  const limits = listenerLimits(config, node.responseQuota)
   const records = deps.records ?? (placementDriver ? etcdRecords(placementDriver.etcd) : createMemoryClusterRecords())
   const token = new ClusterToken({ records, clock, random: systemRandom() }, config['dashboard.token'])
   try {
     const security = await openNodeSecurity(config, logger)
-    const services = nodeServices(deps, onUnexpectedError)
+    const services = createNodeServices(deps, onUnexpectedError)
     closers.push(services.close)
     const store = await listen('server.addr', config, (at) =>
       startRpcServer({ clock, methods: services.store, security, onUnexpectedError }, { ...at, ...limits }),
     )
-    closers.push(() => store.close(graceMs))
+    closers.push(() => store.close(closeGracePeriodMs))
     const pd =
       placementDriver &&
       (await openPdListener(
@@ -149,17 +149,18 @@ export async function serveNode(deps: ServeNodeDeps, ...surplus: []): Promise<Se
         limits,
       ))
     if (pd !== undefined) closers.push(() => pd.close())
-    const ownPd = pd?.address ?? deps.memberAddress
-    const pdAddresses = ownPd === undefined ? config['pd.endpoints'] : [config['embedded-pd.advertise-addr'] || ownPd]
-    const pdHttp = new PdHttp({ endpoints: pdAddresses, ...channelSecurityOf(config) })
-    const requestPlacementDriver = remotePdQuery(pdHttp)
-    const slow = openSlowLog(node)
-    closers.push(async () => slow.close())
+    const localPdAddress = pd?.address ?? deps.memberAddress
+    const pdAddresses =
+      localPdAddress === undefined ? config['pd.endpoints'] : [config['embedded-pd.advertise-addr'] || localPdAddress]
+    const pdHttp = new PdHttpClient({ endpoints: pdAddresses, ...clientTlsOptions(config) })
+    const requestPlacementDriver = createRemotePdQuery(pdHttp)
+    const slowLog = openSlowLog(node)
+    closers.push(async () => slowLog.close())
     const history =
       config['server.status-addr'] === '' ? undefined : await openHistory(node, deps.telemetry, deps.historyLocation)
     closers.push(async () => history?.close())
-    const status = await startStatus(deps, {
-      slow,
+    const status = await startStatusServer(deps, {
+      slowLog,
       history,
       security,
       token,
@@ -167,19 +168,19 @@ export async function serveNode(deps: ServeNodeDeps, ...surplus: []): Promise<Se
       onUnexpectedError,
     })
     if (status !== undefined) closers.push(() => status.close(0))
-    const statusAddress = status && bound(config['server.status-addr'], status.port)
+    const statusAddress = status && boundAddress(config['server.status-addr'], status.port)
     const endpoints: Endpoints = {
-      store: bound(config['server.addr'], store.port),
+      store: boundAddress(config['server.addr'], store.port),
       pd: pd?.address ?? deps.memberAddress ?? config['pd.endpoints'][0]!,
       status: statusAddress,
       dashboard: statusAddress && (await dashboardUrl(token, config, 'status', statusAddress)),
     }
-    await node.announce({
+    await node.registerStore({
       address: config['server.advertise-addr'] || endpoints.store,
       statusAddress: statusAddress === undefined ? '' : reachableAddress(config, 'status', statusAddress),
     })
-    const drains = new DrainWatch({ clock, logger, pd: pdHttp }, node)
-    closers.push(async () => drains.close())
+    const drainWatcher = new DrainWatcher({ clock, logger, pd: pdHttp }, node)
+    closers.push(async () => drainWatcher.close())
     return { endpoints, close }
   } catch (error) {
     await close()
@@ -195,12 +196,12 @@ interface NodeServices {
 }
 
 /** The RPC methods that the store serves. */
-function nodeServices(deps: ServeNodeDeps, onUnexpectedError: ReportUnexpected): NodeServices {
+function createNodeServices(deps: ServeNodeDeps, onUnexpectedError: UnexpectedErrorHandler): NodeServices {
   const { node, faults } = deps
   const { clock, storeId } = node
-  const faultyCalls =
+  const rpcFaultInjector =
     faults &&
-    new FaultyCalls({
+    new RpcFaultInjector({
       faults,
       clock,
       node: {
@@ -210,18 +211,18 @@ function nodeServices(deps: ServeNodeDeps, onUnexpectedError: ReportUnexpected):
       },
     })
   const store = [
-    ...tikvService({ node, faultyCalls, onUnexpectedError }),
+    ...tikvService({ node, rpcFaultInjector, onUnexpectedError }),
     ...healthService(),
     ...node.lockManager.methods,
     ...node.resolvedTs.methods,
     ...node.changeData.methods,
   ]
   return {
-    store: [...(faultyCalls?.storeMethods(store) ?? store), ...(deps.storeMethods ?? [])],
-    faultInjection: faults && faultyCalls && { faults, calls: faultyCalls },
+    store: [...(rpcFaultInjector?.wrapStoreMethods(store) ?? store), ...(deps.storeMethods ?? [])],
+    faultInjection: faults && rpcFaultInjector && { faults, calls: rpcFaultInjector },
     async close() {
       faults?.close()
-      faultyCalls?.close()
+      rpcFaultInjector?.close()
     },
   }
 }
@@ -230,32 +231,35 @@ interface StatusDeps {
   readonly security: ServerSecurity | undefined
   readonly token: ClusterToken
   readonly requestPlacementDriver: ClusterAccess['requestPlacementDriver']
-  readonly slow: ServedSlowLog
-  readonly history: ServedHistory | undefined
-  readonly onUnexpectedError: ReportUnexpected
+  readonly slowLog: SlowLogService
+  readonly history: HistoryService | undefined
+  readonly onUnexpectedError: UnexpectedErrorHandler
 }
 
-async function startStatus(
-  { node, telemetry, faults, profiler, recordingStore, placementDriver, leaderPd }: ServeNodeDeps,
-  { security, token, requestPlacementDriver, slow, history, onUnexpectedError }: StatusDeps,
+async function startStatusServer(
+  { node, telemetry, faults, profiler, profilingStoreId, placementDriver, leaderPd }: ServeNodeDeps,
+  { security, token, requestPlacementDriver, slowLog, history, onUnexpectedError }: StatusDeps,
 ): Promise<RpcServer | undefined> {
   const { clock, config, liveConfig, responseQuota } = node
   if (config['server.status-addr'] === '') return undefined
-  const locks = locksHttp(clock, node.lockManager, node.storedLocks)
-  const flow = flowHttp(node.flowControl?.controller)
+  const locks = createLocksHandler(clock, node.lockManager, node.lockScanner)
+  const flow = createFlowControlHandler(node.flowControl?.controller)
   const profiles =
-    recordingStore === undefined
-      ? profilesHttp(profiler && (async () => (await profiler.get()).profiles))
-      : sharedProfilesHttp(recordingStore)
-  const pprof = pprofHttp({ clock, telemetry, profiler: () => profiler }, { defaultFormat: 'image' })
-  const region = regionHttp(node)
-  const logLevel = storeLogLevelHttp(node.logger)
-  const faultRules = faults && faultsHttp(faults)
-  const dashboard = dashboardPages({ requestPlacementDriver, token, clock, data: dataHttp(node) }, config)
+    profilingStoreId === undefined
+      ? createProfilesHandler(profiler && (async () => (await profiler.get()).profiles))
+      : createSharedProfilesHandler(profilingStoreId)
+  const pprof = createPprofHandler({ clock, telemetry, profiler: () => profiler }, { defaultFormat: 'image' })
+  const region = createRegionHandler(node)
+  const logLevel = createStoreLogLevelHandler(node.logger)
+  const faultRules = faults && createFaultsHandler(faults)
+  const dashboard = createDashboardHandler(
+    { requestPlacementDriver, token, clock, data: createDataHandler(node) },
+    config,
+  )
   const extraRoutes: HttpHandler = (request) =>
     locks(request) ??
     flow(request) ??
-    slow.http(request) ??
+    slowLog.http(request) ??
     history?.http(request) ??
     profiles(request) ??
     pprof(request) ??
@@ -263,13 +267,13 @@ async function startStatus(
     logLevel(request) ??
     faultRules?.(request) ??
     dashboard(request)
-  const gate = portGate({ token, clock, security }, config, 'status')
-  const metrics = metricsHttp({ clock, telemetry, placementDriver: leaderPd ?? (() => placementDriver) })
-  const http1 = statusListener({ metrics, config: liveConfig, gate, extraRoutes, onUnexpectedError })
+  const httpAuthorizer = createHttpAuthorizer({ token, clock, security }, config, 'status')
+  const metrics = createMetricsHandler({ clock, telemetry, placementDriver: leaderPd ?? (() => placementDriver) })
+  const http1 = createStatusListener({ metrics, config: liveConfig, httpAuthorizer, extraRoutes, onUnexpectedError })
   return listen('server.status-addr', config, (at) =>
     startRpcServer(
       { clock, methods: [], http1, http1AllowsUnauthenticated: true, security, onUnexpectedError },
-      { ...at, ...servingLimits(config, responseQuota) },
+      { ...at, ...listenerLimits(config, responseQuota) },
     ),
   )
 }

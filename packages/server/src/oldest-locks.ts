@@ -2,7 +2,7 @@ import { KiB, type RegionId } from '@stratakv/core'
 import type { Lock } from '@stratakv/mvcc'
 
 /** A lock in a region that this store leads. */
-export interface FoundLock {
+export interface ListedLock {
   readonly regionId: RegionId
   /** The encoded key. */
   readonly key: Uint8Array
@@ -17,7 +17,7 @@ const maxCount = 1000
 const maxKeyBytes = KiB(512)
 
 /** Returns the locks of the oldest transactions, oldest first, up to the limits of one response. */
-export function oldestLocks(locks: readonly FoundLock[]): readonly FoundLock[] {
+export function oldestLocks(locks: readonly ListedLock[]): readonly ListedLock[] {
   const sorted = locks.toSorted(({ lock: one }, { lock: other }) => Number(one.startTs - other.startTs))
   let keyBytes = 0
   const end = sorted.findIndex(({ key, lock }, at) => {

@@ -34,7 +34,7 @@ export async function openRaftLog(deps: RaftLogDeps, directory: DataDirectory, c
   const configured = raftLogDirectory(config)
   const other = configured === raftEngineDirectory ? levelLogDirectory : raftEngineDirectory
   if (directory.parts.includes(other)) await migrateLog(deps, directory, config, other, configured)
-  else if (directory.parts.includes(configured)) await removeOwnDirectory(deps, directory, other)
+  else if (directory.parts.includes(configured)) await removeUnusedLog(deps, directory, other)
   return openDirectory(deps, directory, config, configured)
 }
 
@@ -57,8 +57,8 @@ async function migrateLog(
   } finally {
     await source.close()
   }
-  await directory.setParts(directory.parts.map((part) => (part === from ? to : part)))
-  await removeOwnDirectory(deps, directory, from)
+  await directory.setRequiredDirectories(directory.parts.map((part) => (part === from ? to : part)))
+  await removeUnusedLog(deps, directory, from)
 }
 
 function pathOf(directory: DataDirectory, kind: RaftLogDirectory): string {
@@ -99,7 +99,7 @@ export async function openRaftLogAt(
  * Removes the Raft log that is no longer used after a change of `raft-engine.enable`. A log outside the data directory
  * is not deleted; a warning is logged instead.
  */
-async function removeOwnDirectory(
+async function removeUnusedLog(
   { fs, logger }: RaftLogDeps,
   directory: DataDirectory,
   kind: RaftLogDirectory,

@@ -30,7 +30,7 @@ export async function awaitPlacementDriver(
   checkArgument('endpoints', endpoints, validEndpoints)
   checkArgument('signal', signal, is.optional(is.abortSignal))
   checkArgument('expectedId', expectedId, is.optional(is.uint64))
-  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, budgetMs: warnAfterMs })
+  const { client } = new PdConnection(deps, { endpoints, clusterId: expectedId, maxBackoffMs: warnAfterMs })
   const logger = withComponent(deps.logger, 'pd-client')
   let isWaiting = false
   try {
@@ -74,7 +74,7 @@ export class PdConnection {
           startup.hasWarned = true
           return true
         },
-        onForeignEndpoint({ endpoint, expected, got }) {
+        onClusterMismatch({ endpoint, expected, got }) {
           logger.warn('skipping a PD endpoint that belongs to another cluster', {
             endpoint,
             expected: `${expected}`,
@@ -91,7 +91,7 @@ export class PdConnection {
    * overlap.
    * @param isCancelled once this returns true, calls fail again when their retry budget is spent
    */
-  async duringStartup<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {
+  async withStartupRetries<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {
     checkArgument('phase', phase, is.function)
     checkArgument('isCancelled', isCancelled, is.function)
     this.#startup = { isCancelled, hasWarned: false }

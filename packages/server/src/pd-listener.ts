@@ -1,28 +1,28 @@
 import type { Clock, HttpHandler, MethodBinding, Rpc } from '@stratakv/core'
 import {
   healthService,
-  type ReportUnexpected,
   type RpcServerDeps,
   type ServerSecurity,
   startRpcServer,
+  type UnexpectedErrorHandler,
 } from '@stratakv/grpc'
 import type { EmbeddedPlacementDriver, PlacementDriverMember } from '@stratakv/pd-scheduler'
 import { memberHttp, memberServices, pdHttp, pdServices } from '@stratakv/pd-scheduler/service'
 import type { ClusterToken } from './access/cluster-token.ts'
-import { portGate } from './access/port-access.ts'
+import { createHttpAuthorizer } from './access/port-access.ts'
 import type { Config } from './config/keys.ts'
-import { withDashboardPages } from './dashboard-pages.ts'
+import { withDashboard } from './dashboard-handler.ts'
 import type { NodeFaults } from './faults/node-faults.ts'
-import { httpListener } from './http-listener.ts'
-import { leaderForwarder } from './leader-forwarding.ts'
-import { bound, graceMs, listen, type ServingLimits } from './listen.ts'
-import { logLevelHttp } from './log/log-level-http.ts'
+import { createHttpListener } from './http-listener.ts'
+import { createLeaderForwarder } from './leader-forwarding.ts'
+import { boundAddress, closeGracePeriodMs, type ListenerLimits, listen } from './listen.ts'
+import { withPdLogLevelHandler } from './log/log-level-http.ts'
 import type { Logger } from './log/logger.ts'
-import { metricsHttp } from './metrics-http.ts'
-import { channelSecurityOf } from './node-security.ts'
-import { type PprofHttpDeps, pprofHttp } from './pprof/pprof-http.ts'
+import { createMetricsHandler } from './metrics-http.ts'
+import { clientTlsOptions } from './node-security.ts'
+import { createPprofHandler, type PprofHttpDeps } from './pprof/pprof-http.ts'
 import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
-import { type FaultyCalls, gated } from './service/faulty-calls.ts'
+import { type RpcFaultInjector, withFreezeGate } from './service/rpc-fault-injector.ts'
 
 export interface PdListenerDeps {
   readonly placementDriver: EmbeddedPlacementDriver
@@ -33,33 +33,33 @@ export interface PdListenerDeps {
   readonly security: ServerSecurity | undefined
   /** Authenticates requests to the dashboard, which this port also serves. */
   readonly token: ClusterToken
-  readonly onUnexpectedError: ReportUnexpected
+  readonly onUnexpectedError: UnexpectedErrorHandler
   readonly logger: Logger
   /** If omitted, no faults are injected. */
-  readonly faultInjection?: { readonly faults: NodeFaults; readonly calls: FaultyCalls } | undefined
+  readonly faultInjection?: { readonly faults: NodeFaults; readonly calls: RpcFaultInjector } | undefined
 }
 
 /** A listening port. */
-export interface OpenListener {
+export interface PortListener {
   /** `host:port`, with the bound port. */
   readonly address: string
   close(): Promise<void>
 }
 
-/** Listens on `embedded-pd.addr` and sets PD's advertised client URL. @throws AddressTakenError, ListenError */
+/** Listens on `embedded-pd.addr` and sets PD's advertised client URL. @throws ListenAddressInUseError, ListenError */
 export async function openPdListener(
   deps: PdListenerDeps,
   config: Config,
-  limits: ServingLimits,
-): Promise<OpenListener> {
+  limits: ListenerLimits,
+): Promise<PortListener> {
   const { clock, security, onUnexpectedError, placementDriver } = deps
   const server = await listen('embedded-pd.addr', config, (at) =>
     startRpcServer({ clock, security, onUnexpectedError, ...pdService(deps, config) }, { ...at, ...limits }),
   )
-  const address = bound(config['embedded-pd.addr'], server.port)
+  const address = boundAddress(config['embedded-pd.addr'], server.port)
   const scheme = security === undefined ? 'http' : 'https'
   placementDriver.setClientUrls([`${scheme}://${config['embedded-pd.advertise-addr'] || address}`])
-  return { address, close: () => server.close(graceMs) }
+  return { address, close: () => server.close(closeGracePeriodMs) }
 }
 
 export interface MemberListenerDeps extends Omit<PdListenerDeps, 'placementDriver' | 'failing'> {
@@ -68,49 +68,52 @@ export interface MemberListenerDeps extends Omit<PdListenerDeps, 'placementDrive
   readonly rpc: Rpc
 }
 
-/** Listens on `embedded-pd.addr` for one member of a multi-member PD. @throws AddressTakenError, ListenError */
+/** Listens on `embedded-pd.addr` for one member of a multi-member PD. @throws ListenAddressInUseError, ListenError */
 export async function openMemberListener(
   deps: MemberListenerDeps,
   config: Config,
-  limits: ServingLimits,
-): Promise<OpenListener> {
+  limits: ListenerLimits,
+): Promise<PortListener> {
   const { member, clock, rpc, security, onUnexpectedError, logger } = deps
-  const forward = leaderForwarder({ name: member.self.name, ...channelSecurityOf(config) })
+  const forward = createLeaderForwarder({ name: member.self.name, ...clientTlsOptions(config) })
   const methods = [...memberServices(member, deps), ...healthService()]
-  const metrics = metricsHttp({ clock, telemetry: deps.telemetry, placementDriver: () => member.current })
-  const dashboard = withDashboardPages(logLevelHttp(logger, memberHttp(member, { rpc, forward })), deps, config)
-  const pprof = pdPprof(deps)
-  const http1 = httpListener({
+  const metrics = createMetricsHandler({ clock, telemetry: deps.telemetry, placementDriver: () => member.current })
+  const dashboard = withDashboard(withPdLogLevelHandler(logger, memberHttp(member, { rpc, forward })), deps, config)
+  const pprof = createPdPprofHandler(deps)
+  const http1 = createHttpListener({
     handle: (request) => metrics(request) ?? pprof(request) ?? dashboard(request),
-    gate: portGate(deps, config, 'pd'),
-    report: onUnexpectedError,
+    httpAuthorizer: createHttpAuthorizer(deps, config, 'pd'),
+    onUnexpectedError,
   })
   const server = await listen('embedded-pd.addr', config, (at) =>
     startRpcServer({ clock, security, onUnexpectedError, methods, http1 }, { ...at, ...limits }),
   )
-  return { address: bound(config['embedded-pd.addr'], server.port), close: () => server.close(graceMs) }
+  return {
+    address: boundAddress(config['embedded-pd.addr'], server.port),
+    close: () => server.close(closeGracePeriodMs),
+  }
 }
 
 function pdService(deps: PdListenerDeps, config: Config): Pick<RpcServerDeps, 'methods' | 'http1'> {
   const { placementDriver, faultInjection, onUnexpectedError } = deps
   const methods: readonly MethodBinding[] = [...pdServices(placementDriver, deps), ...healthService()]
-  const api = logLevelHttp(deps.logger, pdHttp(placementDriver))
-  const http = faultInjection === undefined ? api : gated(faultInjection.faults.gates.pd, api)
-  const metrics = metricsHttp({ ...deps, placementDriver: () => placementDriver })
-  const dashboard = withDashboardPages(http, deps, config)
-  const pprof = pdPprof(deps)
+  const api = withPdLogLevelHandler(deps.logger, pdHttp(placementDriver))
+  const http = faultInjection === undefined ? api : withFreezeGate(faultInjection.faults.gates.pd, api)
+  const metrics = createMetricsHandler({ ...deps, placementDriver: () => placementDriver })
+  const dashboard = withDashboard(http, deps, config)
+  const pprof = createPdPprofHandler(deps)
   return {
-    methods: faultInjection?.calls.placementDriverMethods(methods) ?? methods,
-    http1: httpListener({
+    methods: faultInjection?.calls.wrapPdMethods(methods) ?? methods,
+    http1: createHttpListener({
       handle: (request) => metrics(request) ?? pprof(request) ?? dashboard(request),
-      gate: portGate(deps, config, 'pd'),
-      report: onUnexpectedError,
+      httpAuthorizer: createHttpAuthorizer(deps, config, 'pd'),
+      onUnexpectedError,
     }),
   }
 }
 
 /** Serves profiles of this process at both of PD's pprof paths. */
-function pdPprof(deps: PprofHttpDeps): HttpHandler {
-  const pprof = pprofHttp(deps, { defaultFormat: 'pprof' })
+function createPdPprofHandler(deps: PprofHttpDeps): HttpHandler {
+  const pprof = createPprofHandler(deps, { defaultFormat: 'pprof' })
   return (request) => pprof({ ...request, path: request.path.replace(/^\/pd\/api\/v1(?=\/debug\/)/, '') })
 }

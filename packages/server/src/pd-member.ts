@@ -17,17 +17,17 @@ import { MemberRemovedError, PlacementDriverMember } from '@stratakv/pd-schedule
 import { ClusterToken } from './access/cluster-token.ts'
 import { dashboardUrl } from './access/port-access.ts'
 import type { Config } from './config/keys.ts'
-import { servingLimits, unexpectedErrorLogger } from './listen.ts'
+import { createUnexpectedErrorLogger, listenerLimits } from './listen.ts'
 import { type Logger, withComponent } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
 import { memoryBudgets } from './memory-budgets.ts'
-import { isSecured, openServerSecurity } from './node-security.ts'
+import { isTlsEnabled, openServerSecurity } from './node-security.ts'
 import { PdConnection } from './pd-connection.ts'
 import { openMemberListener } from './pd-listener.ts'
-import { PdMemberLog } from './pd-member-log.ts'
+import { PdMemberLogger } from './pd-member-logger.ts'
 import type { PprofHttpDeps } from './pprof/pprof-http.ts'
 import type { PrometheusTelemetry } from './prometheus-telemetry.ts'
-import { placementConfigOf } from './raft-options.ts'
+import { placementConfigOverrides } from './raft-options.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
 export interface PdMemberDeps {
@@ -43,7 +43,7 @@ export interface PdMemberDeps {
 }
 
 /** A running member of a multi-member PD, with its port open. */
-export interface OpenPdMember {
+export interface PdMemberHandle {
   readonly member: PlacementDriverMember
   /** `host:port`, with the bound port. */
   readonly address: string
@@ -56,7 +56,7 @@ export interface OpenPdMember {
    * Resolves to the cluster id once this member has joined the PD cluster.
    * @throws JoinListError, a disk error, RpcStatusError CANCELLED when `signal` is aborted
    */
-  joined(signal?: AbortSignal): Promise<ClusterId>
+  waitUntilJoined(signal?: AbortSignal): Promise<ClusterId>
   /**
    * Returns the dashboard URL, including the cluster token if one is required. Waits for a leader until `signal`
    * aborts.
@@ -74,30 +74,30 @@ const maxLogBytes = MiB(4)
 /**
  * Opens a member's directory and port without waiting for the other members, which need the port to find it.
  *
- * @param config a config whose addresses were filled in by `joinedConfig`
- * @throws AddressTakenError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. On failure,
+ * @param config a config whose addresses were filled in by `applyJoinList`
+ * @throws ListenAddressInUseError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. On failure,
  * everything is closed again.
  */
-export async function openPdMember(deps: PdMemberDeps, directory: string, config: Config): Promise<OpenPdMember> {
+export async function openPdMember(deps: PdMemberDeps, directory: string, config: Config): Promise<PdMemberHandle> {
   const { clock, logger, rpc, telemetry, profiler } = deps
   const steps: ShutdownStep[] = []
   const close = () => shutDown([...steps].reverse())
   try {
     const logEngine = await openLog(deps, directory, config)
     steps.push(() => logEngine.close())
-    const scheme = isSecured(config) ? 'https' : 'http'
+    const scheme = isTlsEnabled(config) ? 'https' : 'http'
     const member = await PlacementDriverMember.open(
       { ...deps, logEngine },
       {
         directory,
         clientUrls: [`${scheme}://${config['embedded-pd.advertise-addr']}`],
         join: config['embedded-pd.join'],
-        placement: placementConfigOf(config),
+        placement: placementConfigOverrides(config),
         keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
       },
     )
     steps.push(() => member.close())
-    const memberLog = new PdMemberLog({ member, clock, logger: withComponent(logger, 'pd') })
+    const memberLog = new PdMemberLogger({ member, clock, logger: withComponent(logger, 'pd') })
     steps.push(async () => memberLog.close())
     // Any member can receive dashboard requests, but only the leader has the records.
     const connection = new PdConnection(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
@@ -117,11 +117,11 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
         rpc,
         security: await openServerSecurity(config, logger),
         token,
-        onUnexpectedError: unexpectedErrorLogger(logger),
+        onUnexpectedError: createUnexpectedErrorLogger(logger),
         logger,
       },
       config,
-      servingLimits(config, new ByteQuota(memoryBudgets(config, machineMemoryBytes()).maxResponseBytes)),
+      listenerLimits(config, new ByteQuota(memoryBudgets(config, machineMemoryBytes()).maxResponseBytes)),
     )
     steps.push(() => listener.close())
     const diskFailed = new Promise<Error>((resolve) => {
@@ -133,11 +133,11 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     return {
       ...{ member, address: listener.address, diskFailed, close },
       dashboardUrl: (signal) =>
-        connection.duringStartup(
+        connection.withStartupRetries(
           () => dashboardUrl(token, config, 'pd', listener.address),
           () => signal?.aborted === true,
         ),
-      joined: (signal) => joined(member, signal),
+      waitUntilJoined: (signal) => waitUntilJoined(member, signal),
       transferLeadership: () => transferLeadership(member, withComponent(logger, 'pd')),
     }
   } catch (error) {
@@ -146,7 +146,7 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
   }
 }
 
-async function joined(member: PlacementDriverMember, signal: AbortSignal | undefined): Promise<ClusterId> {
+async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSignal | undefined): Promise<ClusterId> {
   let check = () => {}
   const outcome = new Promise<ClusterId>((resolve, reject) => {
     check = () => {

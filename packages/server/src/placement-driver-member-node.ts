@@ -1,14 +1,14 @@
-import { type ClusterId, checkArgument, checkNoSurplus, is, systemClock, systemRandom } from '@stratakv/core'
+import { type ClusterId, checkArgument, checkNoExtraArguments, is, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryDisk } from '@stratakv/memory'
-import { nodeConfig } from './config/join-list.ts'
+import { resolveNodeConfig } from './config/join-list.ts'
 import type { Config } from './config/keys.ts'
 import { silentLogger } from './log/logger.ts'
-import { openNodeDisk } from './node-disk.ts'
+import { openNodeFileSystem } from './node-file-system.ts'
 import { openPdProfiler } from './node-profiler.ts'
-import { channelSecurityOf } from './node-security.ts'
+import { clientTlsOptions } from './node-security.ts'
 import { awaitPlacementDriver } from './pd-connection.ts'
-import { type OpenPdMember, openPdMember } from './pd-member.ts'
+import { openPdMember, type PdMemberHandle } from './pd-member.ts'
 import { type PlacementDriverNodeOptions, validPdNodeOptions } from './placement-driver-node.ts'
 import { prometheusTelemetry } from './prometheus-telemetry.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
@@ -30,7 +30,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
 
   private constructor(
     config: Config,
-    opened: OpenPdMember,
+    opened: PdMemberHandle,
     awaitLeader: (signal?: AbortSignal) => Promise<ClusterId>,
     steps: readonly ShutdownStep[],
   ) {
@@ -45,25 +45,25 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
   /**
    * Opens the metadata and the port, and does not wait for the other members.
    *
-   * @throws ConfigValueError, JoinAddressError, AddressTakenError, ListenError, SecurityFilesError, FileLockedError, MetadataCorruptionError,
+   * @throws ConfigValueError, JoinAddressError, ListenAddressInUseError, ListenError, SecurityFilesError, FileLockedError, MetadataCorruptionError,
    * FileIoError
    */
-  static async open(options: PlacementDriverNodeOptions, ...surplus: []): Promise<PlacementDriverMemberNode> {
+  static async open(options: PlacementDriverNodeOptions, ...extraArgs: []): Promise<PlacementDriverMemberNode> {
     checkArgument('options', options, validPdNodeOptions)
-    checkNoSurplus(1, surplus)
-    const config = await nodeConfig(options.config ?? {})
+    checkNoExtraArguments(1, extraArgs)
+    const config = await resolveNodeConfig(options.config ?? {})
     const logger = options.logger ?? silentLogger()
     const [clock, random] = [systemClock(), systemRandom()]
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false })
     const isMemory = config['storage.engine'] === 'memory'
     if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
-    const disk = isMemory ? undefined : await openNodeDisk(config['storage.io-backend'], { logger })
+    const disk = isMemory ? undefined : await openNodeFileSystem(config['storage.io-backend'], { logger })
     const steps: ShutdownStep[] = [async () => disk?.close()]
     try {
       const directory = isMemory ? '/pd' : options.directory
       const fs = disk?.fs ?? createMemoryDisk({ random })
       await fs.createDirectory(directory)
-      const rpc = grpcRpc({ clock, random }, { ...channelSecurityOf(config) })
+      const rpc = grpcRpc({ clock, random }, { ...clientTlsOptions(config) })
       steps.push(() => rpc.close())
       const deps = { fs, clock, random, telemetry, logger, rpc }
       const profiler = options.profiling ? openPdProfiler(deps, isMemory ? undefined : directory, config) : undefined
@@ -71,7 +71,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
       const opened = await openPdMember({ ...deps, profiler: () => profiler }, directory, config)
       steps.push(opened.close, opened.transferLeadership)
       const awaitLeader = async (signal?: AbortSignal) => {
-        const clusterId = await opened.joined(signal)
+        const clusterId = await opened.waitUntilJoined(signal)
         return awaitPlacementDriver(deps, config['embedded-pd.join'], signal, clusterId)
       }
       return new PlacementDriverMemberNode(config, opened, awaitLeader, steps)

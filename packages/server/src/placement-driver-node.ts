@@ -1,19 +1,27 @@
-import { ByteQuota, ClosedError, checkArgument, checkNoSurplus, is, systemClock, systemRandom } from '@stratakv/core'
+import {
+  ByteQuota,
+  ClosedError,
+  checkArgument,
+  checkNoExtraArguments,
+  is,
+  systemClock,
+  systemRandom,
+} from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords } from '@stratakv/pd-scheduler'
 import { ClusterToken } from './access/cluster-token.ts'
 import { dashboardUrl } from './access/port-access.ts'
 import { completeConfig } from './config/config.ts'
 import type { Config } from './config/keys.ts'
-import { servingLimits, unexpectedErrorLogger } from './listen.ts'
+import { createUnexpectedErrorLogger, listenerLimits } from './listen.ts'
 import { type Logger, silentLogger, validLogger, withComponent } from './log/logger.ts'
 import { machineMemoryBytes } from './machine-memory.ts'
 import { memoryBudgets } from './memory-budgets.ts'
-import { openNodeDisk } from './node-disk.ts'
+import { openNodeFileSystem } from './node-file-system.ts'
 import { openEmbeddedPd } from './node-pd.ts'
 import { type NodeProfiler, openPdProfiler } from './node-profiler.ts'
 import { openNodeSecurity } from './node-security.ts'
-import { type OpenListener, openPdListener } from './pd-listener.ts'
+import { openPdListener, type PortListener } from './pd-listener.ts'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
 
@@ -51,7 +59,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   readonly #logger: Logger
   readonly #steps: ShutdownStep[]
   readonly #token: ClusterToken
-  #listener: OpenListener | undefined
+  #listener: PortListener | undefined
   #closing: Promise<void> | undefined
 
   private constructor(
@@ -81,16 +89,16 @@ export class PlacementDriverNode implements AsyncDisposable {
    * Opens PD's metadata without listening on any port. @throws ConfigValueError, FileLockedError,
    * MetadataCorruptionError, FileIoError
    */
-  static async open(options: PlacementDriverNodeOptions, ...surplus: []): Promise<PlacementDriverNode> {
+  static async open(options: PlacementDriverNodeOptions, ...extraArgs: []): Promise<PlacementDriverNode> {
     checkArgument('options', options, validPdNodeOptions)
-    checkNoSurplus(1, surplus)
+    checkNoExtraArguments(1, extraArgs)
     const config = completeConfig(options.config ?? {})
     const logger = options.logger ?? silentLogger()
     const [clock, random] = [systemClock(), systemRandom()]
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false })
     const isMemory = config['storage.engine'] === 'memory'
     if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
-    const disk = isMemory ? undefined : await openNodeDisk(config['storage.io-backend'], { logger })
+    const disk = isMemory ? undefined : await openNodeFileSystem(config['storage.io-backend'], { logger })
     const steps: ShutdownStep[] = [async () => disk?.close()]
     try {
       const directory = isMemory ? '/pd' : options.directory
@@ -117,9 +125,9 @@ export class PlacementDriverNode implements AsyncDisposable {
     }
   }
 
-  /** Listens at `embedded-pd.addr` and returns the address as `host:port`. @throws AddressTakenError, ListenError, SecurityFilesError */
-  async serve(...surplus: []): Promise<string> {
-    checkNoSurplus(0, surplus)
+  /** Listens at `embedded-pd.addr` and returns the address as `host:port`. @throws ListenAddressInUseError, ListenError, SecurityFilesError */
+  async serve(...extraArgs: []): Promise<string> {
+    checkNoExtraArguments(0, extraArgs)
     if (this.#closing !== undefined) throw new ClosedError('PD')
     if (this.#listener !== undefined) return this.#listener.address
     const security = await openNodeSecurity(this.#config, this.#logger)
@@ -131,11 +139,11 @@ export class PlacementDriverNode implements AsyncDisposable {
         profiler: () => this.#profiler,
         security,
         token: this.#token,
-        onUnexpectedError: unexpectedErrorLogger(this.#logger),
+        onUnexpectedError: createUnexpectedErrorLogger(this.#logger),
         logger: this.#logger,
       },
       this.#config,
-      servingLimits(this.#config, new ByteQuota(memoryBudgets(this.#config, machineMemoryBytes()).maxResponseBytes)),
+      listenerLimits(this.#config, new ByteQuota(memoryBudgets(this.#config, machineMemoryBytes()).maxResponseBytes)),
     )
     this.#listener = listener
     this.#steps.push(() => listener.close())

@@ -1,5 +1,5 @@
 import { concatBytes, type HttpHandler, type HttpResponse, jsonResponse, textResponse } from '@stratakv/core'
-import type { MergedQuery, ProfileEntry, ProfileKind, Profiles } from '@stratakv/profiler'
+import type { MergeQuery, ProfileEntry, ProfileKind, Profiles } from '@stratakv/profiler'
 
 /** The body of `GET /profiles`, the newest profile first. */
 export interface ProfilesReport {
@@ -21,12 +21,12 @@ const kinds: readonly ProfileKind[] = ['cpu', 'heap', 'activity']
  *
  * @param getProfiles `undefined` if the process is not profiled
  */
-export function profilesHttp(open: (() => Promise<Profiles>) | undefined): HttpHandler {
+export function createProfilesHandler(getProfiles: (() => Promise<Profiles>) | undefined): HttpHandler {
   return ({ method, path, query }) => {
     const handler = Object.hasOwn(handlers, path) ? handlers[path] : undefined
     if (handler === undefined) return undefined
     if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
-    if (open === undefined) {
+    if (getProfiles === undefined) {
       return textResponse(
         501,
         'this store keeps no profiles: it is embedded in an application, which may have its own profiler\n',
@@ -34,12 +34,12 @@ export function profilesHttp(open: (() => Promise<Profiles>) | undefined): HttpH
     }
     const problem = validateParameters(query)
     if (problem !== undefined) return textResponse(400, `${problem}\n`)
-    return handler(open, query)
+    return handler(getProfiles, query)
   }
 }
 
 const handlers: Readonly<
-  Record<string, (open: () => Promise<Profiles>, query: URLSearchParams) => Promise<HttpResponse>>
+  Record<string, (getProfiles: () => Promise<Profiles>, query: URLSearchParams) => Promise<HttpResponse>>
 > = {
   '/profiles': handleList,
   '/profiles/merged': handleMerged,
@@ -57,10 +57,10 @@ function validateParameters(query: URLSearchParams): string | undefined {
   return kinds.some((known) => known === kind) ? undefined : `kind must be one of ${kinds.join(', ')}, got ${kind}`
 }
 
-async function handleList(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
+async function handleList(getProfiles: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
   const [from, to, kind, thread] = ['from', 'to', 'kind', 'thread'].map((name) => query.get(name))
   const report: ProfilesReport = {
-    profiles: (await open()).list({
+    profiles: (await getProfiles()).list({
       ...(from && { from: Number(from) }),
       ...(to && { to: Number(to) }),
       ...(kind && { kind: kind as ProfileKind }),
@@ -70,44 +70,44 @@ async function handleList(open: () => Promise<Profiles>, query: URLSearchParams)
   return jsonResponse(200, report)
 }
 
-async function handleData(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
+async function handleData(getProfiles: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
   const [kind, thread, at, duration] = ['kind', 'thread', 'at', 'duration'].map((name) => query.get(name))
   if (!kind || !thread || !at || !duration) {
     return textResponse(400, 'kind, thread, at and duration are required; GET /profiles lists their values\n')
   }
   const entry = { kind: kind as ProfileKind, thread, unixMs: Number(at), durationMs: Number(duration) }
-  const data = await (await open()).read(entry)
+  const data = await (await getProfiles()).read(entry)
   if (data === undefined) return textResponse(404, 'profile not found; it may have expired\n')
   if (kind === 'activity') return { status: 200, contentType: 'text/plain; charset=utf-8', body: data }
   return fileResponse(data, `${kind}-${at}.pb.gz`)
 }
 
-async function handleMerged(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
+async function handleMerged(getProfiles: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
   const mergedQuery = parseMergedQuery(query)
   if (typeof mergedQuery === 'string') return textResponse(400, `${mergedQuery}\n`)
-  const data = await (await open()).merged(mergedQuery)
+  const data = await (await getProfiles()).merged(mergedQuery)
   return data === undefined
     ? textResponse(404, 'no profiles in this time range\n')
     : fileResponse(data, `${mergedQuery.kind}-${mergedQuery.from}-${mergedQuery.to}.pb.gz`)
 }
 
-async function handleFiles(open: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
+async function handleFiles(getProfiles: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
   const mergedQuery = parseMergedQuery(query)
   if (typeof mergedQuery === 'string') return textResponse(400, `${mergedQuery}\n`)
-  const profiles = await open()
+  const profiles = await getProfiles()
   const files = await Promise.all(profiles.covering(mergedQuery).map((entry) => profiles.read(entry)))
-  const parts = files.filter((file) => file !== undefined).flatMap((file) => [lengthOf(file), file])
+  const parts = files.filter((file) => file !== undefined).flatMap((file) => [encodeLengthPrefix(file), file])
   return { status: 200, contentType: 'application/octet-stream', body: concatBytes(...parts) }
 }
 
-function lengthOf({ length }: Uint8Array): Uint8Array {
+function encodeLengthPrefix({ length }: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(4)
   new DataView(bytes.buffer).setUint32(0, length)
   return bytes
 }
 
 /** Parses the parameters of a time range query, or returns an error message. */
-function parseMergedQuery(query: URLSearchParams): MergedQuery | string {
+function parseMergedQuery(query: URLSearchParams): MergeQuery | string {
   const [kind = 'cpu', thread, from, to] = ['kind', 'thread', 'from', 'to'].map((name) => query.get(name) ?? undefined)
   if (from === undefined || to === undefined) return 'from and to are required, in Unix milliseconds'
   if (kind !== 'cpu' && kind !== 'heap') return `only cpu and heap can be merged, not ${kind}`

@@ -72,19 +72,20 @@ export function prometheusTelemetry(
   /** Metrics declared since the last `exposition`. */
   let unregistered: Series<unknown>[] = []
   const byName = new Map<string, Series<unknown>>()
-  const declare = <S extends Series<unknown>>(definition: MetricDefinition, make: () => S): S => {
+  const getOrRegister = <S extends Series<unknown>>(definition: MetricDefinition, create: () => S): S => {
     const known = byName.get(definition.name)
     if (known !== undefined) return known as S
-    const series = make()
+    const series = create()
     byName.set(definition.name, series)
     unregistered.push(series)
     return series
   }
-  const spans = () => declare(spanDefinition, () => new HistogramSeries({ ...spanDefinition, buckets: defaultBuckets }))
+  const spans = () =>
+    getOrRegister(spanDefinition, () => new HistogramSeries({ ...spanDefinition, buckets: defaultBuckets }))
   return {
-    counter: (definition) => declare(definition, () => new NumberSeries(definition, 'counter')),
-    gauge: (definition) => declare(definition, () => new NumberSeries(definition, 'gauge')),
-    histogram: (definition) => declare(definition, () => new HistogramSeries(definition)),
+    counter: (definition) => getOrRegister(definition, () => new NumberSeries(definition, 'counter')),
+    gauge: (definition) => getOrRegister(definition, () => new NumberSeries(definition, 'gauge')),
+    histogram: (definition) => getOrRegister(definition, () => new HistogramSeries(definition)),
     span(name): Span {
       const started = deps.clock.now()
       return {
@@ -143,7 +144,7 @@ abstract class Series<T> {
    * runs a dozen times per write. A wrong label count is a caller bug but must not fail a request: missing labels are
    * empty, and extra ones are ignored.
    */
-  protected at(labelValues: readonly string[], make: () => T): T {
+  protected getOrCreate(labelValues: readonly string[], create: () => T): T {
     let node = this.#root
     for (let index = 0; index < this.labels.length; index++) {
       const labelValue = labelValues[index] ?? ''
@@ -154,7 +155,7 @@ abstract class Series<T> {
       }
       node = next
     }
-    node.value ??= make()
+    node.value ??= create()
     return node.value
   }
 
@@ -196,11 +197,11 @@ class NumberSeries extends Series<{ value: number }> implements Counter, Gauge {
   add(amount: number, ...labelValues: readonly string[]): void {
     // A counter must be monotonic, because Prometheus treats a decrease as a process restart.
     if (!(amount >= 0)) return
-    this.at(labelValues, () => ({ value: 0 })).value += amount
+    this.getOrCreate(labelValues, () => ({ value: 0 })).value += amount
   }
 
   set(value: number, ...labelValues: readonly string[]): void {
-    this.at(labelValues, () => ({ value: 0 })).value = value
+    this.getOrCreate(labelValues, () => ({ value: 0 })).value = value
   }
 
   numbers(): ReadonlyMap<string, number> {
@@ -228,7 +229,10 @@ class HistogramSeries extends Series<Distribution> implements Histogram {
   }
 
   observe(value: number, ...labelValues: readonly string[]): void {
-    const distribution = this.at(labelValues, () => ({ counts: new Float64Array(this.#buckets.length + 1), sum: 0 }))
+    const distribution = this.getOrCreate(labelValues, () => ({
+      counts: new Float64Array(this.#buckets.length + 1),
+      sum: 0,
+    }))
     let bucket = 0
     while (bucket < this.#buckets.length && value > this.#buckets[bucket]!) bucket++
     distribution.counts[bucket]! += 1

@@ -91,7 +91,7 @@ export function pdWorkerOptions(config: Config): PdWorkerOptions {
  * Old Raft log files are purged once the log exceeds this fraction of the disk, even if raft-engine.purge-threshold is
  * higher.
  */
-const logShare = 1 / 16
+const maxLogDiskFraction = 1 / 16
 /** Minimum purge threshold on a small disk. */
 const minLogBytes = MiB(16)
 /**
@@ -102,7 +102,7 @@ const minLogFileCount = 4
 /** @param diskBytes size of the disk that holds `directory` */
 export function raftEngineOptions(config: Config, directory: string, diskBytes: number): RaftEngineOptions {
   const formatVersion = config['raft-engine.format-version']
-  const shareBytes = Math.max(minLogBytes, Math.floor(diskBytes * logShare))
+  const maxLogBytes = Math.max(minLogBytes, Math.floor(diskBytes * maxLogDiskFraction))
   return {
     directory,
     recoveryMode: config['raft-engine.recovery-mode'],
@@ -110,8 +110,8 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
     recoveryThreads: config['raft-engine.recovery-threads'],
     batchCompressionThreshold: config['raft-engine.batch-compression-threshold'],
     bytesPerSync: config['raft-engine.bytes-per-sync'],
-    targetFileSize: Math.min(config['raft-engine.target-file-size'], Math.floor(shareBytes / minLogFileCount)),
-    purgeThreshold: Math.min(config['raft-engine.purge-threshold'], shareBytes),
+    targetFileSize: Math.min(config['raft-engine.target-file-size'], Math.floor(maxLogBytes / minLogFileCount)),
+    purgeThreshold: Math.min(config['raft-engine.purge-threshold'], maxLogBytes),
     formatVersion: formatVersion === 1 ? 1 : 2,
     enableLogRecycle: config['raft-engine.enable-log-recycle'] && formatVersion !== 1,
     prefillForRecycle: config['raft-engine.prefill-for-recycle'],
@@ -119,9 +119,9 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
 }
 
 /** Returns the embedded PD's options that differ from their defaults, which are assumed to be set by the operator. */
-export function placementConfigOf(config: Config): Partial<PlacementConfig> {
-  const chosen = Object.entries(placementOptions)
+export function placementConfigOverrides(config: Config): Partial<PlacementConfig> {
+  const overrides = Object.entries(placementOptions)
     .map(([name, option]) => [name, config[option.key], configKeys[option.key].default] as const)
     .filter(([, value, defaultValue]) => JSON.stringify(value) !== JSON.stringify(defaultValue))
-  return Object.fromEntries(chosen.map(([name, value]) => [name, value]))
+  return Object.fromEntries(overrides.map(([name, value]) => [name, value]))
 }

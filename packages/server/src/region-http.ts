@@ -6,7 +6,7 @@ import type { ComposedNode } from './composed-node.ts'
  * Serves a region's metadata and Raft status at `GET /region/{id}`, in TiKV's format. Keys are byte arrays, encoded as
  * in PD.
  */
-export function regionHttp({ replicaStatus }: Pick<ComposedNode, 'replicaStatus'>): HttpHandler {
+export function createRegionHandler({ replicaStatus }: Pick<ComposedNode, 'replicaStatus'>): HttpHandler {
   return ({ method, path }) => {
     const [, id] = /^\/region\/(\d+)$/.exec(path) ?? []
     if (id === undefined) return undefined

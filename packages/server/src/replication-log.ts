@@ -9,10 +9,10 @@ export class ReplicationMessages {
 
   /** The messages about everything that has changed since the last call. */
   next(progress: ReplicationProgress): string[] {
-    return [...this.#ofReplicas(progress), ...this.#ofStores(progress)]
+    return [...this.#replicaMessages(progress), ...this.#storeRemovalMessages(progress)]
   }
 
-  #ofReplicas({ regionCount, replicatedCount, voterCount }: ReplicationProgress): string[] {
+  #replicaMessages({ regionCount, replicatedCount, voterCount }: ReplicationProgress): string[] {
     const isComplete = replicatedCount === regionCount
     if (isComplete && this.#lastReplicaMessage === '') return []
     const text = isComplete
@@ -23,7 +23,7 @@ export class ReplicationMessages {
     return isNew ? [text] : []
   }
 
-  #ofStores({ draining }: ReplicationProgress): string[] {
+  #storeRemovalMessages({ draining }: ReplicationProgress): string[] {
     const messages: string[] = []
     for (const storeId of [...this.#removing.keys()]) {
       if (draining.some((store) => store.storeId === storeId)) continue

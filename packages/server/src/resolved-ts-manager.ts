@@ -17,7 +17,7 @@ import type { Storage } from '@stratakv/storage'
 import { AbandonedLockResolver, type AbandonedLockResolverDeps } from './abandoned-lock-resolver.ts'
 import type { LiveConfig } from './config/live-config.ts'
 import type { Logger } from './log/logger.ts'
-import { ResolvedTsReports } from './resolved-ts-reports.ts'
+import { ResolvedTsReporter } from './resolved-ts-reporter.ts'
 import { CheckLeaderClient } from './service/check-leader-client.ts'
 import { checkLeaderService } from './service/check-leader-service.ts'
 import { writesInFlight } from './writes-in-flight.ts'
@@ -47,12 +47,12 @@ const maxLockBytes = MiB(64)
 export class ResolvedTsManager {
   readonly timestamps: ResolvedTimestamps
   /** The safe timestamps for stale reads. All are 0 when `resolved-ts.enable` is false. */
-  readonly safe: Pick<SafeTimestamps, 'at' | 'update'>
+  readonly safe: Pick<SafeTimestamps, 'getSafeTs' | 'update'>
   /** RPC methods: `CheckLeader` and `GetStoreSafeTS`. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: ResolvedTsManagerDeps
   readonly #checkLeader: CheckLeaderClient
-  readonly #reports: ResolvedTsReports
+  readonly #reporter: ResolvedTsReporter
   readonly #metrics: Readonly<Record<'lowest' | 'lag' | 'unknown' | 'lockBytes', Gauge>>
   #lockResolver: AbandonedLockResolver | undefined
   #timer: Timer | undefined
@@ -72,9 +72,9 @@ export class ResolvedTsManager {
         leaders: {
           view: (id) => {
             const view = store.replicaView(id)
-            return view === undefined || view.leads === 'no'
+            return view === undefined || view.leadership === 'no'
               ? undefined
-              : { ...view, isLeadershipCertain: view.leads === 'confirmed' }
+              : { ...view, isLeadershipConfirmed: view.leadership === 'confirmed' }
           },
           snapshot: (id) => kv.localSnapshot(id),
           awaitApplied: () => store.awaitApplied(),
@@ -86,8 +86,8 @@ export class ResolvedTsManager {
       },
       { maxLockBytes },
     )
-    this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { at: () => 0n, update() {} }
-    this.#reports = new ResolvedTsReports(
+    this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { getSafeTs: () => 0n, update() {} }
+    this.#reporter = new ResolvedTsReporter(
       { ...deps, safe: this.safe },
       { intervalMs: deps.config.current['raftstore.report-min-resolved-ts-interval'] },
     )
@@ -102,19 +102,19 @@ export class ResolvedTsManager {
   }
 
   /** The minimum resolved timestamp of the regions that this store leads; 0 if none is known. */
-  get lowest(): Timestamp {
-    let lowest = 0n
+  get minResolvedTs(): Timestamp {
+    let minResolvedTs = 0n
     for (const { resolvedTs } of this.timestamps.states()) {
-      if (lowest === 0n || resolvedTs < lowest) lowest = resolvedTs
+      if (minResolvedTs === 0n || resolvedTs < minResolvedTs) minResolvedTs = resolvedTs
     }
-    return lowest
+    return minResolvedTs
   }
 
   /** Starts tracking the regions. Does nothing when `resolved-ts.enable` is false. */
   start(): void {
     if (!this.#deps.config.current['resolved-ts.enable']) return
     this.trackRegions()
-    this.#reports.start()
+    this.#reporter.start()
   }
 
   /** Starts tracking locks and advancing timestamps. CDC needs this regardless of `resolved-ts.enable`. Idempotent. */
@@ -129,7 +129,7 @@ export class ResolvedTsManager {
     this.#isClosed = true
     this.#timer?.cancel()
     this.#lockResolver?.close()
-    this.#reports.close()
+    this.#reporter.close()
     this.timestamps.close()
   }
 
@@ -142,17 +142,17 @@ export class ResolvedTsManager {
     }
     if (this.#isClosed || store.failure !== undefined) return
     const states = [...this.timestamps.states()]
-    this.#measure(states.length)
-    this.timestamps.safe.keepOnly((id) => store.view(id) !== undefined)
+    this.#updateMetrics(states.length)
+    this.timestamps.safe.retainRegions((id) => store.view(id) !== undefined)
     this.#timer = clock.after(config.current['resolved-ts.advance-ts-interval'], () => void this.#run())
     // Not awaited, so that slow stores do not delay the next round.
     void this.#checkLeader.broadcastSafeTs(states.filter(({ region }) => region.peers.length > 1))
   }
 
-  #measure(knownCount: number): void {
-    const { lowest, lag, unknown, lockBytes } = this.#metrics
-    const lowestTs = this.lowest
-    lowest.set(Number(lowestTs))
+  #updateMetrics(knownCount: number): void {
+    const { lowest: minResolvedTs, lag, unknown, lockBytes } = this.#metrics
+    const lowestTs = this.minResolvedTs
+    minResolvedTs.set(Number(lowestTs))
     lag.set(lowestTs === 0n ? 0 : Math.max(0, this.#deps.clock.unixMs() - physicalMs(lowestTs)))
     unknown.set(this.timestamps.leaderCount - knownCount)
     lockBytes.set(this.timestamps.lockBytes)

@@ -5,9 +5,9 @@ import { pprofError } from './pprof/pprof-http.ts'
  * Handles profile requests on a store that shares its process with the store that records the profiles. It returns an
  * error naming that store.
  */
-export function sharedProfilesHttp(recordingStore: StoreId): HttpHandler {
+export function createSharedProfilesHandler(profilingStoreId: StoreId): HttpHandler {
   return ({ path }) =>
     /^\/(profiles|debug\/pprof)(\/|$)/.test(path)
-      ? pprofError(501, `this store shares a process with store ${recordingStore}, whose profiles cover both`)
+      ? pprofError(501, `this store shares a process with store ${profilingStoreId}, whose profiles cover both`)
       : undefined
 }

@@ -2,9 +2,9 @@
  * Interval between inspections (TiKV's `raftstore.inspect-interval`). An inspection that takes longer counts as timed
  * out.
  */
-export const inspectionMs = 500
+export const inspectIntervalMs = 500
 /** Number of inspections per score update. */
-const roundCount = 30
+const inspectionsPerRound = 30
 /** The score doubles if at least this fraction of inspections timed out. */
 const maxTimeoutRatio = 0.1
 /** Without timeouts, the score falls from 100 to 1 within this time. */
@@ -24,13 +24,13 @@ export class SlowScore {
     return this.#value
   }
 
-  /** Records one inspection. Call it every {@link inspectionMs}. */
-  inspected(isTimedOut: boolean): void {
+  /** Records one inspection. Call it every {@link inspectIntervalMs}. */
+  record(isTimedOut: boolean): void {
     this.#count++
     if (isTimedOut) this.#timeoutCount++
-    if (this.#count < roundCount) return
+    if (this.#count < inspectionsPerRound) return
     const timeoutRatio = this.#timeoutCount / this.#count
-    if (this.#timeoutCount === 0) this.#value -= (100 * roundCount * inspectionMs) / recoveryMs
+    if (this.#timeoutCount === 0) this.#value -= (100 * inspectionsPerRound * inspectIntervalMs) / recoveryMs
     else this.#value *= 1 + Math.min(timeoutRatio, maxTimeoutRatio) / maxTimeoutRatio
     this.#value = Math.min(100, Math.max(1, this.#value))
     this.#timeoutCount = 0

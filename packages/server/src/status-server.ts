@@ -7,27 +7,27 @@ import {
   StrataError,
   textResponse,
 } from '@stratakv/core'
-import type { HttpGate } from './access/http-gate.ts'
-import { publicConfig } from './config/config.ts'
+import type { HttpAuthorizer } from './access/http-authorizer.ts'
+import { redactedConfig } from './config/config.ts'
 import { ConfigChangeError, ConfigNotSavedError, type LiveConfig } from './config/live-config.ts'
-import { httpListener } from './http-listener.ts'
+import { createHttpListener } from './http-listener.ts'
 
 export interface StatusServerDeps {
   /** Serves `/metrics`. */
   readonly metrics: HttpHandler
   readonly config: LiveConfig
-  readonly gate: HttpGate
-  /** Serves the paths that {@link statusListener} does not handle itself. */
+  readonly httpAuthorizer: HttpAuthorizer
+  /** Serves the paths that {@link createStatusListener} does not handle itself. */
   readonly extraRoutes: HttpHandler | undefined
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
 /** TiKV's status server: `GET /status`, `/metrics` and `/config`, `POST /config`, and `PUT /config/reload`. */
-export function statusListener(deps: StatusServerDeps): RequestListener {
-  return httpListener({
+export function createStatusListener(deps: StatusServerDeps): RequestListener {
+  return createHttpListener({
     handle: (request) => handleStatus(deps, request),
-    gate: deps.gate,
-    report: deps.onUnexpectedError,
+    httpAuthorizer: deps.httpAuthorizer,
+    onUnexpectedError: deps.onUnexpectedError,
   })
 }
 
@@ -44,7 +44,7 @@ async function handleStatus(deps: StatusServerDeps, request: HttpRequest): Promi
   if (path === '/status') return textResponse(200, '')
   const full = query.get('full') ?? 'false'
   if (full !== 'true' && full !== 'false') return textResponse(400, `full must be true or false, got ${full}`)
-  return jsonResponse(200, publicConfig(deps.config.current))
+  return jsonResponse(200, redactedConfig(deps.config.current))
 }
 
 /**
@@ -52,9 +52,9 @@ async function handleStatus(deps: StatusServerDeps, request: HttpRequest): Promi
  */
 async function reloadConfig(config: LiveConfig): Promise<HttpResponse> {
   try {
-    const waiting = await config.reload()
-    if (waiting.length === 0) return textResponse(200, '')
-    return textResponse(200, `not applied, because they require a restart: ${waiting.join(', ')}\n`)
+    const restartRequiredKeys = await config.reload()
+    if (restartRequiredKeys.length === 0) return textResponse(200, '')
+    return textResponse(200, `not applied, because they require a restart: ${restartRequiredKeys.join(', ')}\n`)
   } catch (error) {
     if (error instanceof StrataError) return textResponse(500, `failed to update, error: ${error.message}\n`)
     throw error

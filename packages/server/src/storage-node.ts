@@ -12,7 +12,7 @@ import {
   type Check,
   ClosedError,
   checkArgument,
-  checkNoSurplus,
+  checkNoExtraArguments,
   InvalidArgumentError,
   is,
   type KvEngine,
@@ -32,10 +32,10 @@ import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import type { Storage } from '@stratakv/storage'
 import { composeNode } from './compose-node.ts'
-import type { ComposedNode, EmbeddedCalls } from './composed-node.ts'
+import type { ComposedNode, EmbeddedClientApi } from './composed-node.ts'
 import { isLoopback } from './config/addresses.ts'
-import { configFileLoader, configFileSaver } from './config/config-file.ts'
-import { nodeConfig } from './config/join-list.ts'
+import { createConfigFileLoader, createConfigFileSaver } from './config/config-file.ts'
+import { resolveNodeConfig } from './config/join-list.ts'
 import type { Config } from './config/keys.ts'
 import {
   type DataDirectory,
@@ -49,17 +49,17 @@ import { FaultsDisabledError, FaultsExposedError } from './faults/errors.ts'
 import { type FaultOptions, type Faults, NodeFaults } from './faults/node-faults.ts'
 import { type Logger, silentLogger, validLogger, withComponent } from './log/logger.ts'
 import { systemLoopDelay } from './loop-delay.ts'
-import { type NodeDisk, openNodeDisk } from './node-disk.ts'
+import { type NodeFileSystem, openNodeFileSystem } from './node-file-system.ts'
 import type { NodeIdentity } from './node-parts.ts'
 import { type NodePlacementDriver, openNodePd } from './node-pd.ts'
-import { activityOf, type NodeProfiler, openNodeProfiler } from './node-profiler.ts'
-import { channelSecurityOf } from './node-security.ts'
+import { formatActivity, type NodeProfiler, openNodeProfiler } from './node-profiler.ts'
+import { clientTlsOptions } from './node-security.ts'
 import { type Endpoints, type ServedNode, serveNode } from './node-server.ts'
 import type { RaftLogDeps } from './open-raft-log.ts'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
-import { faultableMethods } from './service/faulty-calls.ts'
+import { faultableMethods } from './service/rpc-fault-injector.ts'
 import { type ShutdownStep, shutDown } from './shutdown.ts'
-import { storeTransport } from './store-transport.ts'
+import { createStoreTransport } from './store-transport.ts'
 import { productVersion } from './version.ts'
 
 export interface StorageNodeOptions {
@@ -113,20 +113,20 @@ const validOptions: Check = is.options<StorageNodeOptions>({
 
 const optionsObject = is.satisfying("an object such as { dataDir: './data' }", (value) => typeof value === 'object')
 
-interface Owned {
+interface NodeResources {
   readonly node: ComposedNode
   readonly placementDriver: NodePlacementDriver
   readonly rpc: Rpc
   /** Methods that other stores call on this one. */
   readonly storeMethods: readonly MethodBinding[]
   readonly directory: DataDirectory | undefined
-  readonly disk: NodeDisk
+  readonly disk: NodeFileSystem
   readonly watchdog: DiskWatchdog | undefined
   readonly telemetry: PrometheusTelemetry
   readonly faults: NodeFaults | undefined
   readonly profiler: NodeProfiler | undefined
   /** The store that records this process's profiles, if it is not this one. */
-  readonly recordingStore: StoreId | undefined
+  readonly profilingStoreId: StoreId | undefined
 }
 
 /**
@@ -138,29 +138,29 @@ interface Owned {
  * const { pd } = await node.serve()
  */
 export class StorageNode implements AsyncDisposable {
-  readonly #owned: Owned
+  readonly #resources: NodeResources
   #served: Promise<ServedNode> | undefined
   #closing: Promise<void> | undefined
 
-  private constructor(owned: Owned) {
-    this.#owned = owned
+  private constructor(resources: NodeResources) {
+    this.#resources = resources
   }
 
   /**
    * Opens the node, creating its data directory if necessary. With `embedded-pd.join`, it also opens the PD port and
    * waits for a PD leader.
    *
-   * @throws InvalidArgumentError, ConfigValueError, JoinAddressError, JoinMissingError, IoBackendUnavailableError,
+   * @throws InvalidArgumentError, ConfigValueError, JoinAddressError, MissingJoinConfigError, IoBackendUnavailableError,
    * DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
-   * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, FaultsExposedError, or an error of
+   * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, FaultsExposedError, or an error of
    * the engine, PD or composeNode. On failure, everything is closed and the directory is unlocked.
    */
-  static async open(options: StorageNodeOptions = {}, ...surplus: []): Promise<StorageNode> {
+  static async open(options: StorageNodeOptions = {}, ...extraArgs: []): Promise<StorageNode> {
     checkArgument('options', options, optionsObject)
     checkArgument('options', options, validOptions)
-    checkNoSurplus(1, surplus)
-    const given = options.dataDir === undefined ? {} : { 'storage.data-dir': options.dataDir }
-    const config = await nodeConfig({ ...options.config, ...given })
+    checkNoExtraArguments(1, extraArgs)
+    const overrides = options.dataDir === undefined ? {} : { 'storage.data-dir': options.dataDir }
+    const config = await resolveNodeConfig({ ...options.config, ...overrides })
     if (options.dataDir !== undefined && config['storage.engine'] === 'memory') {
       throw new InvalidArgumentError(
         'options.dataDir',
@@ -173,9 +173,11 @@ export class StorageNode implements AsyncDisposable {
     const telemetry = prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false })
     const faults = openFaults(options.faults, { random, telemetry, logger: withComponent(logger, 'faults') }, config)
     const isMemory = config['storage.engine'] === 'memory'
-    const disk = isMemory ? memoryDisk(random) : await openNodeDisk(config['storage.io-backend'], { logger })
+    const disk = isMemory
+      ? createMemoryFileSystem(random)
+      : await openNodeFileSystem(config['storage.io-backend'], { logger })
     const { fs } = disk
-    const undo: ShutdownStep[] = [() => disk.close()]
+    const cleanupSteps: ShutdownStep[] = [() => disk.close()]
     try {
       const directory = isMemory
         ? undefined
@@ -190,9 +192,9 @@ export class StorageNode implements AsyncDisposable {
               isMultiMemberPd: config['embedded-pd.join'].length > 0,
             },
           )
-      if (directory !== undefined) undo.push(() => directory.release())
-      const rpc = grpcRpc({ clock, random }, { ...channelSecurityOf(config) })
-      undo.push(() => rpc.close())
+      if (directory !== undefined) cleanupSteps.push(() => directory.release())
+      const rpc = grpcRpc({ clock, random }, { ...clientTlsOptions(config) })
+      cleanupSteps.push(() => rpc.close())
       let profiler: NodeProfiler | undefined
       const placementDriver = await openNodePd(
         { fs, clock, random, telemetry, rpc, logger, profiler: () => profiler },
@@ -200,10 +202,10 @@ export class StorageNode implements AsyncDisposable {
         config,
         options.signal,
       )
-      undo.push(() => placementDriver.close())
+      cleanupSteps.push(() => placementDriver.close())
       let storeMethods: readonly MethodBinding[] = []
       const transport = (self: NodeIdentity) => {
-        const created = storeTransport(
+        const created = createStoreTransport(
           { rpc, clock, random, logger: withComponent(logger, 'transport'), placementDriver: placementDriver.api },
           self,
           config,
@@ -216,7 +218,7 @@ export class StorageNode implements AsyncDisposable {
         directory,
         config,
       )
-      const node = await placementDriver.duringStartup(() =>
+      const node = await placementDriver.withStartupRetries(() =>
         composeNode(
           {
             engine,
@@ -236,18 +238,21 @@ export class StorageNode implements AsyncDisposable {
             openLoopDelay: systemLoopDelay,
             ...(options.configFile === undefined
               ? {}
-              : { saveConfig: configFileSaver(options.configFile), loadConfig: configFileLoader(options.configFile) }),
+              : {
+                  saveConfig: createConfigFileSaver(options.configFile),
+                  loadConfig: createConfigFileLoader(options.configFile),
+                }),
             ...(directory === undefined ? {} : { diskSpace: () => fs.diskSpace(directory.path) }),
             logAvailableBytes: directory && logAvailableBytes(fs, config),
           },
           config,
         ),
       )
-      undo.push(() => node.close())
+      cleanupSteps.push(() => node.close())
       const pdDirectory = config['pd.endpoints'].length > 0 ? [] : [placementDriverDirectory]
-      await directory?.claim(node.clusterId, [engineDirectory, ...pdDirectory, raftLogDirectory(config)])
+      await directory?.bindToCluster(node.clusterId, [engineDirectory, ...pdDirectory, raftLogDirectory(config)])
       const { profiling } = options
-      const recordingStore = profiling instanceof StorageNode ? profiling.#owned.node.storeId : undefined
+      const profilingStoreId = profiling instanceof StorageNode ? profiling.#resources.node.storeId : undefined
       profiler =
         profiling === true
           ? openNodeProfiler(
@@ -258,7 +263,7 @@ export class StorageNode implements AsyncDisposable {
                 telemetry,
                 logger: withComponent(logger, 'profiler'),
                 config: node.liveConfig,
-                describe: () => activityOf(node),
+                describe: () => formatActivity(node),
               },
               directory?.profilesPath,
             )
@@ -279,11 +284,11 @@ export class StorageNode implements AsyncDisposable {
         telemetry,
         faults,
         profiler,
-        recordingStore,
+        profilingStoreId,
       })
     } catch (error) {
       // Cleanup errors are only logged, so that they do not mask the original error.
-      await shutDown(undo.reverse()).catch((failure) => {
+      await shutDown(cleanupSteps.reverse()).catch((failure) => {
         logger.error('cleanup after a failed start also failed', { error: String(failure) })
       })
       throw error
@@ -292,7 +297,7 @@ export class StorageNode implements AsyncDisposable {
 
   /** The in-process raw (non-transactional) client. */
   get raw(): RawClient {
-    return this.#owned.node.raw
+    return this.#resources.node.raw
   }
 
   /**
@@ -303,30 +308,30 @@ export class StorageNode implements AsyncDisposable {
   txn<T, Mode extends TransactionMode = 'optimistic'>(
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
     options?: RunOptions<Mode>,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<T> {
-    return this.#owned.node.txn(work, options, ...surplus)
+    return this.#resources.node.txn(work, options, ...extraArgs)
   }
 
   /** Begins a transaction that the caller commits or rolls back. */
   begin<Mode extends TransactionMode = 'optimistic'>(
     options?: RunOptions<Mode>,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<TransactionByMode[Mode]> {
-    return this.#owned.node.begin(options, ...surplus)
+    return this.#resources.node.begin(options, ...extraArgs)
   }
 
   /** Returns a read-only snapshot at the current or an earlier timestamp. */
-  snapshot(options?: SnapshotAtOptions, ...surplus: []): Promise<Snapshot> {
-    return this.#owned.node.snapshot(options, ...surplus)
+  snapshot(options?: SnapshotAtOptions, ...extraArgs: []): Promise<Snapshot> {
+    return this.#resources.node.snapshot(options, ...extraArgs)
   }
 
   /**
    * Returns a feed of the writes and deletes on all stores, in commit order, from now or from `from`. Raw keys are
    * included only with API V2. @throws the same errors as `TikvClient.changes`
    */
-  changes(options?: ChangesOptions, ...surplus: []): Changes {
-    return this.#owned.node.changes(options, ...surplus)
+  changes(options?: ChangesOptions, ...extraArgs: []): Changes {
+    return this.#resources.node.changes(options, ...extraArgs)
   }
 
   /**
@@ -335,8 +340,8 @@ export class StorageNode implements AsyncDisposable {
    *
    * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client
    */
-  keyspace(name: string, ...surplus: []): Promise<EmbeddedCalls> {
-    return this.#owned.node.keyspace(name, ...surplus)
+  keyspace(name: string, ...extraArgs: []): Promise<EmbeddedClientApi> {
+    return this.#resources.node.keyspace(name, ...extraArgs)
   }
 
   /**
@@ -345,7 +350,7 @@ export class StorageNode implements AsyncDisposable {
    * `close` would hang.
    */
   get failed(): Promise<Error> {
-    const { node, placementDriver, watchdog } = this.#owned
+    const { node, placementDriver, watchdog } = this.#resources
     return Promise.race(
       [node.failed, placementDriver.member?.diskFailed, watchdog?.hung].filter((cause) => cause !== undefined),
     )
@@ -353,25 +358,25 @@ export class StorageNode implements AsyncDisposable {
 
   /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. */
   get storage(): Storage {
-    return this.#owned.node.storage
+    return this.#resources.node.storage
   }
 
   /** The cluster's PD: the embedded one, or a client for `pd.endpoints`. */
   get placementDriver(): PlacementDriver {
-    return this.#owned.placementDriver.api
+    return this.#resources.placementDriver.api
   }
 
   get clusterId(): bigint {
-    return this.#owned.node.clusterId
+    return this.#resources.node.clusterId
   }
 
   get config(): Config {
-    return this.#owned.node.config
+    return this.#resources.node.config
   }
 
   /** Injects faults for tests. @throws FaultsDisabledError when the node was opened without `faults` */
   get faults(): Faults {
-    const { faults } = this.#owned
+    const { faults } = this.#resources
     if (faults === undefined) throw new FaultsDisabledError()
     return faults
   }
@@ -379,12 +384,12 @@ export class StorageNode implements AsyncDisposable {
   /**
    * Opens the configured ports (store, PD, status). Repeated calls return the same addresses.
    *
-   * @throws AddressTakenError with the config key, ListenError, SecurityFilesError, ConfigValueError, ClosedError
+   * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError, ClosedError
    */
-  async serve(...surplus: []): Promise<Endpoints> {
-    checkNoSurplus(0, surplus)
+  async serve(...extraArgs: []): Promise<Endpoints> {
+    checkNoExtraArguments(0, extraArgs)
     if (this.#closing !== undefined) throw new ClosedError('storage node')
-    this.#served ??= this.#owned.placementDriver.duringStartup(
+    this.#served ??= this.#resources.placementDriver.withStartupRetries(
       () => this.#serve(),
       () => this.#closing !== undefined,
     )
@@ -392,17 +397,17 @@ export class StorageNode implements AsyncDisposable {
   }
 
   async #serve(): Promise<Awaited<ReturnType<typeof serveNode>>> {
-    const { embedded, member, records } = this.#owned.placementDriver
-    const { directory, disk } = this.#owned
+    const { embedded, member, records } = this.#resources.placementDriver
+    const { directory, disk } = this.#resources
     const served = await serveNode({
-      ...this.#owned,
+      ...this.#resources,
       historyLocation: directory && { fs: disk.fs, path: directory.historyPath },
       placementDriver: embedded,
       memberAddress: member?.address,
       ...(member === undefined ? {} : { leaderPd: () => member.member.current }),
       records,
     })
-    disk.announce()
+    disk.logBackend()
     return served
   }
 
@@ -417,7 +422,7 @@ export class StorageNode implements AsyncDisposable {
   }
 
   async #close(): Promise<void> {
-    const { node, placementDriver, rpc, directory, disk, profiler, watchdog } = this.#owned
+    const { node, placementDriver, rpc, directory, disk, profiler, watchdog } = this.#resources
     await shutDown([
       async () => placementDriver.member?.transferLeadership(),
       () => node.drain(),
@@ -437,8 +442,8 @@ export class StorageNode implements AsyncDisposable {
   }
 }
 
-function memoryDisk(random: Random): NodeDisk {
-  return { fs: createMemoryDisk({ random }), announce() {}, close: async () => {} }
+function createMemoryFileSystem(random: Random): NodeFileSystem {
+  return { fs: createMemoryDisk({ random }), logBackend() {}, close: async () => {} }
 }
 
 /** Generated seeds are below this, so that they are easy to type. */

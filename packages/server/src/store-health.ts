@@ -1,11 +1,11 @@
 import type { Clock, Instant, StoreStats, Timer } from '@stratakv/core'
 import type { LoopDelay } from './loop-delay.ts'
-import { inspectionMs, SlowScore } from './slow-score.ts'
+import { inspectIntervalMs, SlowScore } from './slow-score.ts'
 
 /** The part of a store that the health check inspects. */
 export interface InspectedStore {
   /** Resolves when all earlier Raft log writes are durable. */
-  awaitLogged(): Promise<void>
+  waitForLogSync(): Promise<void>
   takeProposeWaitMs(): number | undefined
 }
 
@@ -29,7 +29,7 @@ export class StoreHealth {
   readonly #options: StoreHealthOptions
   readonly #score = new SlowScore()
   /** Start time of the inspection in flight. */
-  #inspectedSince: Instant | undefined
+  #inspectionStartedAt: Instant | undefined
   /** Longest inspection since the last heartbeat. */
   #longestMs = 0
   #timer: Timer | undefined
@@ -45,7 +45,7 @@ export class StoreHealth {
     const { clock, store, loopDelay } = this.#deps
     const delays = loopDelay?.take()
     const proposeWaitMs = store.takeProposeWaitMs()
-    const runningMs = this.#inspectedSince === undefined ? 0 : clock.now() - this.#inspectedSince
+    const runningMs = this.#inspectionStartedAt === undefined ? 0 : clock.now() - this.#inspectionStartedAt
     const stalledMs = Math.max(this.#longestMs, runningMs, delays?.maxMs ?? 0)
     this.#longestMs = 0
     return {
@@ -62,23 +62,23 @@ export class StoreHealth {
   }
 
   #schedule(): void {
-    this.#timer = this.#deps.clock.after(inspectionMs, () => {
+    this.#timer = this.#deps.clock.after(inspectIntervalMs, () => {
       this.#schedule()
       // Only one inspection runs at a time, so they do not pile up on a hung disk.
-      if (this.#inspectedSince === undefined) void this.#inspect()
-      else this.#score.inspected(true)
+      if (this.#inspectionStartedAt === undefined) void this.#inspect()
+      else this.#score.record(true)
     })
   }
 
   async #inspect(): Promise<void> {
     const { clock, store } = this.#deps
-    const since = clock.now()
-    this.#inspectedSince = since
-    await store.awaitLogged()
-    const durationMs = clock.now() - since
-    this.#inspectedSince = undefined
+    const startedAt = clock.now()
+    this.#inspectionStartedAt = startedAt
+    await store.waitForLogSync()
+    const durationMs = clock.now() - startedAt
+    this.#inspectionStartedAt = undefined
     this.#longestMs = Math.max(this.#longestMs, durationMs)
     // A slower inspection was already counted as timed out by the timer.
-    if (durationMs < inspectionMs) this.#score.inspected(false)
+    if (durationMs < inspectIntervalMs) this.#score.record(false)
   }
 }

@@ -1,5 +1,5 @@
 import { checkArgument, is, type MethodBinding } from '@stratakv/core'
-import type { ReportUnexpected } from '@stratakv/grpc'
+import type { UnexpectedErrorHandler } from '@stratakv/grpc'
 import { type ComposedNode, validComposedNode } from './composed-node.ts'
 import { tikvService } from './service/tikv-service.ts'
 
@@ -10,11 +10,11 @@ import { tikvService } from './service/tikv-service.ts'
  * @example
  * servers.serve('store-1:20160', storeMethods(node, (path, error) => console.error(path, error)))
  */
-export function storeMethods(node: ComposedNode, onUnexpectedError: ReportUnexpected): readonly MethodBinding[] {
+export function storeMethods(node: ComposedNode, onUnexpectedError: UnexpectedErrorHandler): readonly MethodBinding[] {
   checkArgument('node', node, validComposedNode)
   checkArgument('onUnexpectedError', onUnexpectedError, is.function)
   return [
-    ...tikvService({ node, faultyCalls: undefined, onUnexpectedError }),
+    ...tikvService({ node, rpcFaultInjector: undefined, onUnexpectedError }),
     ...node.resolvedTs.methods,
     ...node.changeData.methods,
   ]

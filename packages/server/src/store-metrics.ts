@@ -3,13 +3,13 @@ import type { KvFlow } from '@stratakv/raftstore'
 
 export interface StoreMetrics {
   /** Records the size of each column family, in bytes. */
-  sizes(bytesOf: Iterable<readonly [ColumnFamily, number]>): void
+  recordSizes(bytesOf: Iterable<readonly [ColumnFamily, number]>): void
   /** Records the stats that the store reports to PD. */
-  report(stats: StoreStats, leaderCount: number): void
+  recordStats(stats: StoreStats, leaderCount: number): void
   /** Records the total bytes written and read since the store was opened. */
   flow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
   /** Records the engine's compaction backlog. */
-  backlog(signals: FlowSignals | undefined): void
+  recordBacklog(signals: FlowSignals | undefined): void
 }
 
 /**
@@ -21,7 +21,7 @@ const database = 'kv'
  * Store-level gauges. They are updated at each heartbeat, so they add no cost to reads and writes. Names are TiKV's
  * where it has the metric.
  */
-export function storeMetrics(telemetry: Telemetry): StoreMetrics {
+export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
   const space = gauge('tikv_store_size_bytes', 'Disk capacity, available space and space used by the store', 'type')
   const engineSize = gauge('tikv_engine_size_bytes', 'Size of a column family', 'db', 'type')
@@ -43,10 +43,10 @@ export function storeMetrics(telemetry: Telemetry): StoreMetrics {
       flow.add(bytesRead - counted.bytesRead, database, 'bytes_read')
       counted = { bytesWritten, bytesRead }
     },
-    sizes(bytesOf) {
+    recordSizes(bytesOf) {
       for (const [cf, bytes] of bytesOf) engineSize.set(bytes, database, cf)
     },
-    report(stats, leaderCount) {
+    recordStats(stats, leaderCount) {
       space.set(stats.capacityBytes, 'capacity')
       space.set(stats.availableBytes, 'available')
       space.set(stats.usedBytes, 'used')
@@ -55,7 +55,7 @@ export function storeMetrics(telemetry: Telemetry): StoreMetrics {
       if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
-    backlog(signals) {
+    recordBacklog(signals) {
       for (const tree of signals?.backlogs() ?? []) {
         const cf = tree.columnFamilies[0]!
         pendingBytes.set(tree.pendingCompactionBytes, database, cf)

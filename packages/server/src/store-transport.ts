@@ -14,7 +14,7 @@ export interface StoreTransportDeps {
 }
 
 /** Creates the gRPC transport to other stores, with the limits of the `server.*` keys. */
-export function storeTransport(deps: StoreTransportDeps, self: NodeIdentity, config: Config): GrpcTransport {
+export function createStoreTransport(deps: StoreTransportDeps, self: NodeIdentity, config: Config): GrpcTransport {
   const { placementDriver, logger } = deps
   return new GrpcTransport(
     {

@@ -20,19 +20,19 @@ export function threadCpuMetric(): Metric {
     help: 'CPU time per thread',
     type: 'counter',
     aggregator: 'sum',
-    get: async () => ({ ...metric, values: await threadSamples() }),
+    get: async () => ({ ...metric, values: await readThreadSamples() }),
     reset() {},
   }
   return metric as unknown as Metric
 }
 
-async function threadSamples(): Promise<ThreadSample[]> {
+async function readThreadSamples(): Promise<ThreadSample[]> {
   const ids = await readdir(tasks).catch(() => [])
   const samples = await Promise.all(
     ids.map(async (tid): Promise<ThreadSample | undefined> => {
       // A thread can exit between the two calls.
       const stat = await readFile(`${tasks}/${tid}/stat`, 'latin1').catch(() => '')
-      return threadSample(tid, stat, Number(tid) === process.pid)
+      return parseThreadStat(tid, stat, Number(tid) === process.pid)
     }),
   )
   return samples.filter((sample) => sample !== undefined)
@@ -41,7 +41,7 @@ async function threadSamples(): Promise<ThreadSample[]> {
 /**
  * @param stat a line in the format of proc(5): the name is in parentheses and may itself contain parentheses and spaces
  */
-export function threadSample(tid: string, stat: string, isMain: boolean): ThreadSample | undefined {
+export function parseThreadStat(tid: string, stat: string, isMain: boolean): ThreadSample | undefined {
   const [, name, rest] = /^\d+ \((.*)\) (.*)/s.exec(stat) ?? []
   if (name === undefined) return undefined
   // utime and stime are the 14th and 15th fields of the line, and `rest` starts at the third.

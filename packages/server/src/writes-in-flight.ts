@@ -1,4 +1,4 @@
-import type { WritesInFlight } from '@stratakv/change-feed'
+import type { InFlightWrites } from '@stratakv/change-feed'
 import type { Timestamp } from '@stratakv/core'
 import type { Storage } from '@stratakv/storage'
 
@@ -12,15 +12,15 @@ import type { Storage } from '@stratakv/storage'
 export function writesInFlight({
   concurrency,
   rawWritesInFlight: rawWrites,
-}: Pick<Storage, 'concurrency' | 'rawWritesInFlight'>): WritesInFlight {
+}: Pick<Storage, 'concurrency' | 'rawWritesInFlight'>): InFlightWrites {
   return {
     updateMaxTs(timestamp) {
       concurrency.bound.updateIssued(timestamp)
-      rawWrites?.startAbove(timestamp)
+      rawWrites?.advanceMinTs(timestamp)
     },
     minLockTs({ id, startKey, endKey }) {
       // A raw write becomes visible at its timestamp, whereas a transaction commits above its start timestamp.
-      const rawTs = rawWrites?.lowest(id)
+      const rawTs = rawWrites?.minInFlightTs(id)
       let lowest: Timestamp | undefined = rawTs === undefined ? undefined : rawTs - 1n
       concurrency.checkRange(startKey, endKey, ({ startTs }) => {
         if (lowest === undefined || startTs < lowest) lowest = startTs

@@ -237,7 +237,7 @@ describe('arguments of the server and of gRPC', () => {
 
   it('validates the arguments of every method of PdClient before it sends a request', async () => {
     const rpc = grpcRpc(deps)
-    const pd = new PdClient({ ...deps, rpc }, { endpoints: ['127.0.0.1:1'], budgetMs: 0 })
+    const pd = new PdClient({ ...deps, rpc }, { endpoints: ['127.0.0.1:1'], maxBackoffMs: 0 })
     for (const name of Object.getOwnPropertyNames(PdClient.prototype)) {
       if (name === 'constructor' || name === 'close') continue
       const call = async () => Reflect.get(pd, name).call(pd, Symbol('wrong'))

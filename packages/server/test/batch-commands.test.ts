@@ -1,10 +1,10 @@
 import { MiB, noTelemetry, RpcStatusError, type RpcStream, rpcStatus } from '@stratakv/core'
 import { type RawGetRequest, RawGetResponse } from '@stratakv/proto/kvrpcpb'
 import type { BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { batchCommands } from '../src/service/batch-commands.ts'
-import { CommandMeter } from '../src/service/command-meter.ts'
+import { createBatchCommandsHandler } from '../src/service/batch-commands.ts'
+import { GrpcMetrics } from '../src/service/grpc-metrics.ts'
 
 /** The server side of a stream. The test acts as the client, one message at a time. */
 class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsResponse> {
@@ -57,7 +57,7 @@ class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsRes
   }
 
   /** Sends a message with one get for each id. The key of each get is its id. */
-  async say(...requestIds: number[]): Promise<void> {
+  async send(...requestIds: number[]): Promise<void> {
     const requests = requestIds.map((id) => ({
       cmd: {
         case: 'rawGet' as const,
@@ -65,21 +65,21 @@ class ScriptedStream implements RpcStream<BatchCommandsRequest, BatchCommandsRes
       },
     }))
     this.#receive({ requests, requestIds } as BatchCommandsRequest)
-    await settled()
+    await flushPromises()
   }
   async sayRaw(message: Partial<BatchCommandsRequest>): Promise<void> {
     this.#receive(message as BatchCommandsRequest)
-    await settled()
+    await flushPromises()
   }
   async halfClose(): Promise<void> {
     this.#halfClose()
-    await settled()
+    await flushPromises()
   }
   async drain(): Promise<void> {
     this.isReading = true
     this.#drain()
     this.takesOne = false
-    await settled()
+    await flushPromises()
   }
 
   /** Ids of all responses so far. */
@@ -103,7 +103,7 @@ function open() {
   const ran: number[] = []
   /** Commands with an odd id block here until the test releases them. */
   const waiting = new Map<number, (failure?: Error) => void>()
-  const serve = batchCommands(
+  const serve = createBatchCommandsHandler(
     {
       commands: {
         rawGet: {
@@ -119,7 +119,7 @@ function open() {
           },
         },
       },
-      meter: new CommandMeter({ clock, telemetry }),
+      metrics: new GrpcMetrics({ clock, telemetry }),
       clock,
       requestBatchSize: histogram,
       responseBatchSize: histogram,
@@ -132,8 +132,8 @@ function open() {
   const finish = async (id: number, failure?: Error) => {
     waiting.get(id)!(failure)
     // One microtask runs the command, and the next flushes its response.
-    await settled()
-    await settled()
+    await flushPromises()
+    await flushPromises()
   }
   return { stream, finish, unexpected, ran }
 }
@@ -141,8 +141,8 @@ function open() {
 describe('BatchCommands', () => {
   it("responds with the client's request ids, in completion order", async () => {
     const { stream, finish } = open()
-    await stream.say(1, 2)
-    await stream.say(3)
+    await stream.send(1, 2)
+    await stream.send(3)
     expect(stream.responded).toEqual([2])
     await finish(3)
     await finish(1)
@@ -159,7 +159,7 @@ describe('BatchCommands', () => {
 
   it('batches responses that are ready together, at most 128 per message', async () => {
     const { stream } = open()
-    await stream.say(...Array.from({ length: 300 }, (_, index) => (index * 2) % 256))
+    await stream.send(...Array.from({ length: 300 }, (_, index) => (index * 2) % 256))
     expect(stream.sent.map(({ responses }) => responses.length)).toEqual([128, 128, 44])
   })
 
@@ -179,9 +179,9 @@ describe('BatchCommands', () => {
 
   it('pauses the stream while too many commands are in flight', async () => {
     const { stream, finish } = open()
-    await stream.say(1, 3, 5)
+    await stream.send(1, 3, 5)
     expect(stream.isPaused).toBe(false)
-    await stream.say(7)
+    await stream.send(7)
     expect(stream.isPaused).toBe(true)
     await finish(3)
     expect(stream.isPaused).toBe(false)
@@ -190,7 +190,7 @@ describe('BatchCommands', () => {
   it('queues the rest of a message once the client stops reading', async () => {
     const { stream, ran } = open()
     stream.isReading = false
-    await stream.say(2, largeId, 4, 6, largeId, 8)
+    await stream.send(2, largeId, 4, 6, largeId, 8)
     expect(ran).toEqual([2, largeId])
     await stream.halfClose()
     expect(stream.ended).toBe('no')
@@ -203,7 +203,7 @@ describe('BatchCommands', () => {
   it('queues again when the client stops reading while the queue is draining', async () => {
     const { stream, ran } = open()
     stream.isReading = false
-    await stream.say(largeId, 2, largeId, 4)
+    await stream.send(largeId, 2, largeId, 4)
     stream.takesOne = true
     await stream.drain()
     expect(ran).toEqual([largeId, 2, largeId])
@@ -215,7 +215,7 @@ describe('BatchCommands', () => {
   it('pauses the stream while the client is not reading', async () => {
     const { stream } = open()
     stream.isReading = false
-    await stream.say(2)
+    await stream.send(2)
     expect(stream.isPaused).toBe(true)
     await stream.drain()
     expect(stream.isPaused).toBe(false)
@@ -227,7 +227,7 @@ describe('BatchCommands', () => {
     // The client sends until the transport is first paused.
     let sent = 0
     for (let id = 1; id < 200 && !stream.isPaused; id += 2) {
-      await stream.say(id)
+      await stream.send(id)
       sent++
     }
     expect(sent).toBe(maxInFlight)
@@ -241,16 +241,16 @@ describe('BatchCommands', () => {
 
   it('rejects a message with more commands than may start together', async () => {
     const { stream, ran } = open()
-    await stream.say(...Array(16_385).fill(1))
+    await stream.send(...Array(16_385).fill(1))
     expect(stream.ended).toMatchObject({ status: rpcStatus.resourceExhausted })
     expect(ran).toEqual([])
   })
 
   it.each(['drain', 'abort'])('retains a message until its last command has ended, through %s', async (event) => {
     const { stream, finish } = open()
-    await stream.say(1, 2, 3)
+    await stream.send(1, 2, 3)
     stream.isReading = false
-    await stream.say(largeId, 4)
+    await stream.send(largeId, 4)
     await finish(1)
     expect(stream.retainedCount).toBe(2)
     if (event === 'drain') await stream.drain()
@@ -262,7 +262,7 @@ describe('BatchCommands', () => {
 
   it('ends after the last response when the client has half-closed', async () => {
     const { stream, finish } = open()
-    await stream.say(1, 3)
+    await stream.send(1, 3)
     await stream.halfClose()
     await finish(1)
     expect(stream.ended).toBe('no')
@@ -279,7 +279,7 @@ describe('BatchCommands', () => {
 
   it('reports what a command throws and ends the stream with INTERNAL', async () => {
     const { stream, finish, unexpected } = open()
-    await stream.say(1)
+    await stream.send(1)
     const bug = new TypeError('a bug')
     await finish(1, bug)
     expect(unexpected).toEqual([bug])
@@ -288,7 +288,7 @@ describe('BatchCommands', () => {
 
   it('sends no response for a command past its deadline, and responds to the others', async () => {
     const { stream, finish } = open()
-    await stream.say(1, 3)
+    await stream.send(1, 3)
     await stream.halfClose()
     await finish(1, new RpcStatusError(rpcStatus.deadlineExceeded, 'the outcome of the write is unknown'))
     expect(stream.ended).toBe('no')
@@ -298,9 +298,9 @@ describe('BatchCommands', () => {
 
   it('runs no commands and sends no responses once the stream has failed', async () => {
     const { stream, finish, ran } = open()
-    await stream.say(1, 3)
+    await stream.send(1, 3)
     await finish(1, new RpcStatusError(rpcStatus.invalidArgument, 'another cluster'))
-    await stream.say(2, 5)
+    await stream.send(2, 5)
     await finish(3)
     await stream.halfClose()
     expect(ran).toEqual([1, 3])
@@ -310,7 +310,7 @@ describe('BatchCommands', () => {
 
   it('skips the rest of a message after a command fails the stream', async () => {
     const { stream, ran } = open()
-    await stream.say(rejectedId, 2)
+    await stream.send(rejectedId, 2)
     expect(ran).toEqual([rejectedId])
     expect(stream.sent).toEqual([])
   })

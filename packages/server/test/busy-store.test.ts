@@ -6,8 +6,8 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { composeNode, defaultConfig } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { rawCommands } from '../src/service/raw-commands.ts'
-import { txnCommands } from '../src/service/txn-commands.ts'
+import { createRawCommands } from '../src/service/raw-commands.ts'
+import { createTxnCommands } from '../src/service/txn-commands.ts'
 import { bytes } from './support/test-node.ts'
 
 /**
@@ -25,7 +25,7 @@ async function start() {
   const admission = {
     ...unlimitedAdmission(),
     admit() {
-      if (!engine.isBehind) return 'go' as const
+      if (!engine.isBehind) return 'admitted' as const
       engine.rejectedCount++
       return { retryAfterMs: 250 }
     },
@@ -67,8 +67,8 @@ it('a busy store accepts high-priority requests, and returns a backoff to the ot
   const plain = kvrpcpb.Context.create({ regionId: region.id, regionEpoch: region.epoch, peer })
   const urgent = { ...plain, priority: kvrpcpb.CommandPri.High }
   const report = (error: unknown) => expect(error).toBeUndefined()
-  const raw = rawCommands(node.storage.raw, report)
-  const txn = txnCommands(node.storage, report)
+  const raw = createRawCommands(node.storage.raw, report)
+  const txn = createTxnCommands(node.storage, report)
   const put = (context: kvrpcpb.Context) =>
     raw.rawPut(kvrpcpb.RawPutRequest.create({ context, key: bytes('raw'), value: bytes('v') }))
   const prewrite = (context: kvrpcpb.Context) => {

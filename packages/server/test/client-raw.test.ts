@@ -38,7 +38,7 @@ async function inProcess(engine: KvEngine, logEngine?: RaftLogEngine): Promise<R
   const onUnexpectedError = (path: string, error: unknown) => {
     throw new Error(`${path} failed`, { cause: error })
   }
-  servers.serve(config['server.addr'], tikvService({ node, onUnexpectedError, faultyCalls: undefined }))
+  servers.serve(config['server.addr'], tikvService({ node, onUnexpectedError, rpcFaultInjector: undefined }))
   const rpc = inProcessRpc({ clock }, servers)
   const client = createClient({ rpc, placementDriver, clock, random, telemetry: noTelemetry() })
   return {

@@ -1,12 +1,15 @@
 import { systemClock } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { remotePdQuery } from '../src/cluster-access.ts'
-import { clusterHttp } from '../src/cluster-http.ts'
-import { PdHttp } from '../src/pd-http/pd-http.ts'
+import { createRemotePdQuery } from '../src/cluster-access.ts'
+import { createClusterStatusHandler } from '../src/cluster-http.ts'
+import { PdHttpClient } from '../src/pd-http/pd-http.ts'
 
 it('reports the unreachable PD endpoint once', async () => {
   // Port 1 is closed.
-  const serve = clusterHttp(systemClock(), remotePdQuery(new PdHttp({ endpoints: ['127.0.0.1:1'] })))
+  const serve = createClusterStatusHandler(
+    systemClock(),
+    createRemotePdQuery(new PdHttpClient({ endpoints: ['127.0.0.1:1'] })),
+  )
   const response = await serve({
     method: 'GET',
     path: '/dashboard/api/cluster',

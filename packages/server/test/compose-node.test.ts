@@ -21,11 +21,11 @@ import {
   type NodeParts,
   prometheusTelemetry,
 } from '@stratakv/server'
-import { type SimulatedClock, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { rawCommands } from '../src/service/raw-commands.ts'
-import { txnCommands } from '../src/service/txn-commands.ts'
+import { createRawCommands } from '../src/service/raw-commands.ts'
+import { createTxnCommands } from '../src/service/txn-commands.ts'
 import { bytes } from './support/test-node.ts'
 
 let clock: SimulatedClock
@@ -139,7 +139,7 @@ describe('composeNode', () => {
     await clock.advance(60_000)
     expect(received.filter((name) => name === 'store')).toHaveLength(7)
     expect(received.filter((name) => name === 'region')).toHaveLength(2)
-    await composed.announce({ address: 'db1:20160', statusAddress: 'db1:20180' })
+    await composed.registerStore({ address: 'db1:20160', statusAddress: 'db1:20180' })
     expect(await placementDriver.store(composed.storeId)).toMatchObject({
       address: 'db1:20160',
       statusAddress: 'db1:20180',
@@ -197,13 +197,13 @@ describe('composeNode', () => {
   it('finishes accepted commands before closing, and fails later ones with the message that clients retry on', async () => {
     const { logEngine, hold } = heldLog()
     const composed = await compose({ logEngine })
-    const raw = rawCommands(composed.storage.raw, expectNoInternalError)
+    const raw = createRawCommands(composed.storage.raw, expectNoInternalError)
     const letGo = hold()
     const put = kvrpcpb.RawPutRequest.create({ context, key: bytes('k'), value: bytes('v') })
     const running = raw.rawPut(put)
-    await settled()
+    await flushPromises()
     const closing = composed.close()
-    await settled()
+    await flushPromises()
     expect((await raw.rawPut(put)).regionError?.message).toBe('TiKV is Closing')
     letGo()
     expect(await running).toMatchObject({ error: '', regionError: undefined })
@@ -214,10 +214,10 @@ describe('composeNode', () => {
 describe('max_execution_duration_ms', () => {
   it('fails a command that waits too long for its latches with server_is_busy, without affecting the earlier one', async () => {
     const { logEngine, hold } = heldLog()
-    const txn = txnCommands((await compose({ logEngine })).storage, expectNoInternalError)
+    const txn = createTxnCommands((await compose({ logEngine })).storage, expectNoInternalError)
     const letGo = hold()
     const first = txn.kvPrewrite(prewriteRequest('k'))
-    await settled()
+    await flushPromises()
     const second = txn.kvPrewrite(
       prewriteRequest('k', { startVersion: 11n, context: { ...context, maxExecutionDurationMs: 100 } }),
     )
@@ -226,7 +226,7 @@ describe('max_execution_duration_ms', () => {
     void Promise.resolve(second).then(() => {
       hasResponded = true
     })
-    await settled()
+    await flushPromises()
     expect(hasResponded).toBe(false)
     await clock.advance(1)
     expect((await second).regionError?.serverIsBusy?.reason).toBe('deadline is exceeded')

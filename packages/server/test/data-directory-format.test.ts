@@ -139,7 +139,7 @@ describe('a directory of an older format', () => {
       /older versions will no longer open it/,
       { directory: '/srv/node', from: 2, to: 3 },
     ])
-    await directory.claim(clusterId, parts)
+    await directory.bindToCluster(clusterId, parts)
     await directory.release()
     expect(await readMarker(disk, '/srv/node')).toEqual({
       kind: 'marker',
@@ -152,14 +152,14 @@ describe('a directory of an older format', () => {
     const cuts: MemoryDisk[] = []
     const faultOptions = seededRandom(12)
     disk.onSync(() => {
-      for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(faultOptions))
+      for (let cut = 0; cut < 20; cut++) cuts.push(disk.cloneAfterPowerFailure(faultOptions))
     })
     const directory = await open(disk)
     await disk.createDirectory('/srv/node/raft-engine')
     await put(disk, '/srv/node/raft-engine/file', 'a log')
     await disk.syncDirectory('/srv/node')
-    await directory.claim(clusterId, parts)
-    for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(faultOptions))
+    await directory.bindToCluster(clusterId, parts)
+    for (let cut = 0; cut < 20; cut++) cuts.push(disk.cloneAfterPowerFailure(faultOptions))
     await directory.release()
     const seen = new Set<string>()
     for (const cut of cuts) {
@@ -168,7 +168,7 @@ describe('a directory of an older format', () => {
       seen.add(JSON.stringify(reading, (_, value) => (typeof value === 'bigint' ? `${value}` : value)))
       const again = await open(cut)
       await cut.createDirectory('/srv/node/raft-engine')
-      await again.claim(clusterId, parts)
+      await again.bindToCluster(clusterId, parts)
       await again.release()
       expect(await text(cut, '/srv/node/STRATAKV')).toBe(await text(disk, '/srv/node/STRATAKV'))
     }
@@ -245,7 +245,7 @@ describe('upgrade steps', () => {
     const cuts: MemoryDisk[] = []
     const faultOptions = seededRandom(13)
     disk.onSync(() => {
-      for (let cut = 0; cut < 20; cut++) cuts.push(disk.clonePowerCut(faultOptions))
+      for (let cut = 0; cut < 20; cut++) cuts.push(disk.cloneAfterPowerFailure(faultOptions))
     })
     const upgrade = (fs: MemoryDisk, marker: Marker) =>
       upgradeDirectory({ fs, logger: silentLogger() }, '/node', marker, steps)

@@ -1,10 +1,10 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { FuzzTarget } from '@stratakv/testkit'
-import { decodeMarker, encodeMarker, type MarkerReading } from '../src/data-directory/marker.ts'
+import { decodeMarker, encodeMarker, type MarkerReadResult } from '../src/data-directory/marker.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 
-export const markerTarget: FuzzTarget<MarkerReading> = {
+export const markerTarget: FuzzTarget<MarkerReadResult> = {
   name: 'server/marker',
   expectedErrors: [],
   maxInputBytes: 4096,

@@ -7,7 +7,7 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { MetadataCorruptionError } from '@stratakv/pd-scheduler'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import {
-  DataDirectoryClusterError,
+  DataDirectoryClusterMismatchError,
   DataDirectoryIncompleteError,
   DataDirectoryInUseError,
   DataDirectoryTooNewError,
@@ -50,7 +50,7 @@ describe('openDataDirectory', () => {
       const disk = newDisk()
       const directory = await openOn(disk, path)
       for (let seed = 1; seed <= 20; seed++) {
-        const after = disk.clonePowerCut(seededRandom(seed))
+        const after = disk.cloneAfterPowerFailure(seededRandom(seed))
         expect(await after.stat(`${path}/STRATAKV`), `${path}, seed ${seed}`).toBeDefined()
       }
       await directory.release()
@@ -62,7 +62,7 @@ describe('openDataDirectory', () => {
     const cuts: MemoryDisk[] = []
     const faultOptions = seededRandom(11)
     disk.onSync(() => {
-      for (let cut = 0; cut < 5; cut++) cuts.push(disk.clonePowerCut(faultOptions))
+      for (let cut = 0; cut < 5; cut++) cuts.push(disk.cloneAfterPowerFailure(faultOptions))
     })
     await (await openOn(disk, '/srv/node')).release()
     expect(cuts.length).toBeGreaterThan(15)
@@ -224,7 +224,7 @@ describe('a node on a real directory', () => {
     await rename(join(dataDir, 'pd'), join(parent, 'pd'))
     await rename(join(other, 'pd'), join(dataDir, 'pd'))
     await expectRejected(
-      DataDirectoryClusterError,
+      DataDirectoryClusterMismatchError,
       /belongs to cluster \d+, but its pd\/ belongs to cluster \d+/,
       async () => {
         await rm(join(dataDir, 'pd'), { recursive: true })

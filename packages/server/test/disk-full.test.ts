@@ -10,8 +10,8 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { completeConfig, composeNode, type Logger, StorageNode, silentLogger } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { rawCommands } from '../src/service/raw-commands.ts'
-import { txnCommands } from '../src/service/txn-commands.ts'
+import { createRawCommands } from '../src/service/raw-commands.ts'
+import { createTxnCommands } from '../src/service/txn-commands.ts'
 import { tikvMethods } from './support/rpc-client.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
@@ -174,8 +174,8 @@ describe('a nearly full disk', () => {
       { engine: createMemoryEngine(), placementDriver, clock, logger, diskSpace: async () => space },
       completeConfig({ 'storage.reserve-space': MiB(64) }),
     )
-    const txn = txnCommands(node.storage, expectNoInternalError)
-    const raw = rawCommands(node.storage.raw, expectNoInternalError)
+    const txn = createTxnCommands(node.storage, expectNoInternalError)
+    const raw = createRawCommands(node.storage.raw, expectNoInternalError)
     const { region } = (await placementDriver.regionByKey(bytes('')))!
     const [peer] = region.peers
     const context = kvrpcpb.Context.create({

@@ -11,8 +11,8 @@ import {
   DataDirectoryNotFoundError,
   DataDirectoryTooNewError,
   type DoctorProgress,
-  examineDirectory,
   ForeignDataDirectoryError,
+  inspectDataDirectory,
   StorageNode,
 } from '@stratakv/server'
 import { createChecksum, createKernels } from '@stratakv/wasm'
@@ -67,7 +67,7 @@ const checksum = createChecksum({ kernels: createKernels() })
 const examine = (
   changed: { repair?: boolean; directory?: string; onProgress?: (progress: DoctorProgress) => void } = {},
 ) =>
-  examineDirectory(
+  inspectDataDirectory(
     {
       fs: createNodeFileSystem(),
       clock: systemClock(),
@@ -78,7 +78,7 @@ const examine = (
       directory: changed.directory ?? dataDir,
       repair: changed.repair ?? false,
       version: '1.2.3',
-      scratchParent: parent,
+      tempDirectory: parent,
     },
   )
 const codes = async (repair = false) => (await examine({ repair })).findings.map(({ code }) => code)

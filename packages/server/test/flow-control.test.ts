@@ -4,7 +4,7 @@ import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import { type ComposedNode, ConfigValueError, completeConfig, composeNode, type Logger } from '@stratakv/server'
 import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { flowHttp } from '../src/flow-http.ts'
+import { createFlowControlHandler } from '../src/flow-http.ts'
 import { bytes } from './support/test-node.ts'
 
 const stallThresholds = { level0Files: { slow: 8, stop: 12 } }
@@ -38,7 +38,7 @@ afterEach(() => close())
 
 async function report(): Promise<Record<string, unknown> & { steps: Record<string, unknown>[] }> {
   const request = { method: 'GET', path: '/flow-control', query: new URLSearchParams(), body: '' }
-  const response = await flowHttp(node.flowControl?.controller)(request)
+  const response = await createFlowControlHandler(node.flowControl?.controller)(request)
   return JSON.parse(String(response!.body))
 }
 

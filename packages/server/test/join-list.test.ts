@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { completeConfig } from '../src/config/config.ts'
 import { ConfigValueError } from '../src/config/errors.ts'
-import { JoinAddressError, joinedConfig, type MachineAddresses } from '../src/config/join-list.ts'
+import { applyJoinList, JoinAddressError, type MachineAddresses } from '../src/config/join-list.ts'
 import type { Config } from '../src/config/keys.ts'
 
 const names: Readonly<Record<string, string>> = { db1: '127.0.1.1', db2: '10.0.0.2', db3: '10.0.0.3' }
@@ -14,7 +14,7 @@ const machine: MachineAddresses = {
 const keys = ['embedded-pd.addr', 'embedded-pd.advertise-addr', 'server.addr', 'server.advertise-addr'] as const
 
 async function addressesOf(join: string, given: Partial<Config> = {}): Promise<readonly string[]> {
-  const config = await joinedConfig(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
+  const config = await applyJoinList(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
   return keys.map((key) => config[key])
 }
 
@@ -45,7 +45,7 @@ describe('a node in a join list', () => {
 
   it('makes its status port reachable, if it has one', async () => {
     const statusOf = async (join: string, given: Partial<Config> = {}) => {
-      const config = await joinedConfig(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
+      const config = await applyJoinList(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
       return [config['server.status-addr'], config['server.advertise-status-addr']]
     }
     const join = '10.0.0.1:2379,10.0.0.2:2379'

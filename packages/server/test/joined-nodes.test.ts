@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { type Config, StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 import { certificateDirectory, createAuthority } from '../../grpc/test/certificates.ts'
-import { callHttp } from '../src/pd-http/http-call.ts'
+import { sendHttpRequest } from '../src/pd-http/http-request.ts'
 
 /** Returns a currently unused local address, because the nodes must know each other's addresses before they listen. */
 async function freeAddress(): Promise<string> {
@@ -45,7 +45,7 @@ it('three nodes with the same join list form a cluster over TLS, which survives 
   const nodes = await Promise.all(join.map(start))
   const send = async (address: string, path: string) => {
     const call = { method: 'GET', address, path, security, timeoutMs: 5000 }
-    const { status, text } = await callHttp(call)
+    const { status, text } = await sendHttpRequest(call)
     expect(status, text).toBe(200)
     return JSON.parse(text)
   }

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it } from 'vitest'
-import { leaderForwarder } from '../src/leader-forwarding.ts'
+import { createLeaderForwarder } from '../src/leader-forwarding.ts'
 
 it('forwards a request to the leader verbatim, including binary keys', async () => {
   const received: Pick<IncomingMessage, 'method' | 'url' | 'headers'>[] = []
@@ -13,7 +13,7 @@ it('forwards a request to the leader verbatim, including binary keys', async () 
   leader.listen(0, '127.0.0.1')
   await once(leader, 'listening')
   const { port } = leader.address() as AddressInfo
-  const forward = leaderForwarder({ name: 'pd-2' })
+  const forward = createLeaderForwarder({ name: 'pd-2' })
   const search = '?key=%FF%00&limit=1'
   const response = await forward(
     { method: 'GET', path: '/pd/api/v1/regions/key', query: new URLSearchParams(search), search, body: '' },

@@ -7,7 +7,7 @@ import { healthMethods } from '@stratakv/proto'
 import { HealthCheckRequest, HealthCheckResponse_ServingStatus as Status } from '@stratakv/proto/health'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
-import { AddressTakenError, type ConfigKeyName, StorageNode } from '@stratakv/server'
+import { type ConfigKeyName, ListenAddressInUseError, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from './support/rpc-client.ts'
 import { anyPorts, bytes, findRoute, rawGet, rawPut, serveTestNode } from './support/test-node.ts'
@@ -36,7 +36,7 @@ describe('serving', () => {
       const config = { ...anyPorts, [key]: taken.address }
       await using node = await StorageNode.open({ dataDir, config })
       const rejection = await node.serve().catch((error: unknown) => error)
-      expect(rejection).toBeInstanceOf(AddressTakenError)
+      expect(rejection).toBeInstanceOf(ListenAddressInUseError)
       expect(String(rejection)).toContain(`${taken.address} is in use by another process`)
       expect(String(rejection)).toContain(key)
       await node.close()
@@ -55,7 +55,7 @@ describe('serving', () => {
       dataDir,
       config: { ...anyPorts, 'server.addr': store, 'embedded-pd.addr': taken.address },
     })
-    await expect(node.serve()).rejects.toBeInstanceOf(AddressTakenError)
+    await expect(node.serve()).rejects.toBeInstanceOf(ListenAddressInUseError)
     // The store's port, which was opened first, is free again although the node is still open.
     const server = createServer()
     await new Promise<void>((resolve, reject) => {

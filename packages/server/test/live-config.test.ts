@@ -2,7 +2,7 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { changedToml, configFileSaver } from '../src/config/config-file.ts'
+import { applyTomlChanges, createConfigFileSaver } from '../src/config/config-file.ts'
 import { ConfigChangeError, ConfigNotSavedError, LiveConfig, onlineKeys } from '../src/config/live-config.ts'
 import { defaultConfig } from '../src/index.ts'
 import { serveTestNode } from './support/test-node.ts'
@@ -50,7 +50,7 @@ describe('an online config change', () => {
   })
 
   it('reports when it was applied but not saved', async () => {
-    const config = new LiveConfig(defaultConfig(), configFileSaver(join(directory, 'missing.toml')))
+    const config = new LiveConfig(defaultConfig(), createConfigFileSaver(join(directory, 'missing.toml')))
     const change = config.change({ 'pessimistic-txn.pipelined': false })
     await expect(change).rejects.toThrow(ConfigNotSavedError)
     expect(config.current['pessimistic-txn.pipelined']).toBe(false)
@@ -59,7 +59,7 @@ describe('an online config change', () => {
   it('preserves the rest of the file', async () => {
     const path = join(directory, 'node.toml')
     await writeFile(path, source)
-    const config = new LiveConfig(defaultConfig(), configFileSaver(path))
+    const config = new LiveConfig(defaultConfig(), createConfigFileSaver(path))
     await Promise.all([
       config.change({ 'pessimistic-txn.pipelined': false }),
       config.change({ 'pessimistic-txn.wait-for-lock-timeout': '2s', 'storage.reserve-space': '1GiB' }),
@@ -77,7 +77,7 @@ describe('an online config change', () => {
 
   it('adds a missing table to the file', () => {
     const changes = new Map([['pessimistic-txn.pipelined', false]] as const)
-    expect(changedToml('node.toml', '', changes)).toBe('[pessimistic-txn]\npipelined = false')
+    expect(applyTomlChanges('node.toml', '', changes)).toBe('[pessimistic-txn]\npipelined = false')
   })
 })
 

@@ -6,7 +6,7 @@ import type { HttpHandler } from '@stratakv/core'
 import { pinoLogger, silentLogger } from '@stratakv/server'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { logLevelHttp } from '../src/log/log-level-http.ts'
+import { withPdLogLevelHandler } from '../src/log/log-level-http.ts'
 
 /** Sends what `pd-ctl log LEVEL` sends. */
 async function send(handle: HttpHandler, body: string, method = 'POST', path = '/pd/api/v1/admin/log') {
@@ -19,7 +19,7 @@ it('changes the log level of a running node', async () => {
   const path = join(directory, 'log')
   const fd = openSync(path, 'w')
   const logger = pinoLogger({ clock: simulatedClock() }, { level: 'info', format: 'text', output: { fd } })
-  const handle = logLevelHttp(logger, () => undefined)
+  const handle = withPdLogLevelHandler(logger, () => undefined)
   logger.debug('first')
   expect(await send(handle, '"debug"')).toBe(200)
   logger.debug('second')
@@ -37,7 +37,7 @@ it('changes the log level of a running node', async () => {
 it("fails when the embedding application's logger has no setLevel", async () => {
   expect(
     await send(
-      logLevelHttp(silentLogger(), () => undefined),
+      withPdLogLevelHandler(silentLogger(), () => undefined),
       '"debug"',
     ),
   ).toBe(501)

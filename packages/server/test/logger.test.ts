@@ -3,10 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LogFileError, pinoLogger } from '@stratakv/server'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { expiredBackups } from '../src/log/log-file.ts'
-import { logTime, textLine } from '../src/log/log-line.ts'
+import { formatLogTime, formatTextLine } from '../src/log/log-line.ts'
 import { withComponent } from '../src/log/logger.ts'
 
 let directory: string
@@ -56,7 +56,7 @@ describe('pinoLogger', () => {
       const logger = pinoLogger({ clock }, { level: 'info', format, output: { fd } })
       logger.warn('disk space is below storage.reserve-space')
       logger.error('once more')
-      await settled()
+      await flushPromises()
       closeSync(fd)
     },
   )
@@ -64,7 +64,7 @@ describe('pinoLogger', () => {
 
 describe('a text line', () => {
   it('quotes only values that need it', () => {
-    const line = (message: string, fields = {}) => textLine('T', 'INFO', 'server', message, fields)
+    const line = (message: string, fields = {}) => formatTextLine('T', 'INFO', 'server', message, fields)
     expect(line('Welcome')).toBe('[T] [INFO] [server] [Welcome]\n')
     expect(line('two\nlines')).toBe('[T] [INFO] [server] ["two\\nlines"]\n')
     expect(line('m', { a: '', b: 'x=y', c: '[z]', d: 'say "hi"', e: { deep: [1] }, f: null, 'g h': true })).toBe(
@@ -73,7 +73,9 @@ describe('a text line', () => {
   })
 
   it('shows local time with its UTC offset', () => {
-    const shown = /^(\d{4})\/(\d\d)\/(\d\d) (\d\d):(\d\d):(\d\d)\.(\d{3}) ([+-])(\d\d):(\d\d)$/.exec(logTime(startMs))!
+    const shown = /^(\d{4})\/(\d\d)\/(\d\d) (\d\d):(\d\d):(\d\d)\.(\d{3}) ([+-])(\d\d):(\d\d)$/.exec(
+      formatLogTime(startMs),
+    )!
     const [, year, month, day, hours, minutes, seconds, ms, sign, offsetHours, offsetMinutes] = shown
     const iso = `${year}-${month}-${day}T${hours}:${minutes}:${seconds}.${ms}${sign}${offsetHours}:${offsetMinutes}`
     expect(Date.parse(iso)).toBe(startMs)

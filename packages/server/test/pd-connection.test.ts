@@ -21,7 +21,7 @@ async function interruptedConnection() {
 
 it('retries every kind of PD call without limit during startup, and only then', async () => {
   const { connection, client, clock, serve } = await interruptedConnection()
-  const started = connection.duringStartup(() =>
+  const started = connection.withStartupRetries(() =>
     Promise.all([client.allocateIds(1), client.timestamps(1), client.records.read('a')]),
   )
   await clock.advance(25_000)
@@ -34,7 +34,7 @@ it('retries every kind of PD call without limit during startup, and only then', 
 it('stops waiting for PD when the startup is cancelled', async () => {
   const { connection, client, clock } = await interruptedConnection()
   let isCancelled = false
-  const started = connection.duringStartup(
+  const started = connection.withStartupRetries(
     () => client.allocateIds(1),
     () => isCancelled,
   )

@@ -13,7 +13,7 @@ import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/proto/tikvpb'
 import { composeNode, defaultConfig } from '@stratakv/server'
-import { seededRandom, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { tikvService } from '../src/service/tikv-service.ts'
 import { bytes } from './support/test-node.ts'
@@ -51,7 +51,7 @@ beforeEach(async () => {
   const onUnexpectedError = (path: string, error: unknown) => {
     throw new Error(`${path} failed`, { cause: error })
   }
-  servers.serve(address, tikvService({ node, onUnexpectedError, faultyCalls: undefined }))
+  servers.serve(address, tikvService({ node, onUnexpectedError, rpcFaultInjector: undefined }))
   rpc = inProcessRpc({ clock }, servers)
   close = async () => {
     await rpc.close()
@@ -159,7 +159,7 @@ describe('a request that waits for a lock', () => {
     ]
     for (const [end, error] of ends) {
       const running = lock(6n, 'a', tagged)
-      await settled()
+      await flushPromises()
       const { wait, end: finish } = waits.pop()!
       expect(wait).toMatchObject({ key: bytes('a'), startTs: 6n, lockTs: 5n, isFirstLock: true, tag: bytes('tag') })
       finish(end)
@@ -174,7 +174,7 @@ describe('a request that waits for a lock', () => {
       rpc.unary(address, tikvMethods.kvPessimisticLock, lockRequest(6n, 'a'), { signal: client.signal }),
     )
     const failed = expect(running).rejects.toThrow()
-    await settled()
+    await flushPromises()
     expect(waits[0]!.wait.signal?.aborted).toBe(false)
     client.abort()
     await failed
@@ -195,10 +195,10 @@ describe('a request that waits for a lock', () => {
       cmd: { case: 'pessimisticLock' as const, value: lockRequest(BigInt(id + 5), 'a') },
     }))
     stream.write(BatchCommandsRequest.create({ requestIds, requests }))
-    await settled()
+    await flushPromises()
     expect(waits).toHaveLength(30)
     client.abort()
-    await settled()
+    await flushPromises()
     process.off('warning', warn)
     expect(warnings).toEqual([])
   })
@@ -211,24 +211,24 @@ describe('a request that waits for a lock', () => {
     stream.onMessage((message: BatchCommandsResponse) => responded.push(...message.requestIds))
     stream.onEnd(() => {})
     const get = kvrpcpb.GetRequest.create({ context, key: bytes('a'), version: 9n })
-    const say = (requestIds: number[], requests: BatchCommandsRequest['requests']) =>
+    const send = (requestIds: number[], requests: BatchCommandsRequest['requests']) =>
       stream.write(BatchCommandsRequest.create({ requestIds, requests }))
-    say(
+    send(
       [1, 2],
       [
         { cmd: { case: 'pessimisticLock', value: lockRequest(6n, 'a') } },
         { cmd: { case: 'pessimisticLock', value: lockRequest(7n, 'a') } },
       ],
     )
-    say([3], [{ cmd: { case: 'get', value: get } }])
-    await settled()
+    send([3], [{ cmd: { case: 'get', value: get } }])
+    await flushPromises()
     expect(responded).toEqual([3])
     waits[0]!.end({ type: 'timeout' })
-    await settled()
-    await settled()
+    await flushPromises()
+    await flushPromises()
     expect(responded).toEqual([3, 1])
     client.abort()
-    await settled()
+    await flushPromises()
     expect(waits[1]!.wait.signal?.aborted).toBe(true)
   })
 })

@@ -1,7 +1,7 @@
 import type { HttpResponse } from '@stratakv/core'
 import type { ProfileEntry } from '@stratakv/profiler'
 import { expect, it } from 'vitest'
-import { profilesHttp } from '../src/profiles-http.ts'
+import { createProfilesHandler } from '../src/profiles-http.ts'
 import { serveTestNode } from './support/test-node.ts'
 
 const entry: ProfileEntry = {
@@ -16,7 +16,7 @@ const entry: ProfileEntry = {
 async function request(target: string, method = 'GET'): Promise<HttpResponse | undefined> {
   const { pathname: path, searchParams: query } = new URL(target, 'http://node')
   const requested: unknown[] = []
-  const handle = profilesHttp(async () => ({
+  const handle = createProfilesHandler(async () => ({
     list: (given) => [{ ...entry, reason: JSON.stringify(given) }],
     read: async (given) => {
       requested.push(given)

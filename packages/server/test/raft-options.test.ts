@@ -2,7 +2,7 @@ import { GiB, MiB } from '@stratakv/core'
 import { defaultRaftStoreOptions } from '@stratakv/raftstore'
 import { ConfigValueError, checkConfig, defaultConfig, raftStoreOptions, readToml } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { placementConfigOf, raftEngineOptions } from '../src/raft-options.ts'
+import { placementConfigOverrides, raftEngineOptions } from '../src/raft-options.ts'
 
 it('a standalone RaftStore has the same default options as a node', () => {
   const store = { storeId: 1, snapshotDirectory: '/snapshots' }
@@ -21,7 +21,7 @@ it('the Raft log is limited to 1/16 of the disk, in files small enough to purge'
 
 it("an explicit leader schedule limit applies even if it equals PD's default", () => {
   const limitOf = (text: string) =>
-    placementConfigOf(checkConfig(readToml('test.toml', `[schedule]\n${text}`)).config).leaderScheduleLimit
+    placementConfigOverrides(checkConfig(readToml('test.toml', `[schedule]\n${text}`)).config).leaderScheduleLimit
   expect(limitOf('leader-schedule-limit = 4')).toBe(4)
   expect(limitOf('leader-schedule-limit = "auto"')).toBe(undefined)
   expect(limitOf('')).toBe(undefined)

@@ -16,11 +16,11 @@ describe('replication progress messages', () => {
   it('report each step of replicating to a new store, and the completion', () => {
     const progressMessages = new ReplicationMessages()
     expect(progressMessages.next({ ...complete, replicatedCount: 1 })).toEqual([
-      'replication in progress: 1 of 4 regions have 3',
+      'replication in progress: 1 of 4 regions have 3 replicas',
     ])
     expect(progressMessages.next({ ...complete, replicatedCount: 1 })).toEqual([])
     expect(progressMessages.next({ ...complete, replicatedCount: 3 })).toEqual([
-      'replication in progress: 3 of 4 regions have 3',
+      'replication in progress: 3 of 4 regions have 3 replicas',
     ])
     expect(progressMessages.next(complete)).toEqual(['all 4 regions have 3 replicas'])
     expect(progressMessages.next(complete)).toEqual([])
@@ -47,7 +47,7 @@ describe('replication progress messages', () => {
     await clock.advance(10_000)
     progress = complete
     await clock.advance(10_000)
-    expect(logged).toEqual(['replication in progress: 2 of 4 regions have 3', 'all 4 regions have 3 replicas'])
+    expect(logged).toEqual(['replication in progress: 2 of 4 regions have 3 replicas', 'all 4 regions have 3 replicas'])
     reporter.close()
     clock.assertIdle()
   })

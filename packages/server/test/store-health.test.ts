@@ -1,15 +1,15 @@
 import { randomBelow } from '@stratakv/core'
-import { seededRandom, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { systemLoopDelay } from '../src/loop-delay.ts'
-import { inspectionMs, SlowScore } from '../src/slow-score.ts'
+import { inspectIntervalMs, SlowScore } from '../src/slow-score.ts'
 import { StoreHealth } from '../src/store-health.ts'
 
 /** Runs rounds of 30 inspections with the given numbers of timeouts. Returns the score after each round. */
 function scores(...lateCounts: number[]): number[] {
   const score = new SlowScore()
   return lateCounts.map((lateCount) => {
-    for (let at = 0; at < 30; at++) score.inspected(at < lateCount)
+    for (let at = 0; at < 30; at++) score.record(at < lateCount)
     return score.value
   })
 }
@@ -42,7 +42,7 @@ describe('store health', () => {
     const clock = simulatedClock()
     let [startedCount, finish] = [0, () => {}]
     const store = {
-      awaitLogged: () => {
+      waitForLogSync: () => {
         startedCount++
         return new Promise<void>((resolve) => {
           finish = resolve
@@ -51,13 +51,13 @@ describe('store health', () => {
       takeProposeWaitMs: () => undefined,
     }
     const health = new StoreHealth({ clock, store, loopDelay: undefined }, { electionTimeoutMs: 10_000 })
-    await clock.advance(inspectionMs * 10)
+    await clock.advance(inspectIntervalMs * 10)
     expect(health.take()).toEqual({ isBusy: false, slowScore: 1 })
-    await clock.advance(inspectionMs * 52)
+    await clock.advance(inspectIntervalMs * 52)
     expect(startedCount).toBe(1)
     expect(health.take()).toEqual({ isBusy: true, slowScore: 4 })
     finish()
-    await settled()
+    await flushPromises()
     expect(health.take().isBusy).toBe(true)
     expect(health.take().isBusy).toBe(false)
     health.close()
@@ -66,7 +66,7 @@ describe('store health', () => {
 
   it('reports the propose wait time and the event loop delay', () => {
     const clock = simulatedClock()
-    const store = { awaitLogged: async () => {}, takeProposeWaitMs: () => 7 }
+    const store = { waitForLogSync: async () => {}, takeProposeWaitMs: () => 7 }
     let isClosed = false
     const loopDelay = {
       take: () => ({ p99Ms: 3, maxMs: 12_000 }),

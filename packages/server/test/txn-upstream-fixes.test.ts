@@ -6,9 +6,9 @@ import * as pb from '@stratakv/proto/kvrpcpb'
 import { faultyRpc, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { v2OnV1 } from '../src/api-migration/v2-on-v1.ts'
-import { rawCommands } from '../src/service/raw-commands.ts'
-import { txnCommands } from '../src/service/txn-commands.ts'
+import { createV2OnV1Handler } from '../src/api-migration/v2-on-v1.ts'
+import { createRawCommands } from '../src/service/raw-commands.ts'
+import { createTxnCommands } from '../src/service/txn-commands.ts'
 import { openTestCluster, type TestCluster } from './client-txn/test-cluster.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
@@ -25,12 +25,12 @@ const rethrow = (error: unknown) => {
 
 let clock: SimulatedClock
 let cluster: TestCluster
-let kv: ReturnType<typeof txnCommands>
+let kv: ReturnType<typeof createTxnCommands>
 
 beforeEach(async () => {
   clock = simulatedClock()
   cluster = await openTestCluster({ clock, random: seededRandom(1) }, { allowsAsyncCommit: true })
-  kv = txnCommands(cluster.storage, rethrow)
+  kv = createTxnCommands(cluster.storage, rethrow)
 })
 afterEach(() => cluster.close())
 
@@ -253,7 +253,7 @@ it.each([
   ['V1', v1()],
   ['V2', v2()],
 ] as const)('compares and deletes a raw key in API %s', async (name, version) => {
-  const raw = rawCommands(cluster.storage.rawIn(version), rethrow)
+  const raw = createRawCommands(cluster.storage.rawStoreFor(version), rethrow)
   const fields = { context: { ...context, apiVersion: pb.APIVersion[name] }, key: bytes('r\0\0\0k'), cf: '' }
   await raw.rawPut(pb.RawPutRequest.create({ ...fields, value: bytes('v'), forCas: true }))
   for (const previous of ['other', 'v']) {
@@ -265,7 +265,10 @@ it.each([
 
 it('rejects a compare-and-delete of API V2 during the migration instead of storing an empty value', async () => {
   const client = () => expect.unreachable('the request must not be forwarded')
-  const raw = rawCommands(v2OnV1({ kv: cluster.kv, checksum: createReferenceChecksum(), client }), rethrow)
+  const raw = createRawCommands(
+    createV2OnV1Handler({ kv: cluster.kv, checksum: createReferenceChecksum(), client }),
+    rethrow,
+  )
   const fields = { context: { ...context, apiVersion: pb.APIVersion.V2 }, key: bytes('r\0\0\0k'), delete: true }
   expect((await raw.rawCompareAndSwap(pb.RawCASRequest.create(fields))).error).toContain('delete is not supported')
 })

@@ -43,9 +43,9 @@ export const defaultBatchTsoProviderOptions: BatchTsoProviderOptions = {
 /** Timeout of a TSO request to PD. When it expires, the callers waiting for timestamps are rejected. */
 const requestTimeoutMs = 1_000
 /**
- * Maximum number of attempts per fetch. A fetch is retried if a concurrent `startAbove` call made the response stale.
+ * Maximum number of attempts per fetch. A fetch is retried if a concurrent `advanceTimestampFloor` call made the response stale.
  */
-const maxRequestCount = 3
+const maxFetchAttempts = 3
 const unavailableMessage = 'failed to get timestamps from PD'
 
 /**
@@ -77,16 +77,16 @@ export class BatchTsoProvider {
     const timestamp = this.#next++
     this.#takenCount++
     const isHalfUsed = this.#end - this.#next < this.#takenCount
-    if (isHalfUsed || ageMs >= this.#options.renewIntervalMs) this.#refillSoon()
+    if (isHalfUsed || ageMs >= this.#options.renewIntervalMs) this.#prefetch()
     return timestamp
   }
 
   /** Ensures that all timestamps allocated from now on are greater than `timestamp`. */
-  startAbove(timestamp: Timestamp): void {
+  advanceMinTs(timestamp: Timestamp): void {
     if (timestamp < this.#next) return
     this.#next = timestamp + 1n
     // Timestamps were taken recently, so more will be needed.
-    if (this.#next >= this.#end && this.#takenCount > 0) this.#refillSoon()
+    if (this.#next >= this.#end && this.#takenCount > 0) this.#prefetch()
   }
 
   /**
@@ -102,7 +102,7 @@ export class BatchTsoProvider {
     }
   }
 
-  #refillSoon(): void {
+  #prefetch(): void {
     // After a failure, the next call retries. A caller that finds the batch empty receives the error.
     if (this.#fetch === undefined) this.#startFetch().catch(() => {})
   }
@@ -129,7 +129,7 @@ export class BatchTsoProvider {
   }
 
   async #request(): Promise<{ readonly count: number; readonly last: Timestamp }> {
-    for (let requestCount = 0; requestCount < maxRequestCount; requestCount++) {
+    for (let requestCount = 0; requestCount < maxFetchAttempts; requestCount++) {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
         // Other components call PD more often and report its failures.

@@ -12,7 +12,7 @@ import type { CommandSchedulerDeps, CommandSchedulerOptions } from './command-sc
 import type { SchedulerMetrics } from './scheduler-metrics.ts'
 
 /** Size of a write as TiKV counts it: keys, values, and the names of column families other than `default`. */
-export function changesBytes(changes: readonly Modify[]): number {
+export function writeSizeBytes(changes: readonly Modify[]): number {
   let total = 0
   for (const change of changes) {
     total += change.cf === 'default' ? 0 : change.cf.length
@@ -23,9 +23,9 @@ export function changesBytes(changes: readonly Modify[]): number {
 }
 
 /** The fields of a command that admission control needs. */
-type Admitted = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose'>
+type AdmissionRequest = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose'>
 
-type ChargeVerdict = Awaited<ReturnType<WriteAdmission['charge']>>
+type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
 
 /** Decides whether a command may run and when it may write, and counts the commands in flight. */
 export class CommandAdmission {
@@ -55,7 +55,7 @@ export class CommandAdmission {
   }
 
   /** Counts the command as in flight until `leave`, or returns the error to reject it with. */
-  enter(command: Admitted, priority: 'normal' | 'high'): ServerIsBusyError | undefined {
+  enter(command: AdmissionRequest, priority: 'normal' | 'high'): ServerIsBusyError | undefined {
     const rejection = this.#checkAdmission(command, priority)
     if (rejection !== undefined) return this.#tooBusy(command, rejection)
     this.#pendingBytes += command.writeBytes
@@ -64,7 +64,7 @@ export class CommandAdmission {
     return undefined
   }
 
-  leave(command: Admitted): void {
+  leave(command: AdmissionRequest): void {
     this.#pendingBytes -= command.writeBytes
     this.#pendingCount--
   }
@@ -78,35 +78,39 @@ export class CommandAdmission {
    * Charges a write to flow control. If the write is not allowed, charges nothing and returns the error to fail the
    * command with.
    */
-  charge(command: Admitted, writeBytes: number, deadline: Instant): MaybePromise<ServerIsBusyError | undefined> {
+  charge(
+    command: AdmissionRequest,
+    writeBytes: number,
+    deadline: Instant,
+  ): MaybePromise<ServerIsBusyError | undefined> {
     const { admission, clock } = this.#deps
-    const verdict = admission.charge(writeBytes, deadline, command.purpose)
-    if (!isPromise(verdict)) return this.#toError(command, verdict)
+    const result = admission.charge(writeBytes, deadline, command.purpose)
+    if (!isPromise(result)) return this.#toError(command, result)
     const since = clock.now()
-    return verdict.then((end) => {
+    return result.then((outcome) => {
       const waitMs = clock.now() - since
       // Timers take at least 1 ms, so anything shorter was only a resolved promise, not throttling.
       if (waitMs >= 1) this.#metrics.throttleSeconds.observe(waitMs / 1000)
-      return this.#toError(command, end)
+      return this.#toError(command, outcome)
     })
   }
 
-  #toError(command: Admitted, verdict: ChargeVerdict): ServerIsBusyError | undefined {
-    if (verdict === 'charged') return undefined
-    return verdict === 'deadline' ? new ServerIsBusyError('deadline is exceeded') : this.#tooBusy(command, verdict)
+  #toError(command: AdmissionRequest, result: ChargeResult): ServerIsBusyError | undefined {
+    if (result === 'charged') return undefined
+    return result === 'deadline' ? new ServerIsBusyError('deadline is exceeded') : this.#tooBusy(command, result)
   }
 
-  #checkAdmission({ purpose }: Admitted, priority: 'normal' | 'high'): AdmissionRejection | undefined {
+  #checkAdmission({ purpose }: AdmissionRequest, priority: 'normal' | 'high'): AdmissionRejection | undefined {
     const { maxPendingCommandCount, pendingWriteThresholdBytes } = this.#options
     if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
     if (priority === 'high') return undefined
     if (this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
     if (purpose === 'release') return undefined
-    const verdict = this.#deps.admission.admit()
-    return verdict === 'go' ? undefined : verdict
+    const result = this.#deps.admission.admit()
+    return result === 'admitted' ? undefined : result
   }
 
-  #tooBusy(command: Admitted, { retryAfterMs }: AdmissionRejection): ServerIsBusyError {
+  #tooBusy(command: AdmissionRequest, { retryAfterMs }: AdmissionRejection): ServerIsBusyError {
     this.#metrics.tooBusy.add(1, command.name)
     return new ServerIsBusyError('scheduler is busy', retryAfterMs)
   }

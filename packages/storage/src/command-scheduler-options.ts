@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 import type { CommandEnv } from './command.ts'
 import { type ConcurrencyManager, concurrencyManagerCheck } from './concurrency-manager.ts'
-import { type SlowWrites, slowWritesCheck } from './slow-writes.ts'
+import { type SlowWriteLog, slowWritesCheck } from './slow-writes.ts'
 
 export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'> {
   readonly kv: Kv
@@ -20,7 +20,7 @@ export interface CommandSchedulerDeps extends Pick<CommandEnv, 'checkSafePoint'>
   /** Default: lock waiting is disabled. */
   readonly lockWaits?: LockWaits
   /** If omitted, slow writes are not reported. */
-  readonly slowWrites?: SlowWrites | undefined
+  readonly slowWrites?: SlowWriteLog | undefined
 }
 
 export interface CommandSchedulerOptions {

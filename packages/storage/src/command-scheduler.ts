@@ -22,7 +22,7 @@ import {
   type WriteStage,
 } from '@stratakv/core'
 import type { CommandEnv, WriteCommand, WriteResult } from './command.ts'
-import { CommandAdmission, changesBytes } from './command-admission.ts'
+import { CommandAdmission, writeSizeBytes } from './command-admission.ts'
 import {
   type CommandSchedulerDeps,
   type CommandSchedulerOptions,
@@ -35,9 +35,9 @@ import type { KeyGuard } from './concurrency-manager.ts'
 import { CommandCancelledError } from './errors.ts'
 import { createLatches, type Latches, type LatchTicket } from './latches.ts'
 import { beginLockRemoval, wakeUpWaiters } from './lock-release.ts'
-import { type WriteTimer, writeTimers } from './raft-metrics.ts'
+import { createWriteTimerFactory, type WriteTimer } from './raft-metrics.ts'
 import { type SchedulerMetrics, type SchedulerStage, schedulerMetrics } from './scheduler-metrics.ts'
-import type { WriteWaits } from './slow-writes.ts'
+import type { WriteWaitTimes } from './slow-writes.ts'
 
 /**
  * Tolerance for size estimates: a command is rejected up front only if its estimate exceeds the Raft entry size limit
@@ -51,16 +51,16 @@ const heapBytesPerKey = 1024
  * instead.
  */
 const maxHeapBytes = MiB(512)
-const maxSmallHeapBytes = 64 * heapBytesPerKey
+const smallCommandHeapBytes = 64 * heapBytesPerKey
 
 const defaultDeadlineMs = 24 * 60 * 60 * 1000
 
 /** A command, or changes passed to {@link CommandScheduler.write}. */
-type Work<R> = Omit<WriteCommand<R>, 'process'> &
+type Job<R> = Omit<WriteCommand<R>, 'process'> &
   (Pick<WriteCommand<R>, 'process'> | { readonly precomputed: WriteResult<R> })
 
 /** The state of a command that is waiting for its latches. */
-interface Wait {
+interface LatchWait {
   readonly since: Instant
   readonly timer: Timer | undefined
   readonly onAbort: (() => void) | undefined
@@ -72,12 +72,12 @@ interface Wait {
 interface Task<R> {
   /** Increases in submission order. */
   readonly sequence: number
-  readonly work: Work<R>
+  readonly job: Job<R>
   readonly options: ExecuteOptions
   readonly heapBytes: number
   readonly startedAt: Instant
   /** Time spent waiting so far, by stage. */
-  readonly waits: { -readonly [Part in keyof WriteWaits]: number }
+  readonly waits: { -readonly [Part in keyof WriteWaitTimes]: number }
   readonly resolve: (response: R) => void
   readonly reject: (error: unknown) => void
   /**
@@ -87,7 +87,7 @@ interface Task<R> {
   target: KvContext
   latchKeys: readonly Uint8Array[]
   ticket: LatchTicket | undefined
-  wait: Wait | undefined
+  wait: LatchWait | undefined
   /**
    * Flow control quota that `#finish` refunds. Reset to 0 when the write is submitted to the Kv, and restored if the
    * write definitely was not applied.
@@ -105,9 +105,9 @@ interface Task<R> {
   done: boolean
 }
 
-function unknownOutcome<R>({ work }: Task<R>, error: unknown): WriteOutcomeUnknownError {
+function toOutcomeUnknownError<R>({ job }: Task<R>, error: unknown): WriteOutcomeUnknownError {
   if (error instanceof WriteOutcomeUnknownError) return error
-  return new WriteOutcomeUnknownError(work.kv.regionId, 'failure', { cause: error })
+  return new WriteOutcomeUnknownError(job.kv.regionId, 'failure', { cause: error })
 }
 
 export const commandSchedulerCheck = is.implementing('CommandScheduler', 'execute', 'write')
@@ -128,7 +128,7 @@ export class CommandScheduler {
   readonly #timeWrite: () => WriteTimer
   readonly #admission: CommandAdmission
   readonly #lockWaits: LockWaits
-  readonly #waits = new Set<Wait>()
+  readonly #waits = new Set<LatchWait>()
   /**
    * Tasks whose next round can start. Without this queue, a long chain of commands waking each other would overflow the
    * stack.
@@ -156,7 +156,7 @@ export class CommandScheduler {
     this.#env = { clock, concurrency, checkSafePoint, lockWaits: this.#lockWaits, maxKeyBytes: options.maxKeyBytes }
     this.#latches = createLatches(options.latchSlotCount)
     this.#metrics = schedulerMetrics(deps.telemetry)
-    this.#timeWrite = writeTimers(deps)
+    this.#timeWrite = createWriteTimerFactory(deps)
     this.#admission = new CommandAdmission(deps, options, this.#metrics)
   }
 
@@ -175,7 +175,7 @@ export class CommandScheduler {
   /** Writes changes that need no snapshot. Admission and all limits apply as for a command. */
   write(name: string, kv: KvContext, changes: readonly Modify[], options: PlainWriteOptions = {}): Promise<void> {
     const { latchKeys = [], writer } = options
-    const writeBytes = changesBytes(changes)
+    const writeBytes = writeSizeBytes(changes)
     const precomputed: WriteResult<void> = { changes, response: undefined, ...(writer && { writer }) }
     return this.#submit(
       { name, kv, latchKeys, writeBytes, purpose: 'normal', isHighPriority: false, precomputed },
@@ -237,41 +237,41 @@ export class CommandScheduler {
     if (this.#closed && this.#isIdle) for (const notify of this.#onIdle.splice(0)) notify()
   }
 
-  #submit<R>(work: Work<R>, options: ExecuteOptions): Promise<R> {
-    this.#count(work, 'new')
-    const priority = work.isHighPriority || options.isHighPriority ? 'high' : 'normal'
+  #submit<R>(job: Job<R>, options: ExecuteOptions): Promise<R> {
+    this.#countStage(job, 'new')
+    const priority = job.isHighPriority || options.isHighPriority ? 'high' : 'normal'
     this.#metrics.priorities.add(1, priority)
     if (this.#closed) return Promise.reject(new ClosedError('scheduler'))
-    if (options.signal?.aborted) return Promise.reject(new CommandCancelledError(work.name))
+    if (options.signal?.aborted) return Promise.reject(new CommandCancelledError(job.name))
     // Every lock repeats the primary key, so a small request can describe gigabytes. `writeBytes` is only an estimate: the exact check follows
     // when the changes are built.
     const { raftEntryMaxBytes } = this.#options
-    if (work.writeBytes > raftEntryMaxBytes + estimateMarginBytes) {
-      return Promise.reject(new RaftEntryTooLargeError(work.kv.regionId, work.writeBytes, raftEntryMaxBytes))
+    if (job.writeBytes > raftEntryMaxBytes + estimateMarginBytes) {
+      return Promise.reject(new RaftEntryTooLargeError(job.kv.regionId, job.writeBytes, raftEntryMaxBytes))
     }
-    const heapBytes = work.writeBytes + work.latchKeys.length * heapBytesPerKey
-    if (heapBytes > maxSmallHeapBytes && this.#heapBytes + heapBytes > maxHeapBytes) {
+    const heapBytes = job.writeBytes + job.latchKeys.length * heapBytesPerKey
+    if (heapBytes > smallCommandHeapBytes && this.#heapBytes + heapBytes > maxHeapBytes) {
       return Promise.reject(
         heapBytes > maxHeapBytes
-          ? new RaftEntryTooLargeError(work.kv.regionId, heapBytes, maxHeapBytes)
+          ? new RaftEntryTooLargeError(job.kv.regionId, heapBytes, maxHeapBytes)
           : new ServerIsBusyError('scheduler is busy'),
       )
     }
-    const rejection = this.#admission.enter(work, priority)
+    const rejection = this.#admission.enter(job, priority)
     if (rejection !== undefined) return Promise.reject(rejection)
     this.#heapBytes += heapBytes
     return new Promise<R>((resolve, reject) => {
       const startedAt = this.#deps.clock.now()
       const task: Task<R> = {
         sequence: this.#submittedCount++,
-        work,
+        job,
         options,
         startedAt,
         waits: { latchesMs: 0, snapshotMs: 0, readMs: 0, flowControlMs: 0, logMs: 0 },
         resolve,
         reject,
-        target: work.kv,
-        latchKeys: work.latchKeys,
+        target: job.kv,
+        latchKeys: job.latchKeys,
         ticket: undefined,
         wait: undefined,
         heapBytes,
@@ -283,22 +283,22 @@ export class CommandScheduler {
         hasResponded: false,
         done: false,
       }
-      this.#guard(task, () => this.#latch(task))
+      this.#createRunStep(task, () => this.#acquireLatches(task))
     })
   }
 
-  #latch<R>(task: Task<R>): void {
-    task.latchKeys = task.work.latchKeys
-    task.ticket = this.#latches.acquire(task.latchKeys, () => this.#guard(task, () => this.#wake(task)))
+  #acquireLatches<R>(task: Task<R>): void {
+    task.latchKeys = task.job.latchKeys
+    task.ticket = this.#latches.acquire(task.latchKeys, () => this.#createRunStep(task, () => this.#wake(task)))
     if (task.ticket.held) {
-      this.#metrics.latchWaitSeconds.observe(0, task.work.name)
+      this.#metrics.latchWaitSeconds.observe(0, task.job.name)
       this.#schedule(task)
       return
     }
     const since = this.#deps.clock.now()
     const { deadline, signal } = task.options
-    const fail = (error: unknown) => this.#guard(task, () => this.#fail(task, error))
-    const onAbort = signal && (() => fail(new CommandCancelledError(task.work.name)))
+    const fail = (error: unknown) => this.#createRunStep(task, () => this.#fail(task, error))
+    const onAbort = signal && (() => fail(new CommandCancelledError(task.job.name)))
     if (onAbort) signal.addEventListener('abort', onAbort, { once: true })
     // Without this timer, a command queued behind a stuck one would not time out until the other finishes.
     const timer =
@@ -310,14 +310,14 @@ export class CommandScheduler {
     task.wait = { since, timer, onAbort, fail }
     this.#waits.add(task.wait)
     // If max_ts is synced, this store is the region's leader, so the check can be skipped.
-    if (!this.#deps.concurrency.isMaxTsSynced(task.work.kv.regionId)) void this.#checkLeader(task.work.kv, task.wait)
+    if (!this.#deps.concurrency.isMaxTsSynced(task.job.kv.regionId)) void this.#checkLeader(task.job.kv, task.wait)
   }
 
   /**
    * Fails a command that waits for latches if this store cannot serve its region. On a partitioned store, the write that holds the latches
    * stays in flight until the partition heals, and clients must be sent to the new leader meanwhile (tikv#13254).
    */
-  async #checkLeader(context: KvContext, wait: Wait): Promise<void> {
+  async #checkLeader(context: KvContext, wait: LatchWait): Promise<void> {
     try {
       const snapshot = await this.#deps.kv.snapshot(context)
       snapshot.release()
@@ -331,7 +331,7 @@ export class CommandScheduler {
     assert(wait !== undefined, 'woke a command that is not waiting')
     const waitedMs = this.#deps.clock.now() - wait.since
     task.waits.latchesMs += waitedMs
-    this.#metrics.latchWaitSeconds.observe(waitedMs / 1000, task.work.name)
+    this.#metrics.latchWaitSeconds.observe(waitedMs / 1000, task.job.name)
     this.#endWait(task)
     this.#schedule(task)
   }
@@ -350,7 +350,7 @@ export class CommandScheduler {
    * loop.
    */
   #schedule<R>(task: Task<R>): void {
-    this.#ready.push(() => this.#guard(task, () => this.#run(task)))
+    this.#ready.push(() => this.#createRunStep(task, () => this.#run(task)))
     if (this.#draining) return
     this.#draining = true
     for (let at = 0; at < this.#ready.length; at++) this.#ready[at]!()
@@ -359,22 +359,22 @@ export class CommandScheduler {
   }
 
   #run<R>(task: Task<R>): void {
-    const { work } = task
+    const { job } = task
     if (this.#failIfCancelled(task)) return
-    if ('precomputed' in work) {
-      this.#handleResult(task, work.precomputed)
+    if ('precomputed' in job) {
+      this.#handleResult(task, job.precomputed)
       return
     }
-    this.#step(
+    this.#awaitStep(
       task,
       'snapshotMs',
-      () => this.#deps.kv.snapshot(work.kv),
+      () => this.#deps.kv.snapshot(job.kv),
       (snapshot) => {
-        this.#count(work, 'snapshot_ok')
-        this.#process(task, snapshot, () => work.process(snapshot, this.#env))
+        this.#countStage(job, 'snapshot_ok')
+        this.#process(task, snapshot, () => job.process(snapshot, this.#env))
       },
       (error) => {
-        this.#count(work, 'snapshot_err')
+        this.#countStage(job, 'snapshot_err')
         this.#fail(task, error)
       },
     )
@@ -385,14 +385,14 @@ export class CommandScheduler {
       snapshot.release()
       return
     }
-    this.#count(task.work, 'process')
+    this.#countStage(task.job, 'process')
     // Leadership may move to another store and back while this command reads. The snapshot lacks the writes made in
     // between, so the write must be rejected if the term has changed (TiKV src/storage/txn/scheduler.rs sets the term
     // in the same way). The epoch protects commands whose clients sent none. A Kv that never splits its region may
     // omit the region from its snapshots.
-    task.target = { ...task.work.kv, epoch: snapshot.region?.epoch, term: snapshot.term }
+    task.target = { ...task.job.kv, epoch: snapshot.region?.epoch, term: snapshot.term }
     task.locks = snapshot.locks
-    this.#step(
+    this.#awaitStep(
       task,
       'readMs',
       process,
@@ -416,17 +416,17 @@ export class CommandScheduler {
       return
     }
     if (this.#failIfCancelled(task)) return
-    const writeBytes = changesBytes(result.changes)
+    const writeBytes = writeSizeBytes(result.changes)
     const { raftEntryMaxBytes } = this.#options
     if (writeBytes > raftEntryMaxBytes) {
-      this.#fail(task, new RaftEntryTooLargeError(task.work.kv.regionId, writeBytes, raftEntryMaxBytes))
+      this.#fail(task, new RaftEntryTooLargeError(task.job.kv.regionId, writeBytes, raftEntryMaxBytes))
       return
     }
     const deadline = task.options.deadline ?? task.startedAt + defaultDeadlineMs
-    this.#step(
+    this.#awaitStep(
       task,
       'flowControlMs',
-      () => this.#admission.charge(task.work, writeBytes, deadline),
+      () => this.#admission.charge(task.job, writeBytes, deadline),
       (rejection) => {
         if (rejection !== undefined) {
           this.#fail(task, rejection)
@@ -441,22 +441,22 @@ export class CommandScheduler {
 
   #write<R>(task: Task<R>, result: WriteResult<R>): void {
     if (this.#failIfCancelled(task)) return
-    this.#count(task.work, 'write')
-    this.#metrics.keysWritten.observe(result.changes.length, task.work.name)
+    this.#countStage(task.job, 'write')
+    this.#metrics.keysWritten.observe(result.changes.length, task.job.name)
     if (result.released !== undefined) wakeUpWaiters(this.#lockWaits, result.released)
     task.hasWritten = true
     const chargedBytes = task.refundableBytes
     task.refundableBytes = 0
-    const overdue = this.#respondAtDeadline(task)
+    const deadlineTimer = this.#respondAtDeadline(task)
     const timer = this.#timeWrite()
     const onStage = (stage: WriteStage) => {
-      timer.reached(stage)
+      timer.recordStage(stage)
       if (stage !== result.respondAt) return
-      overdue?.cancel()
+      deadlineTimer?.cancel()
       task.resolve(result.response)
       this.#markResponded(task)
     }
-    this.#step(
+    this.#awaitStep(
       task,
       // Measured by `timer`.
       undefined,
@@ -466,16 +466,16 @@ export class CommandScheduler {
       },
       () => {
         task.waits.logMs += timer.end()
-        overdue?.cancel()
+        deadlineTimer?.cancel()
         this.#endRemoval(task, 'finish')
-        this.#count(task.work, 'write_finish')
+        this.#countStage(task.job, 'write_finish')
         this.#writtenBytes += chargedBytes
         this.#completeRound(task, result)
       },
       (thrown) => {
         task.waits.logMs += timer.end(thrown)
-        overdue?.cancel()
-        const error = thrown instanceof RegionError ? thrown : unknownOutcome(task, thrown)
+        deadlineTimer?.cancel()
+        const error = thrown instanceof RegionError ? thrown : toOutcomeUnknownError(task, thrown)
         // If the outcome is unknown, the engine may still store the write, so it stays charged. TiKV refunds it.
         if (error instanceof RegionError) task.refundableBytes = chargedBytes
         else this.#writtenBytes += chargedBytes
@@ -496,7 +496,7 @@ export class CommandScheduler {
     const { deadline } = task.options
     if (deadline === undefined) return undefined
     return clock.after(deadline - clock.now(), () => {
-      task.reject(new WriteOutcomeUnknownError(task.work.kv.regionId, 'deadline'))
+      task.reject(new WriteOutcomeUnknownError(task.job.kv.regionId, 'deadline'))
       this.#markResponded(task)
     })
   }
@@ -523,16 +523,16 @@ export class CommandScheduler {
       this.#finish(task)
       return
     }
-    if (task.work.latchKeys === task.latchKeys) {
+    if (task.job.latchKeys === task.latchKeys) {
       this.#schedule(task)
       return
     }
     task.ticket?.release()
-    this.#latch(task)
+    this.#acquireLatches(task)
   }
 
   #fail<R>(task: Task<R>, error: unknown): void {
-    this.#count(task.work, 'error')
+    this.#countStage(task.job, 'error')
     task.reject(error)
     this.#finish(task)
   }
@@ -545,7 +545,7 @@ export class CommandScheduler {
     assert(!task.done, 'command finished twice')
     task.done = true
     if (this.#barriers.size > 0) for (const barrier of this.#barriers) barrier(task.sequence)
-    this.#admission.leave(task.work)
+    this.#admission.leave(task.job)
     this.#heapBytes -= task.heapBytes
     if (task.hasResponded) this.#respondedCount--
     try {
@@ -556,7 +556,7 @@ export class CommandScheduler {
       if (task.refundableBytes > 0) this.#deps.admission.refund(task.refundableBytes)
       this.#admission.updatePendingMetrics()
       const durationMs = this.#deps.clock.now() - task.startedAt
-      this.#metrics.commandSeconds.observe(durationMs / 1000, task.work.name)
+      this.#metrics.commandSeconds.observe(durationMs / 1000, task.job.name)
       this.#reportIfSlow(task, durationMs)
     } finally {
       // Release even after an error, because other commands may be waiting for these latches.
@@ -565,18 +565,18 @@ export class CommandScheduler {
     }
   }
 
-  #reportIfSlow<R>({ work, startedAt, waits, hasResponded }: Task<R>, durationMs: number): void {
+  #reportIfSlow<R>({ job, startedAt, waits, hasResponded }: Task<R>, durationMs: number): void {
     const { slowWrites } = this.#deps
     // If the caller already has its response, it did not experience this latency.
     if (slowWrites === undefined || hasResponded || durationMs < slowWrites.thresholdMs) return
-    slowWrites.add({ name: work.name, regionId: work.kv.regionId, startedAt, durationMs, waits })
+    slowWrites.add({ name: job.name, regionId: job.kv.regionId, startedAt, durationMs, waits })
   }
 
   /**
    * Runs one step of a task. An exception is a bug in the scheduler or its dependencies. It fails only this task, not
    * other commands or the process.
    */
-  #guard<R>(task: Task<R>, part: () => void): void {
+  #createRunStep<R>(task: Task<R>, part: () => void): void {
     try {
       part()
     } catch (error) {
@@ -586,7 +586,7 @@ export class CommandScheduler {
 
   #onInternalError<R>(task: Task<R>, error: unknown): void {
     // No-op if the client already has a response.
-    task.reject(task.hasWritten ? unknownOutcome(task, error) : error)
+    task.reject(task.hasWritten ? toOutcomeUnknownError(task, error) : error)
     if (task.done) return
     try {
       this.#finish(task)
@@ -602,7 +602,7 @@ export class CommandScheduler {
   }
 
   #releaseGuards<R>(task: Task<R>): void {
-    for (const guard of task.guards) guard.release()
+    for (const createRunStep of task.guards) createRunStep.release()
     task.guards = []
   }
 
@@ -613,7 +613,7 @@ export class CommandScheduler {
   #failIfCancelled<R>(task: Task<R>): boolean {
     const { deadline, signal } = task.options
     if (this.#closed) this.#fail(task, new ClosedError('scheduler'))
-    else if (signal?.aborted) this.#fail(task, new CommandCancelledError(task.work.name))
+    else if (signal?.aborted) this.#fail(task, new CommandCancelledError(task.job.name))
     else if (deadline !== undefined && this.#deps.clock.now() >= deadline) {
       this.#fail(task, new ServerIsBusyError('deadline is exceeded'))
     } else return false
@@ -624,9 +624,9 @@ export class CommandScheduler {
    * Calls `attempt` and passes its result to `next`, synchronously or when the promise resolves. If `attempt` throws or
    * rejects, calls `failed`. The time spent waiting is added to `task.waits[part]`, if `part` is set.
    */
-  #step<R, T>(
+  #awaitStep<R, T>(
     task: Task<R>,
-    part: keyof WriteWaits | undefined,
+    part: keyof WriteWaitTimes | undefined,
     attempt: () => MaybePromise<T>,
     next: (value: T) => void,
     failed: (error: unknown) => void,
@@ -660,7 +660,7 @@ export class CommandScheduler {
       .catch((error) => this.#onInternalError(task, error))
   }
 
-  #count(work: Work<unknown>, stage: SchedulerStage): void {
-    this.#metrics.stages.add(1, work.name, stage)
+  #countStage(job: Job<unknown>, stage: SchedulerStage): void {
+    this.#metrics.stages.add(1, job.name, stage)
   }
 }

@@ -59,11 +59,11 @@ export class TtlCountMismatchError extends StrataError {
 }
 
 /**
- * The result of a scan or batch get would exceed `maxReplyBytes`. It is not truncated, because clients treat a short
+ * The result of a scan or batch get would exceed `maxResultBytes`. It is not truncated, because clients treat a short
  * result as the end of the range.
  */
-export class ReplyTooLargeError extends StrataError {
-  readonly code = 'STORAGE_REPLY_TOO_LARGE'
+export class ResponseTooLargeError extends StrataError {
+  readonly code = 'STORAGE_RESPONSE_TOO_LARGE'
   readonly limitBytes: number
   constructor(limitBytes: number) {
     super(`the response exceeds ${limitBytes} bytes: request fewer pairs at a time`)

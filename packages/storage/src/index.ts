@@ -60,7 +60,7 @@ export {
   InvalidKeyRangesError,
   InvalidRequestRangeError,
   RawKeyTooLargeError,
-  ReplyTooLargeError,
+  ResponseTooLargeError,
   TtlCountMismatchError,
   UnboundedDestroyRangeError,
 } from './errors.ts'
@@ -74,7 +74,7 @@ export {
   maxSafePointAgeMs,
 } from './gc/gc-worker.ts'
 export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
-export { type TtlSweepEvent, TtlSweeper, type TtlSweeperDeps } from './gc/ttl-sweeper.ts'
+export { type TtlCheckEvent, TtlChecker, type TtlCheckerDeps } from './gc/ttl-checker.ts'
 export type { MaxTs, MaxTsDeps } from './max-ts.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {
@@ -110,7 +110,7 @@ export type {
   ScanRequest,
   UnsafeDestroyRangeRequest,
 } from './request.ts'
-export type { SlowWrite, SlowWrites, WriteWaits } from './slow-writes.ts'
+export type { SlowWrite, SlowWriteLog, WriteWaitTimes } from './slow-writes.ts'
 export {
   defaultStorageOptions,
   type ExecuteContext,

@@ -33,7 +33,7 @@ interface Ticket extends LatchTicket {
   /** Ascending, without duplicates. */
   readonly slots: readonly number[]
   /** Slots `[0, acquiredCount)` are held. The ticket is queued for `slots[acquiredCount]`. */
-  takenCount: number
+  acquiredCount: number
   /** The next ticket in the same wait queue. A ticket is in at most one queue. */
   next: Ticket | undefined
   readonly onHeld: () => void
@@ -61,8 +61,8 @@ export function createLatches(slotCount: number): Latches {
 
   /** Acquires slots in order. At the first one that is not free, enqueues the ticket. */
   function advance(ticket: Ticket): void {
-    for (; ticket.takenCount < ticket.slots.length; ticket.takenCount++) {
-      const index = ticket.slots[ticket.takenCount]!
+    for (; ticket.acquiredCount < ticket.slots.length; ticket.acquiredCount++) {
+      const index = ticket.slots[ticket.acquiredCount]!
       const slot = slots.get(index)
       if (slot === undefined) {
         slots.set(index, { holder: ticket, first: undefined, last: undefined })
@@ -77,7 +77,7 @@ export function createLatches(slotCount: number): Latches {
   }
 
   function dequeue(ticket: Ticket): void {
-    const slot = slots.get(ticket.slots[ticket.takenCount]!)
+    const slot = slots.get(ticket.slots[ticket.acquiredCount]!)
     assert(slot !== undefined, 'waiting for a latch that is not held')
     let before: Ticket | undefined
     for (let waiting = slot.first; waiting !== ticket; waiting = waiting.next) {
@@ -97,7 +97,7 @@ export function createLatches(slotCount: number): Latches {
     ticket.held = false
     // Transfer every slot before waking any waiter, so that callbacks see a consistent table.
     const successors: Ticket[] = []
-    for (let at = 0; at < ticket.takenCount; at++) {
+    for (let at = 0; at < ticket.acquiredCount; at++) {
       const index = ticket.slots[at]!
       const slot = slots.get(index)
       assert(slot?.holder === ticket, 'latch released by a ticket that does not hold it')
@@ -110,7 +110,7 @@ export function createLatches(slotCount: number): Latches {
       if (slot.first === undefined) slot.last = undefined
       successor.next = undefined
       slot.holder = successor
-      successor.takenCount++
+      successor.acquiredCount++
       successors.push(successor)
     }
     for (const successor of successors) advance(successor)
@@ -125,7 +125,7 @@ export function createLatches(slotCount: number): Latches {
         held: false,
         released: false,
         slots: slotsOf(keys),
-        takenCount: 0,
+        acquiredCount: 0,
         next: undefined,
         onHeld,
         release: () => release(ticket),

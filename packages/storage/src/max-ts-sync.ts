@@ -20,7 +20,7 @@ export interface MaxTsSyncDeps {
 }
 
 /** Retry interval: about the time PD needs to elect a new leader. */
-const retryMs = 500
+const retryIntervalMs = 500
 
 /**
  * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
@@ -30,7 +30,7 @@ const retryMs = 500
 export class MaxTsSync implements RegionObserver {
   readonly #deps: MaxTsSyncDeps
   /** The regions that this store leads, each with the term in which it was elected. */
-  readonly #led = new Map<RegionId, Term>()
+  readonly #leaderTerms = new Map<RegionId, Term>()
   /** Regions that are not synced yet. The symbol identifies the call of `#startSync` that added the region. */
   readonly #pending = new Map<RegionId, symbol>()
   /** Regions split from a synced region that this store leads, and that have not had a leader yet. */
@@ -45,15 +45,15 @@ export class MaxTsSync implements RegionObserver {
     this.#deps = deps
   }
 
-  onBecomeLeader({ id }: Region, term: Term, isFirst: boolean): void {
-    this.#led.set(id, term)
+  onBecomeLeader({ id }: Region, term: Term, isFirstLeader: boolean): void {
+    this.#leaderTerms.set(id, term)
     // All earlier reads of a newly split region were served by its parent, so `max_ts` already covers them.
-    if (this.#splitChildren.delete(id) && isFirst) this.#deps.concurrency.setMaxTsSynced(id, true)
-    else this.#begin(id)
+    if (this.#splitChildren.delete(id) && isFirstLeader) this.#deps.concurrency.setMaxTsSynced(id, true)
+    else this.#startSync(id)
   }
 
   onLoseLeadership({ id }: Region): void {
-    this.#led.delete(id)
+    this.#leaderTerms.delete(id)
     this.#pending.delete(id)
     // This may also drop the split children of other regions, which are then synced normally.
     this.#splitChildren.clear()
@@ -63,7 +63,7 @@ export class MaxTsSync implements RegionObserver {
   onRegionChange(change: RegionChange): void {
     const { id } = change.region
     // Another store may have served reads of the region that was merged into this one.
-    if (change.type === 'merge' && this.#led.has(id)) this.#begin(id)
+    if (change.type === 'merge' && this.#leaderTerms.has(id)) this.#startSync(id)
     if (change.type === 'split' && this.syncedTerm(id) !== undefined) {
       for (const created of change.created) this.#splitChildren.add(created.id)
     }
@@ -71,7 +71,7 @@ export class MaxTsSync implements RegionObserver {
 
   /** The term in which this store leads the region; `undefined` when it does not, or when the region is not synced yet. */
   syncedTerm(id: RegionId): Term | undefined {
-    return this.#pending.has(id) ? undefined : this.#led.get(id)
+    return this.#pending.has(id) ? undefined : this.#leaderTerms.get(id)
   }
 
   /**
@@ -88,7 +88,7 @@ export class MaxTsSync implements RegionObserver {
     this.#timer?.cancel()
   }
 
-  #begin(id: RegionId): void {
+  #startSync(id: RegionId): void {
     if (this.#isClosed) return
     this.#deps.concurrency.setMaxTsSynced(id, false)
     this.#pending.set(id, Symbol())
@@ -113,12 +113,12 @@ export class MaxTsSync implements RegionObserver {
       // Not reported here: other components call PD more often and report its failures.
       if (this.#pending.size === 0) return
       this.#timer?.cancel()
-      this.#timer = clock.after(retryMs, () => void this.#sync())
+      this.#timer = clock.after(retryIntervalMs, () => void this.#sync())
       return
     }
-    for (const [id, mark] of requested) {
+    for (const [id, token] of requested) {
       // This store may have lost the leadership, and even won it again, during the request. Then the timestamp is too old.
-      if (this.#pending.get(id) !== mark) continue
+      if (this.#pending.get(id) !== token) continue
       this.#pending.delete(id)
       concurrency.setMaxTsSynced(id, true)
     }

@@ -8,7 +8,7 @@ import {
   sleep,
   type Timestamp,
 } from '@stratakv/core'
-import { later } from '@stratakv/mvcc'
+import { maxTimestampOf } from '@stratakv/mvcc'
 
 export interface MaxTsDeps {
   readonly clock: Clock
@@ -18,7 +18,7 @@ export interface MaxTsDeps {
 /** How far a commit timestamp may be ahead of the last timestamp seen from PD. This also bounds the commit wait. */
 const maxDrift = composeTimestamp(500, 0)
 const requestTimeoutMs = 1000
-const retryMs = 200
+const retryIntervalMs = 200
 const commitWaitPollMs = 20
 const maxCommitWaitMs = 2000
 
@@ -37,16 +37,16 @@ export class MaxTs {
   readonly #deps: MaxTsDeps | undefined
   #value: Timestamp = 0n
   /** The highest read timestamp since the last request to PD was sent. */
-  #sinceRequest: Timestamp = 0n
-  #issued: Timestamp = 0n
+  #maxReadTsSinceRequest: Timestamp = 0n
+  #lastIssuedTs: Timestamp = 0n
   #limit: Timestamp
   /**
    * A `max_ts` above this triggers a refresh. It is halfway to the limit, so four PD requests per second keep the limit
    * ahead of valid reads.
    */
-  #refreshAbove: Timestamp = maxDrift / 2n
+  #refreshThreshold: Timestamp = maxDrift / 2n
   #request: Promise<void> | undefined
-  #abandonRequest: (() => void) | undefined
+  #cancelRequest: (() => void) | undefined
   /** Earliest time of the next request after a failure; `undefined` if the last request succeeded. */
   #retryAt: Instant | undefined
   #isClosed = false
@@ -69,23 +69,23 @@ export class MaxTs {
   /** Records a read. `maxTimestamp` means "read the newest" and is ignored. */
   update(timestamp: Timestamp): void {
     if (timestamp === maxTimestamp) return
-    if (timestamp > this.#sinceRequest) this.#sinceRequest = timestamp
+    if (timestamp > this.#maxReadTsSinceRequest) this.#maxReadTsSinceRequest = timestamp
     if (timestamp > this.#value) this.#value = timestamp
-    if (this.#value > this.#refreshAbove) void this.refresh()
+    if (this.#value > this.#refreshThreshold) void this.refresh()
   }
 
   /** Records a timestamp that this store has received from PD itself. */
   updateIssued(timestamp: Timestamp): void {
     if (timestamp > this.#value) this.#value = timestamp
-    if (timestamp <= this.#issued || this.#deps === undefined) return
-    this.#issued = timestamp
+    if (timestamp <= this.#lastIssuedTs || this.#deps === undefined) return
+    this.#lastIssuedTs = timestamp
     this.#limit = timestamp + maxDrift
-    this.#refreshAbove = timestamp + maxDrift / 2n
+    this.#refreshThreshold = timestamp + maxDrift / 2n
   }
 
   /** True when PD is known to have reached `timestamp`. */
   isIssued(timestamp: Timestamp): boolean {
-    return this.#deps === undefined || timestamp <= this.#issued
+    return this.#deps === undefined || timestamp <= this.#lastIssuedTs
   }
 
   /** Resolves to true when PD has reached `timestamp`, and to false if that cannot be confirmed within about two seconds. */
@@ -116,26 +116,26 @@ export class MaxTs {
 
   close(): void {
     this.#isClosed = true
-    this.#abandonRequest?.()
+    this.#cancelRequest?.()
   }
 
   async #send({ clock, placementDriver }: MaxTsDeps): Promise<void> {
-    this.#sinceRequest = 0n
-    const timeout = clock.after(requestTimeoutMs, () => this.#abandonRequest?.())
+    this.#maxReadTsSinceRequest = 0n
+    const timeout = clock.after(requestTimeoutMs, () => this.#cancelRequest?.())
     const timestamp = await new Promise<Timestamp | undefined>((resolve, reject) => {
-      this.#abandonRequest = () => resolve(undefined)
+      this.#cancelRequest = () => resolve(undefined)
       placementDriver.timestamps(1).then(resolve, reject)
       // Not logged here: the heartbeats already report PD failures.
     }).catch(() => undefined)
     timeout.cancel()
     this.#request = undefined
     if (timestamp === undefined) {
-      this.#retryAt = clock.now() + retryMs
+      this.#retryAt = clock.now() + retryIntervalMs
       return
     }
     this.#retryAt = undefined
     this.updateIssued(timestamp)
-    this.#value = later(this.#sinceRequest, this.#issued)
+    this.#value = maxTimestampOf(this.#maxReadTsSinceRequest, this.#lastIssuedTs)
   }
 }
 

@@ -11,15 +11,15 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import { isVersionOf, keyOf, timestampBytes, versionsEnd } from '@stratakv/mvcc'
-import { withCursor } from './cursor-walk.ts'
+import { withCursor } from './cursor-scan.ts'
 import type { VersionDensity } from './version-density.ts'
 
 /**
  * A reader of raw keys as encoded by `ApiVersion.encodeRawKey`. It returns one value per key, whether or not keys are
  * versioned.
  */
-export function rawRecords(apiVersion: ApiVersion, source: EngineReader, density: VersionDensity): EngineReader {
-  return apiVersion.rawVersions === undefined ? source : new NewestVersions(source, density)
+export function createRawReader(apiVersion: ApiVersion, source: EngineReader, density: VersionDensity): EngineReader {
+  return apiVersion.rawVersions === undefined ? source : new NewestVersionReader(source, density)
 }
 
 /**
@@ -27,7 +27,7 @@ export function rawRecords(apiVersion: ApiVersion, source: EngineReader, density
  * key, without its timestamp. Tombstones and expired values are included, because only the caller knows the current
  * time.
  */
-class NewestVersions implements EngineReader {
+class NewestVersionReader implements EngineReader {
   readonly #source: EngineReader
   readonly #density: VersionDensity
 
@@ -106,7 +106,7 @@ class NewestVersionsCursor implements EngineIterator {
   #key: Uint8Array | undefined
   #value: Uint8Array = emptyBytes
   /** True if the inner cursor is before the current key, or invalid because there is no earlier key. */
-  #isAhead = false
+  #isBeforeCurrent = false
 
   constructor(inner: EngineIterator, density: VersionDensity, readValue?: ValueReader) {
     this.#inner = inner
@@ -146,7 +146,7 @@ class NewestVersionsCursor implements EngineIterator {
 
   next(): MaybePromise<boolean> {
     const { key } = this
-    if (this.#isAhead) return this.#loadForward(this.#inner.seek(versionsEnd(key)))
+    if (this.#isBeforeCurrent) return this.#loadForward(this.#inner.seek(versionsEnd(key)))
     this.#keyCount++
     for (let step = 0; step < stepsBeforeSeek; step++) {
       this.#versionCount++
@@ -158,14 +158,14 @@ class NewestVersionsCursor implements EngineIterator {
   }
 
   prev(): MaybePromise<boolean> {
-    if (this.#isAhead) return this.#loadBackward(this.#inner.valid)
+    if (this.#isBeforeCurrent) return this.#loadBackward(this.#inner.valid)
     // The newest version of a key is its first entry, so the entry before belongs to another key.
     return this.#loadBackward(this.#inner.prev())
   }
 
   close(): void {
     this.#key = undefined
-    if (this.#inner.hasSkippedVersions !== true) this.#density.scanned(this.#versionCount, this.#keyCount)
+    if (this.#inner.hasSkippedVersions !== true) this.#density.recordScan(this.#versionCount, this.#keyCount)
     this.#inner.close()
   }
 
@@ -178,7 +178,7 @@ class NewestVersionsCursor implements EngineIterator {
   /** Loads the entry that the inner cursor reached moving forward: the newest version of its key. */
   #loadForward(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((found) => this.#loadForward(found))
-    this.#isAhead = false
+    this.#isBeforeCurrent = false
     this.#key = undefined
     return moved && this.#setCurrent(this.#inner.key, this.#inner.value)
   }
@@ -196,7 +196,7 @@ class NewestVersionsCursor implements EngineIterator {
   /** Loads the key whose oldest version the inner cursor reached moving backward, and moves on to the previous key. */
   #loadBackward(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((found) => this.#loadBackward(found))
-    this.#isAhead = true
+    this.#isBeforeCurrent = true
     this.#key = undefined
     if (!moved) return false
     this.#keyCount++

@@ -25,15 +25,15 @@ interface RaftMetricsDeps {
  * src/storage/metrics.rs).
  */
 interface RaftMetrics {
-  readonly seconds: Histogram
+  readonly durationSeconds: Histogram
   readonly rejections: Counter
   /** How long each stage of a write took, counted from the end of the stage before. */
   readonly stageSeconds: Readonly<Record<WriteStage, Histogram>>
 }
 
-function raftMetrics(telemetry: Telemetry): RaftMetrics {
+function createRaftMetrics(telemetry: Telemetry): RaftMetrics {
   return {
-    seconds: telemetry.histogram({
+    durationSeconds: telemetry.histogram({
       name: 'tikv_storage_engine_async_request_duration_seconds',
       help: 'Duration of Raft writes and snapshot requests',
       labels: ['type'],
@@ -62,26 +62,26 @@ function raftMetrics(telemetry: Telemetry): RaftMetrics {
 
 /** Times one `Kv.write` call. */
 export interface WriteTimer {
-  reached(stage: WriteStage): void
+  recordStage(stage: WriteStage): void
   /** Records the end of the write, successful or not, and returns its duration in ms. */
   end(error?: unknown): number
 }
 
 /** Returns a function that starts timing a write. */
-export function writeTimers({ clock, telemetry }: RaftMetricsDeps): () => WriteTimer {
-  const { seconds, rejections, stageSeconds } = raftMetrics(telemetry)
+export function createWriteTimerFactory({ clock, telemetry }: RaftMetricsDeps): () => WriteTimer {
+  const { durationSeconds, rejections, stageSeconds } = createRaftMetrics(telemetry)
   return () => {
     const startedAt: Instant = clock.now()
     let reachedAt = startedAt
     return {
-      reached(stage) {
+      recordStage(stage) {
         const now = clock.now()
         stageSeconds[stage].observe((now - reachedAt) / 1000)
         reachedAt = now
       },
       end(error) {
         const durationMs = clock.now() - startedAt
-        if (error === undefined) seconds.observe(durationMs / 1000, 'write')
+        if (error === undefined) durationSeconds.observe(durationMs / 1000, 'write')
         else rejections.add(1, 'write', statusOf(error))
         return durationMs
       },
@@ -90,17 +90,17 @@ export function writeTimers({ clock, telemetry }: RaftMetricsDeps): () => WriteT
 }
 
 /** Wraps a Kv to measure how long reads wait for their snapshots. */
-export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftMetricsDeps): Kv {
-  const { seconds, rejections } = raftMetrics(telemetry)
+export function withSnapshotMetrics(kv: Kv, { clock, telemetry }: RaftMetricsDeps): Kv {
+  const { durationSeconds, rejections } = createRaftMetrics(telemetry)
   const countFailure = (error: unknown) => {
     rejections.add(1, 'snapshot', statusOf(error))
     return error
   }
-  const awaited = async (snapshot: Promise<KvSnapshot>) => {
+  const awaitSnapshot = async (snapshot: Promise<KvSnapshot>) => {
     const startedAt = clock.now()
     try {
       const taken = await snapshot
-      seconds.observe((clock.now() - startedAt) / 1000, 'snapshot')
+      durationSeconds.observe((clock.now() - startedAt) / 1000, 'snapshot')
       return taken
     } catch (error) {
       throw countFailure(error)
@@ -115,8 +115,8 @@ export function timedSnapshots(kv: Kv, { clock, telemetry }: RaftMetricsDeps): K
         throw countFailure(error)
       }
       // Nearly every snapshot is available synchronously. Record 0 for those without reading the clock.
-      if (isPromise(snapshot)) return awaited(snapshot)
-      seconds.observe(0, 'snapshot')
+      if (isPromise(snapshot)) return awaitSnapshot(snapshot)
+      durationSeconds.observe(0, 'snapshot')
       return snapshot
     },
     write: (context, changes, onStage) => kv.write(context, changes, onStage),

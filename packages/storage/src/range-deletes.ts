@@ -43,11 +43,11 @@ export class RangeDeletes {
       name: 'delete_range',
       kv: context.kv,
       latchKeys: [],
-      writeBytes: deletedFamilies.length * (start.length + end.length),
+      writeBytes: dataColumnFamilies.length * (start.length + end.length),
       purpose: 'normal',
       isHighPriority: false,
       process({ region }) {
-        const deletions = deletionsIn(region, start, end)
+        const deletions = buildRangeDeletions(region, start, end)
         return { changes: notifyOnly ? [] : deletions, response: undefined }
       },
     }
@@ -67,10 +67,10 @@ export class RangeDeletes {
   }
 }
 
-const deletedFamilies = ['default', 'lock', 'write'] as const
+const dataColumnFamilies = ['default', 'lock', 'write'] as const
 
 /** An empty end means the region's end. @throws KeyNotInRegionError, InvalidRequestRangeError */
-function deletionsIn(region: Region, start: Uint8Array, givenEnd: Uint8Array): readonly Modify[] {
+function buildRangeDeletions(region: Region, start: Uint8Array, givenEnd: Uint8Array): readonly Modify[] {
   const end = givenEnd.length === 0 ? region.endKey : givenEnd
   checkBoundInRegion(start, region)
   if (end.length !== 0) {
@@ -79,5 +79,5 @@ function deletionsIn(region: Region, start: Uint8Array, givenEnd: Uint8Array): r
     if (order > 0) throw new InvalidRequestRangeError(start, end, region.startKey, region.endKey)
     if (order === 0) return []
   }
-  return deletedFamilies.map((cf) => ({ type: 'delete-range', cf, start, end }))
+  return dataColumnFamilies.map((cf) => ({ type: 'delete-range', cf, start, end }))
 }

@@ -1,6 +1,6 @@
 import { chain, type EngineReader, equalBytes, type KeyChange, type Kv, type KvContext } from '@stratakv/core'
 import type { WriteCommand } from './command.ts'
-import { changesBytes } from './command-admission.ts'
+import { writeSizeBytes } from './command-admission.ts'
 import type { RawCompareAndSwapResponse } from './raw-request.ts'
 
 /** Input of a compare-and-swap. `change` is encoded for storage; `previousValue` is a user value. */
@@ -11,7 +11,7 @@ export interface CompareAndSwapInput {
   /** See `WriteResult.writer`. */
   readonly writer: Pick<Kv, 'write'>
   /** Wraps a snapshot in a raw key reader: see `createRawReader`. */
-  records(source: EngineReader): EngineReader
+  createReader(source: EngineReader): EngineReader
   /** Decodes a stored value into the user value; `undefined` if it has expired. */
   decode(stored: Uint8Array): Uint8Array | undefined
 }
@@ -24,11 +24,11 @@ export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<
     name: 'raw_compare_and_swap',
     kv,
     latchKeys: [key],
-    writeBytes: changesBytes([change]),
+    writeBytes: writeSizeBytes([change]),
     purpose: 'normal',
     isHighPriority: false,
     process: (snapshot) =>
-      chain(input.records(snapshot).get(cf, key), (stored) => {
+      chain(input.createReader(snapshot).get(cf, key), (stored) => {
         const previousValue = stored === undefined ? undefined : input.decode(stored)
         const succeeded =
           previousValue === undefined || input.previousValue === undefined
@@ -50,7 +50,7 @@ export function atomicStoreCommand(
     name: 'raw_atomic_store',
     kv,
     latchKeys: changes.map((change) => change.key),
-    writeBytes: changesBytes(changes),
+    writeBytes: writeSizeBytes(changes),
     purpose: 'normal',
     isHighPriority: false,
     process: () => ({ changes, response: undefined, writer }),

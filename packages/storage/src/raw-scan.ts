@@ -8,12 +8,12 @@ import {
   type KvSnapshot,
   type MaybePromise,
 } from '@stratakv/core'
-import { walk, withCursor } from './cursor-walk.ts'
+import { scanCursor, withCursor } from './cursor-scan.ts'
 import { InvalidKeyRangesError } from './errors.ts'
-import { rawRecords } from './newest-versions.ts'
+import { createRawReader } from './newest-versions.ts'
 import type { RawPair } from './raw-request.ts'
 import { checkBoundInRegion } from './region-snapshot.ts'
-import type { ReplyBudget } from './reply-budget.ts'
+import type { ResponseBudget } from './response-budget.ts'
 import type { TimeSlice } from './time-slice.ts'
 import type { VersionDensity } from './version-density.ts'
 
@@ -28,7 +28,7 @@ export interface RawScan {
   readonly reverse: boolean
   readonly nowUnixSeconds: number
   readonly slice: TimeSlice
-  readonly budget: ReplyBudget
+  readonly budget: ResponseBudget
 }
 
 /** Scans one range within the region: forward `[start, end)` ascending, reverse `[end, start)` descending. Expired values do not count. */
@@ -49,11 +49,11 @@ export function scanRawRange(
     const decoded = apiVersion.decodeRawValue(storedValue, scan.nowUnixSeconds)
     if (decoded === undefined) return true
     const pair = { key: apiVersion.decodeRawKey(storedKey), value: keyOnly ? emptyBytes : decoded.value }
-    scan.budget.take(pair.key, pair.value)
+    scan.budget.charge(pair.key, pair.value)
     pairs.push(pair)
     return pairs.length < limit
   }
-  const cursor = rawRecords(apiVersion, snapshot, scan.density).iterate(cf, {
+  const cursor = createRawReader(apiVersion, snapshot, scan.density).iterate(cf, {
     lowerBound,
     upperBound,
     expectedCount: limit,
@@ -61,7 +61,7 @@ export function scanRawRange(
     keysOnly: keyOnly && !apiVersion.hasTtl,
   })
   return withCursor(cursor, () =>
-    chain(walk(cursor, reverse ? 'descending' : 'ascending', scan.slice, visit), () => pairs),
+    chain(scanCursor(cursor, reverse ? 'descending' : 'ascending', scan.slice, visit), () => pairs),
   )
 }
 
@@ -69,7 +69,7 @@ export function scanRawRange(
  * Replaces each empty end in the ranges of a batch scan by the start of the next range.
  * @throws InvalidKeyRangesError when a range is empty, or ends before it starts
  */
-export function closeRanges(ranges: readonly KeyRange[], reverse: boolean): readonly KeyRange[] {
+export function fillRangeEnds(ranges: readonly KeyRange[], reverse: boolean): readonly KeyRange[] {
   return ranges.map(({ start, end: given }, index) => {
     const end = given.length === 0 ? (ranges[index + 1]?.start ?? emptyBytes) : given
     if (end.length !== 0) {

@@ -9,13 +9,13 @@ import {
   type WriteStage,
 } from '@stratakv/core'
 import type { MaxTsSync } from './max-ts-sync.ts'
-import type { VersionsInFlight } from './versions-in-flight.ts'
+import type { RawWriteTracker } from './raw-write-tracker.ts'
 
 export interface RawVersionWriterDeps {
   readonly kv: Kv
   readonly format: RawVersionFormat
-  readonly inFlight: VersionsInFlight
-  /** Must call `inFlight.startAbove` before a region is marked as synced. */
+  readonly inFlight: RawWriteTracker
+  /** Must call `inFlight.advanceTimestampFloor` before a region is marked as synced. */
   readonly maxTsSync: MaxTsSync
 }
 
@@ -45,7 +45,7 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
     const { kv, format, inFlight, maxTsSync } = this.#deps
     const { regionId } = context
     const term = maxTsSync.syncedTerm(regionId)
-    if (term === undefined) throw await this.#rejection(context)
+    if (term === undefined) throw await this.#notSyncedError(context)
     const timestamp = inFlight.begin(regionId)
     if (timestamp === undefined) {
       await inFlight.refill()
@@ -68,7 +68,7 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
   }
 
   /** The error for a write to a region that is not synced. Usually this store is not the leader. */
-  async #rejection(context: KvContext): Promise<Error> {
+  async #notSyncedError(context: KvContext): Promise<Error> {
     const snapshot = await this.#deps.kv.snapshot({ ...context, replicaRead: false })
     snapshot.release()
     return new MaxTimestampNotSyncedError(context.regionId)

@@ -20,10 +20,10 @@ import {
 } from '@stratakv/core'
 import type { CommandCounter } from './command-counter.ts'
 import { type CommandScheduler, commandSchedulerCheck } from './command-scheduler.ts'
-import { walk, withCursor } from './cursor-walk.ts'
+import { scanCursor, withCursor } from './cursor-scan.ts'
 import { InvalidRequestRangeError, RawKeyTooLargeError, TtlCountMismatchError } from './errors.ts'
 import { executeOptions } from './execution-limits.ts'
-import { rawRecords } from './newest-versions.ts'
+import { createRawReader } from './newest-versions.ts'
 import { atomicStoreCommand, compareAndSwapCommand } from './raw-commands.ts'
 import {
   type RawBatchDeleteRequest,
@@ -54,11 +54,11 @@ import {
   rawPutRequestCheck,
   rawScanRequestCheck,
 } from './raw-request.ts'
-import { closeRanges, type RawScan, scanRawRange } from './raw-scan.ts'
+import { fillRangeEnds, type RawScan, scanRawRange } from './raw-scan.ts'
 import { type ReadPool, readPoolCheck } from './read-pool.ts'
-import { checkBoundInRegion, checkKeyInRegion, inOrder, readSnapshot } from './region-snapshot.ts'
-import { type ReplyBudget, type ReplyLimits, withReplyBudget } from './reply-budget.ts'
+import { checkBoundInRegion, checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
 import type { RequestContext } from './request.ts'
+import { type ResponseBudget, type ResponseLimits, withResponseBudget } from './response-budget.ts'
 import { repeatTimes, startTimeSlice, type TimeSlice } from './time-slice.ts'
 import { unixSeconds } from './unix-seconds.ts'
 import { VersionDensity } from './version-density.ts'
@@ -78,7 +78,7 @@ export interface RawStoreDeps {
   readonly commandCounter: CommandCounter
 }
 
-export interface RawStoreOptions extends ReplyLimits {
+export interface RawStoreOptions extends ResponseLimits {
   /** `storage.max-key-size`. */
   readonly maxKeyBytes: number
   /** How long a read may run before it yields to the event loop. */
@@ -98,7 +98,7 @@ const rawStoreDepsCheck = is.having<RawStoreDeps>({
 const rawStoreOptionsCheck = is.having<RawStoreOptions>({
   maxKeyBytes: is.nonNegative,
   readSliceMs: is.nonNegative,
-  maxReplyBytes: is.nonNegative,
+  maxResultBytes: is.nonNegative,
   quota: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
 })
 const requestsCheck = is.arrayOf(rawGetRequestCheck)
@@ -131,36 +131,36 @@ export class RawStore {
     const stored = this.#deps.apiVersion.encodeRawKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(stored, snapshot.region)
-      return chain(this.#records(snapshot).get(cf, stored), (found) => this.#decode(found))
+      return chain(this.#createReader(snapshot).get(cf, stored), (found) => this.#decode(found))
     })
   }
 
   /**
    * Returns the pairs that were found, in the order of `keys`.
-   * @throws ReplyTooLargeError, ServerIsBusyError when the memory quota for responses is exhausted
+   * @throws ResponseTooLargeError, ServerIsBusyError when the memory quota for responses is exhausted
    */
   batchGet(request: RawBatchGetRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawBatchGetRequestCheck)
     const { context, keys } = request
     const cf = this.#checkKeys('raw_batch_get', request, keys)
     const stored = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
-    return this.#readList(context, (snapshot, budget) => {
+    return this.#readWithBudget(context, (snapshot, budget) => {
       for (const key of stored) checkKeyInRegion(key, snapshot.region)
       const pairs: RawPair[] = []
       const readPage = (page: number) => {
         const first = page * pageKeyCount
-        return chain(this.#records(snapshot).getMany(cf, stored.slice(first, first + pageKeyCount)), (found) => {
+        return chain(this.#createReader(snapshot).getMany(cf, stored.slice(first, first + pageKeyCount)), (found) => {
           for (const [index, record] of found.entries()) {
             const value = this.#decode(record)
             if (value === undefined) continue
             const key = keys[first + index]!
-            budget.take(key, value)
+            budget.charge(key, value)
             pairs.push({ key, value })
           }
         })
       }
       const pageCount = Math.ceil(keys.length / pageKeyCount)
-      return chain(repeatTimes(this.#slice('raw_batch_get', context), pageCount, readPage), () => pairs)
+      return chain(repeatTimes(this.#startTimeSlice('raw_batch_get', context), pageCount, readPage), () => pairs)
     })
   }
 
@@ -174,13 +174,13 @@ export class RawStore {
     const groups = new Map<string, { kv: KvContext; cf: ColumnFamily; indexes: number[] }>()
     for (const [index, request] of requests.entries()) {
       const cf = this.#checkKeys('raw_batch_get_command', request, [request.key])
-      const name = groupName(request.context.kv, cf)
+      const name = groupKey(request.context.kv, cf)
       const group = groups.get(name)
       if (group === undefined) groups.set(name, { kv: request.context.kv, cf, indexes: [index] })
       else group.indexes.push(index)
     }
     const outcomes = new Array<RawGetOutcome>(requests.length).fill({})
-    const read = inOrder([...groups.values()], (group) =>
+    const read = forEachSequential([...groups.values()], (group) =>
       this.#getGroup(requests, group.kv, group.cf, group.indexes, outcomes),
     )
     return chain(read, () => outcomes)
@@ -189,7 +189,7 @@ export class RawStore {
   put(request: RawPutRequest): Promise<void> {
     checkArgument('request', request, rawPutRequestCheck)
     const { key, value } = request
-    return this.#store('raw_put', request, request.forCas, [key], (cf) => [
+    return this.#write('raw_put', request, request.forCas, [key], (cf) => [
       this.#putChange(cf, key, value, request.ttlSeconds),
     ])
   }
@@ -199,7 +199,7 @@ export class RawStore {
     checkArgument('request', request, rawBatchPutRequestCheck)
     const { pairs, ttlsSeconds = [] } = request
     const keys = pairs.map((pair) => pair.key)
-    return this.#store('raw_batch_put', request, request.forCas, keys, (cf) => {
+    return this.#write('raw_batch_put', request, request.forCas, keys, (cf) => {
       if (ttlsSeconds.length > 1 && ttlsSeconds.length !== pairs.length) {
         throw new TtlCountMismatchError(ttlsSeconds.length, pairs.length)
       }
@@ -210,7 +210,7 @@ export class RawStore {
 
   delete(request: RawDeleteRequest): Promise<void> {
     checkArgument('request', request, rawDeleteRequestCheck)
-    return this.#store('raw_delete', request, request.forCas, [request.key], (cf) => [
+    return this.#write('raw_delete', request, request.forCas, [request.key], (cf) => [
       this.#deleteChange(cf, request.key),
     ])
   }
@@ -219,12 +219,12 @@ export class RawStore {
   batchDelete(request: RawBatchDeleteRequest): Promise<void> {
     checkArgument('request', request, rawBatchDeleteRequestCheck)
     const { keys } = request
-    return this.#store('raw_batch_delete', request, request.forCas, keys, (cf) =>
+    return this.#write('raw_batch_delete', request, request.forCas, keys, (cf) =>
       keys.map((key) => this.#deleteChange(cf, key)),
     )
   }
 
-  /** Returns pairs within the region. Fewer than the limit means that the range, or the region, ends there. @throws ReplyTooLargeError */
+  /** Returns pairs within the region. Fewer than the limit means that the range, or the region, ends there. @throws ResponseTooLargeError */
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawScanRequestCheck)
     const { context, startKey: start, endKey: end, limit } = request
@@ -232,22 +232,24 @@ export class RawStore {
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_scan', [{ start, end }])
     const scan = this.#startScan('raw_scan', request, limit)
     if (limit <= 0) return []
-    return this.#readList(context, (snapshot, budget) => scanRawRange(snapshot, { start, end }, { ...scan, budget }))
+    return this.#readWithBudget(context, (snapshot, budget) =>
+      scanRawRange(snapshot, { start, end }, { ...scan, budget }),
+    )
   }
 
-  /** Returns the pairs of all ranges, one range after the other. @throws InvalidKeyRangesError, ReplyTooLargeError */
+  /** Returns the pairs of all ranges, one range after the other. @throws InvalidKeyRangesError, ResponseTooLargeError */
   batchScan(request: RawBatchScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawBatchScanRequestCheck)
     const { context, ranges, eachLimit, reverse = false } = request
     this.#count('raw_batch_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_batch_scan', ranges)
     const scan = this.#startScan('raw_batch_scan', request, eachLimit)
-    const closed = closeRanges(ranges, reverse)
+    const boundedRanges = fillRangeEnds(ranges, reverse)
     if (eachLimit <= 0) return []
-    return this.#readList(context, (snapshot, budget) => {
+    return this.#readWithBudget(context, (snapshot, budget) => {
       const all: RawPair[] = []
-      const scanned = repeatTimes(scan.slice, closed.length, (index) =>
-        chain(scanRawRange(snapshot, closed[index]!, { ...scan, budget }), (pairs) => {
+      const scanned = repeatTimes(scan.slice, boundedRanges.length, (index) =>
+        chain(scanRawRange(snapshot, boundedRanges[index]!, { ...scan, budget }), (pairs) => {
           for (const pair of pairs) all.push(pair)
         }),
       )
@@ -263,7 +265,7 @@ export class RawStore {
     this.#count('raw_delete_range')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_delete_range', [{ start, end }])
     const cf = apiVersion.rawColumnFamily(request.cf ?? '')
-    const limits = executeOptions(context, clock)
+    const options = executeOptions(context, clock)
     const first = apiVersion.encodeRawKey(start)
     const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
     // An empty end is replaced by the region's current end. The write carries the region's epoch, so it is rejected if
@@ -276,8 +278,13 @@ export class RawStore {
       if (order > 0) throw new InvalidRequestRangeError(first, last, region.startKey, region.endKey)
       if (order === 0) return
     }
-    const pinned = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
-    await scheduler.write('raw_delete_range', pinned, [{ type: 'delete-range', cf, start: first, end: last }], limits)
+    const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
+    await scheduler.write(
+      'raw_delete_range',
+      contextWithEpoch,
+      [{ type: 'delete-range', cf, start: first, end: last }],
+      options,
+    )
   }
 
   /**
@@ -302,7 +309,7 @@ export class RawStore {
       change,
       previousValue,
       writer,
-      records: (source) => this.#records(source),
+      createReader: (source) => this.#createReader(source),
       decode: (stored) => this.#decode(stored),
     })
     return scheduler.execute(command, executeOptions(context, clock))
@@ -321,7 +328,7 @@ export class RawStore {
     const stored = apiVersion.encodeRawKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
       checkKeyInRegion(stored, snapshot.region)
-      return chain(this.#records(snapshot).get(cf, stored), (found) => {
+      return chain(this.#createReader(snapshot).get(cf, stored), (found) => {
         const now = this.#unixSeconds()
         const decoded = found && apiVersion.decodeRawValue(found, now)
         if (decoded === undefined) return undefined
@@ -337,7 +344,7 @@ export class RawStore {
     const { apiVersion, checksum } = this.#deps
     this.#count('raw_checksum')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_checksum', ranges)
-    const slice = this.#slice('raw_checksum', context)
+    const slice = this.#startTimeSlice('raw_checksum', context)
     let xor = 0n
     let totalKvCount = 0
     let totalBytes = 0
@@ -357,8 +364,8 @@ export class RawStore {
         const lowerBound = apiVersion.encodeRawKey(start)
         const upperBound = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
         if (upperBound.length !== 0 && compareBytes(lowerBound, upperBound) >= 0) return
-        const cursor = this.#records(snapshot).iterate('default', { lowerBound, upperBound })
-        return withCursor(cursor, () => walk(cursor, 'ascending', slice, add))
+        const cursor = this.#createReader(snapshot).iterate('default', { lowerBound, upperBound })
+        return withCursor(cursor, () => scanCursor(cursor, 'ascending', slice, add))
       })
       return chain(summed, () => ({ checksum: xor, totalKvCount, totalBytes }))
     })
@@ -389,7 +396,7 @@ export class RawStore {
         inside.push(index)
         stored.push(key)
       }
-      return chain(this.#records(snapshot).getMany(cf, stored), (found) => {
+      return chain(this.#createReader(snapshot).getMany(cf, stored), (found) => {
         for (const [at, index] of inside.entries()) {
           const value = this.#decode(found[at])
           if (value !== undefined) outcomes[index] = { value }
@@ -404,11 +411,11 @@ export class RawStore {
     }
   }
 
-  #readList<T>(
+  #readWithBudget<T>(
     context: RequestContext,
-    read: (snapshot: KvSnapshot, budget: ReplyBudget) => MaybePromise<T>,
+    read: (snapshot: KvSnapshot, budget: ResponseBudget) => MaybePromise<T>,
   ): MaybePromise<T> {
-    return withReplyBudget(this.#options, (budget) =>
+    return withResponseBudget(this.#options, (budget) =>
       readSnapshot(this.#deps, context, (snapshot) => read(snapshot, budget)),
     )
   }
@@ -427,36 +434,36 @@ export class RawStore {
       keyOnly: request.keyOnly ?? false,
       reverse: request.reverse ?? false,
       nowUnixSeconds: this.#unixSeconds(),
-      slice: this.#slice(command, request.context),
+      slice: this.#startTimeSlice(command, request.context),
     }
   }
 
   /**
    * Checks the request, and writes the changes that `buildChanges` returns. With `forCas` the write acquires latches.
    */
-  #store(
+  #write(
     command: string,
     request: RawRequest,
     forCas: boolean | undefined,
     keys: readonly Uint8Array[],
-    decide: (cf: ColumnFamily) => readonly KeyChange[],
+    buildChanges: (cf: ColumnFamily) => readonly KeyChange[],
   ): Promise<void> {
     const { context } = request
     try {
-      const changes = decide(this.#checkWrite(forCas ? 'raw_atomic_store' : command, request, keys))
+      const changes = buildChanges(this.#checkWrite(forCas ? 'raw_atomic_store' : command, request, keys))
       if (changes.length === 0) return Promise.resolve()
       const { clock, scheduler, writer } = this.#deps
-      const limits = executeOptions(context, clock)
+      const options = executeOptions(context, clock)
       return forCas
-        ? scheduler.execute(atomicStoreCommand(context.kv, changes, writer), limits)
-        : scheduler.write(command, context.kv, changes, { ...limits, writer, latchKeys: this.#latchesOf(changes) })
+        ? scheduler.execute(atomicStoreCommand(context.kv, changes, writer), options)
+        : scheduler.write(command, context.kv, changes, { ...options, writer, latchKeys: this.#latchKeysOf(changes) })
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
   /** The keys to latch so that the TTL checker cannot delete them during this write: see `ttlGcStrategy`. */
-  #latchesOf(changes: readonly KeyChange[]): readonly Uint8Array[] {
+  #latchKeysOf(changes: readonly KeyChange[]): readonly Uint8Array[] {
     const { hasTtl, rawVersions } = this.#deps.apiVersion
     return hasTtl && rawVersions === undefined ? changes.map(({ key }) => key) : []
   }
@@ -489,8 +496,8 @@ export class RawStore {
       : { type: 'put', cf, key: stored, value: apiVersion.rawVersions.tombstone }
   }
 
-  #records(source: EngineReader): EngineReader {
-    return rawRecords(this.#deps.apiVersion, source, this.#density)
+  #createReader(source: EngineReader): EngineReader {
+    return createRawReader(this.#deps.apiVersion, source, this.#density)
   }
 
   /** Decodes a stored value into the user value; `undefined` if there is none or it has expired. */
@@ -508,7 +515,7 @@ export class RawStore {
     return unixSeconds(this.#deps.clock)
   }
 
-  #slice(command: string, context: RequestContext): TimeSlice {
+  #startTimeSlice(command: string, context: RequestContext): TimeSlice {
     return startTimeSlice(command, context, this.#deps, this.#options.readSliceMs)
   }
 
@@ -518,6 +525,6 @@ export class RawStore {
 }
 
 /** Returns a grouping key that is equal for gets that can share a snapshot. */
-function groupName({ regionId, epoch, peer, term = 0, replicaRead = false }: KvContext, cf: ColumnFamily): string {
+function groupKey({ regionId, epoch, peer, term = 0, replicaRead = false }: KvContext, cf: ColumnFamily): string {
   return `${regionId} ${epoch?.version} ${epoch?.confVer} ${peer?.id} ${peer?.storeId} ${term} ${replicaRead} ${cf}`
 }

@@ -1,9 +1,9 @@
 import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
 
 /** Run time, excluding pauses, above which a read gets low priority. */
-const longMs = 50
+const longReadThresholdMs = 50
 /** One in this many time slices is given to the oldest read regardless of its priority, to prevent starvation. */
-const oldestEvery = 4
+const oldestFirstInterval = 4
 
 /** A read that did not finish within its first time slice. */
 export interface LongRead {
@@ -13,8 +13,8 @@ export interface LongRead {
   release(): void
 }
 
-interface Waiting {
-  readonly arrival: number
+interface WaitingRead {
+  readonly sequence: number
   readonly isLong: boolean
   readonly begin: () => void
 }
@@ -31,8 +31,8 @@ export const readPoolCheck = is.implementing('ReadPool', 'enter')
 export class ReadPool {
   readonly #clock: Clock
   /** Reads waiting for a slice, in no particular order. */
-  #waiting: Waiting[] = []
-  #arrivalCount = 0
+  #waiting: WaitingRead[] = []
+  #nextSequence = 0
   #sliceCount = 0
   #isServing = false
   #endSlice = () => {}
@@ -43,12 +43,12 @@ export class ReadPool {
   }
 
   enter(): LongRead {
-    const arrival = this.#arrivalCount++
+    const sequence = this.#nextSequence++
     let end: (() => void) | undefined
     return {
       acquire: async (usedMs) => {
         await new Promise<void>((resolve) => {
-          this.#waiting.push({ arrival, isLong: usedMs > longMs, begin: resolve })
+          this.#waiting.push({ sequence, isLong: usedMs > longReadThresholdMs, begin: resolve })
           void this.#serve()
         })
         end = this.#endSlice
@@ -74,9 +74,9 @@ export class ReadPool {
     this.#isServing = false
   }
 
-  #takeNext(): Waiting {
-    const isOldestDue = ++this.#sliceCount % oldestEvery === 0
-    const rank = ({ isLong, arrival }: Waiting) => (isLong && !isOldestDue ? this.#arrivalCount : 0) + arrival
+  #takeNext(): WaitingRead {
+    const isOldestDue = ++this.#sliceCount % oldestFirstInterval === 0
+    const rank = ({ isLong, sequence }: WaitingRead) => (isLong && !isOldestDue ? this.#nextSequence : 0) + sequence
     const next = this.#waiting.reduce((first, other) => (rank(other) < rank(first) ? other : first))
     this.#waiting = this.#waiting.filter((waiting) => waiting !== next)
     return next

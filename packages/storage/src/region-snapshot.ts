@@ -55,10 +55,10 @@ function withTimeout(snapshot: Promise<KvSnapshot>, clock: Clock, timeoutMs: num
 }
 
 /** Visits the items sequentially. */
-export function inOrder<T>(items: readonly T[], visit: (item: T) => MaybePromise<void>): MaybePromise<void> {
+export function forEachSequential<T>(items: readonly T[], visit: (item: T) => MaybePromise<void>): MaybePromise<void> {
   for (const [index, item] of items.entries()) {
     const done = visit(item)
-    if (isPromise(done)) return done.then(() => inOrder(items.slice(index + 1), visit))
+    if (isPromise(done)) return done.then(() => forEachSequential(items.slice(index + 1), visit))
   }
 }
 

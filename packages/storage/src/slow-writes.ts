@@ -4,7 +4,7 @@ import { type Instant, is, type RegionId } from '@stratakv/core'
  * Time a write command spent waiting, in ms. The rest of its duration was spent running on or waiting for the event
  * loop.
  */
-export interface WriteWaits {
+export interface WriteWaitTimes {
   /** Waiting for latches held by other commands. */
   readonly latchesMs: number
   /** Waiting for a region snapshot. */
@@ -23,14 +23,14 @@ export interface SlowWrite {
   readonly regionId: RegionId
   readonly startedAt: Instant
   readonly durationMs: number
-  readonly waits: WriteWaits
+  readonly waits: WriteWaitTimes
 }
 
 /** Receives slow write commands. */
-export interface SlowWrites {
+export interface SlowWriteLog {
   /** Commands that take at least this long are reported. Read again for each command. */
   readonly thresholdMs: number
   add(write: SlowWrite): void
 }
 
-export const slowWritesCheck = is.implementing('SlowWrites', 'add')
+export const slowWritesCheck = is.implementing('SlowWriteLog', 'add')

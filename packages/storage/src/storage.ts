@@ -28,7 +28,7 @@ import {
   defaultBatchTsoProviderOptions,
 } from './batch-tso-provider.ts'
 import type { WriteCommand } from './command.ts'
-import { type CommandCounter, commandCounter } from './command-counter.ts'
+import { type CommandCounter, createCommandCounter } from './command-counter.ts'
 import { CommandScheduler } from './command-scheduler.ts'
 import {
   errorAfterWait,
@@ -42,10 +42,11 @@ import {
 import { type ConcurrencyManager, createConcurrencyManager } from './concurrency-manager.ts'
 import { executeOptions } from './execution-limits.ts'
 import { MaxTsSync } from './max-ts-sync.ts'
-import { timedSnapshots } from './raft-metrics.ts'
+import { withSnapshotMetrics } from './raft-metrics.ts'
 import { RangeDeletes } from './range-deletes.ts'
 import { RawStore } from './raw.ts'
 import { RawVersionWriter } from './raw-version-writer.ts'
+import { RawWriteTracker } from './raw-write-tracker.ts'
 import { ReadPool } from './read-pool.ts'
 import { replicaReadGuard } from './replica-read-guard.ts'
 import {
@@ -68,9 +69,8 @@ import {
   type UnsafeDestroyRangeRequest,
   unsafeDestroyRangeRequestCheck,
 } from './request.ts'
-import { type SlowWrites, slowWritesCheck } from './slow-writes.ts'
+import { type SlowWriteLog, slowWritesCheck } from './slow-writes.ts'
 import { TxnReads } from './txn-reads.ts'
-import { VersionsInFlight } from './versions-in-flight.ts'
 
 export interface StorageDeps {
   readonly kv: Kv
@@ -83,7 +83,7 @@ export interface StorageDeps {
   /** Deletes `[start, end)` (logical keys) from the engine of this store only, without Raft. */
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
   /**
-   * Memory quota for the results of scans and batch gets, at least `maxReplyBytes`. While it is exhausted, reads with
+   * Memory quota for the results of scans and batch gets, at least `maxResultBytes`. While it is exhausted, reads with
    * large results are rejected with ServerIsBusy. The service that sends the results should charge the same quota until
    * clients have read them. Default: 256 MiB for this storage alone.
    */
@@ -96,7 +96,7 @@ export interface StorageDeps {
    */
   readonly checkSafePoint?: ((timestamp: Timestamp) => void) | undefined
   /** Receives slow write commands. If omitted, they are not reported. */
-  readonly slowWrites?: SlowWrites | undefined
+  readonly slowWrites?: SlowWriteLog | undefined
 }
 
 export interface StorageOptions {
@@ -117,7 +117,7 @@ export interface StorageOptions {
    * Maximum size of the result of one scan or batch get: keys, values and 16 bytes per pair. TiKV has no such limit;
    * gRPC fails to send an oversized result instead.
    */
-  readonly maxReplyBytes: number
+  readonly maxResultBytes: number
   /** How long a read may run before it yields to the event loop. TiKV runs reads on worker threads instead. */
   readonly readSliceMs: number
   /** `pessimistic-txn.*`. Read for each request, so the object may be modified at any time. */
@@ -139,7 +139,7 @@ export const defaultStorageOptions: StorageOptions = {
   pendingWriteThresholdBytes: MiB(100),
   maxPendingCommandCount: 65_536,
   raftEntryMaxBytes: MiB(8),
-  maxReplyBytes: MiB(64),
+  maxResultBytes: MiB(64),
   readSliceMs: 5,
   pessimisticLocks: { pipelined: true, inMemory: true, maxWaitMs: 1_000 },
   rawTimestamps: defaultBatchTsoProviderOptions,
@@ -171,7 +171,7 @@ const storageOptionsCheck = is.object<StorageOptions>({
   pendingWriteThresholdBytes: is.nonNegative,
   maxPendingCommandCount: is.nonNegative,
   raftEntryMaxBytes: is.nonNegative,
-  maxReplyBytes: is.nonNegative,
+  maxResultBytes: is.nonNegative,
   readSliceMs: is.nonNegative,
   pessimisticLocks: pessimisticLockOptionsCheck,
   rawTimestamps: batchTsoProviderOptionsCheck,
@@ -211,16 +211,16 @@ export class Storage {
   readonly #reads: TxnReads
   readonly #rangeDeletes: RangeDeletes
   readonly #maxTsSync: MaxTsSync
-  readonly #makeRaw: (apiVersion: ApiVersion, maxKeyBytes?: number) => RawStore
+  readonly #createRawStore: (apiVersion: ApiVersion, maxKeyBytes?: number) => RawStore
 
-  constructor(parts: StorageDeps, options: StorageOptions = defaultStorageOptions) {
-    checkArgument('parts', parts, storageDepsCheck)
+  constructor(baseDeps: StorageDeps, options: StorageOptions = defaultStorageOptions) {
+    checkArgument('deps', baseDeps, storageDepsCheck)
     checkArgument('options', options, storageOptionsCheck)
-    const deps: StorageDeps = { ...parts, kv: timedSnapshots(parts.kv, parts) }
+    const deps: StorageDeps = { ...baseDeps, kv: withSnapshotMetrics(baseDeps.kv, baseDeps) }
     this.#deps = deps
     this.apiVersion = deps.apiVersion
     this.#pessimisticLocks = options.pessimisticLocks
-    const count = commandCounter(deps.telemetry)
+    const count = createCommandCounter(deps.telemetry)
     const concurrency = createConcurrencyManager(deps)
     const scheduler = new CommandScheduler({ ...deps, concurrency }, options)
     this.#count = count
@@ -232,17 +232,17 @@ export class Storage {
     this.#reads = new TxnReads({ ...deps, concurrency, readPool, commandCounter: count }, limits)
     this.#rangeDeletes = new RangeDeletes({ ...deps, scheduler, commandCounter: count })
     const { kv, apiVersion } = deps
-    const inFlight = new VersionsInFlight(new BatchTsoProvider(deps, options.rawTimestamps))
-    const maxTsSync = new MaxTsSync({ ...deps, concurrency, onTimestamp: (newest) => inFlight.startAbove(newest) })
+    const inFlight = new RawWriteTracker(new BatchTsoProvider(deps, options.rawTimestamps))
+    const maxTsSync = new MaxTsSync({ ...deps, concurrency, onTimestamp: (newest) => inFlight.advanceMinTs(newest) })
     this.#maxTsSync = maxTsSync
     this.rawWritesInFlight = inFlight
-    this.#makeRaw = (version, maxKeyBytes = options.maxKeyBytes) => {
+    this.#createRawStore = (version, maxKeyBytes = options.maxKeyBytes) => {
       const { rawVersions: format } = version
       const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
       const rawDeps = { ...deps, apiVersion: version, scheduler, writer, readPool, commandCounter: count }
       return new RawStore(rawDeps, { ...limits, maxKeyBytes })
     }
-    this.raw = this.#makeRaw(apiVersion)
+    this.raw = this.#createRawStore(apiVersion)
   }
 
   /**
@@ -250,10 +250,10 @@ export class Storage {
    * keys.
    * @param maxKeyBytes default: `storage.max-key-size`
    */
-  rawIn(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {
+  rawStoreFor(apiVersion: ApiVersion, maxKeyBytes?: number): RawStore {
     checkArgument('apiVersion', apiVersion, apiVersionCheck)
     if (maxKeyBytes !== undefined) checkArgument('maxKeyBytes', maxKeyBytes, is.anyNumber)
-    return this.#makeRaw(apiVersion, maxKeyBytes)
+    return this.#createRawStore(apiVersion, maxKeyBytes)
   }
 
   /**
@@ -281,7 +281,7 @@ export class Storage {
 
   /**
    * Returns the values in the order of `keys`. Keys without a value are left out, and a locked key is an entry with an error.
-   * @throws KeyIsLockedError for an in-memory lock, ReplyTooLargeError
+   * @throws KeyIsLockedError for an in-memory lock, ResponseTooLargeError
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     checkArgument('request', request, batchGetRequestCheck)
@@ -289,7 +289,7 @@ export class Storage {
   }
 
   /**
-   * @throws InvalidRequestRangeError, ReplyTooLargeError, KeyIsLockedError for an in-memory lock,
+   * @throws InvalidRequestRangeError, ResponseTooLargeError, KeyIsLockedError for an in-memory lock,
    *   WriteConflictError (isolation level `rc-check-ts`)
    */
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
@@ -299,7 +299,7 @@ export class Storage {
 
   /**
    * Locks with a start timestamp up to `maxVersion`, in key order.
-   * @throws KeyIsLockedError when the write of such a lock is not applied yet, ReplyTooLargeError
+   * @throws KeyIsLockedError when the write of such a lock is not applied yet, ResponseTooLargeError
    */
   scanLock(request: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
     checkArgument('request', request, scanLockRequestCheck)

@@ -12,7 +12,7 @@ export interface TimeSlice {
    * True when the slice is used up and it is time to `pause`. This reads the clock, so call it only every few dozen
    * entries.
    */
-  spent(): boolean
+  isExhausted(): boolean
   /**
    * Yields to the event loop, waits until this read is scheduled again, and starts the next slice. Rejects with
    * ServerIsBusyError if the deadline has passed, and with CommandCancelledError if the client has cancelled.
@@ -44,7 +44,7 @@ export function startTimeSlice(
   let read: LongRead | undefined
   const release = () => read?.release()
   return {
-    spent: () => clock.now() >= startedAt + sliceMs,
+    isExhausted: () => clock.now() >= startedAt + sliceMs,
     release,
     async pause() {
       usedMs += clock.now() - startedAt
@@ -62,9 +62,9 @@ export function startTimeSlice(
 export function repeat(slice: TimeSlice, step: () => MaybePromise<boolean>): MaybePromise<void> {
   for (;;) {
     const hasMore = step()
-    if (isPromise(hasMore)) return repeatLater(slice, step, hasMore)
+    if (isPromise(hasMore)) return repeatAsync(slice, step, hasMore)
     if (!hasMore) return
-    if (slice.spent()) return repeatLater(slice, step, true)
+    if (slice.isExhausted()) return repeatAsync(slice, step, true)
   }
 }
 
@@ -83,14 +83,14 @@ export function repeatTimes(
  * The asynchronous part of `repeat`. Uses a loop instead of recursion, because a promise chain would grow with every
  * step.
  */
-async function repeatLater(
+async function repeatAsync(
   slice: TimeSlice,
   step: () => MaybePromise<boolean>,
   first: MaybePromise<boolean>,
 ): Promise<void> {
   try {
     for (let hasMore = await first; hasMore; ) {
-      if (slice.spent()) await slice.pause()
+      if (slice.isExhausted()) await slice.pause()
       const next = step()
       hasMore = isPromise(next) ? await next : next
     }

@@ -37,7 +37,6 @@ import type { ConcurrencyManager } from './concurrency-manager.ts'
 import { InvalidRequestRangeError } from './errors.ts'
 import type { ReadPool } from './read-pool.ts'
 import { checkKeyInRegion, readSnapshot } from './region-snapshot.ts'
-import { type ReplyBudget, type ReplyLimits, withReplyBudget } from './reply-budget.ts'
 import type {
   BatchGetRequest,
   GetRequest,
@@ -49,6 +48,7 @@ import type {
   ScanLockRequest,
   ScanRequest,
 } from './request.ts'
+import { type ResponseBudget, type ResponseLimits, withResponseBudget } from './response-budget.ts'
 import { repeat, startTimeSlice, type TimeSlice } from './time-slice.ts'
 
 export interface TxnReadsDeps {
@@ -61,7 +61,7 @@ export interface TxnReadsDeps {
   readonly checkSafePoint?: ((readTs: Timestamp) => void) | undefined
 }
 
-export interface TxnReadsOptions extends ReplyLimits {
+export interface TxnReadsOptions extends ResponseLimits {
   readonly readSliceMs: number
 }
 
@@ -82,12 +82,14 @@ export class TxnReads {
   }
 
   get({ context, key, version }: GetRequest): MaybePromise<Uint8Array | undefined> {
-    this.#begin('get', context, [key])
+    this.#countAndCheckKeys('get', context, [key])
     const stored = encodeKey(key)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
     this.#checkMemoryLock(stored, view)
-    const replicaRead = needsGuard(context) ? { readTs: version, ranges: [rangeOf(stored)] } : undefined
+    const replicaRead = needsReplicaReadCheck(context)
+      ? { readTs: version, ranges: [singleKeyRange(stored)] }
+      : undefined
     const read = (snapshot: KvSnapshot) => {
       checkKeyInRegion(stored, snapshot.region)
       this.#deps.checkSafePoint?.(version)
@@ -97,20 +99,22 @@ export class TxnReads {
   }
 
   batchGet({ context, keys, version }: BatchGetRequest): MaybePromise<readonly KvPair[]> {
-    this.#begin('batch_get', context, keys)
+    this.#countAndCheckKeys('batch_get', context, keys)
     const stored = keys.map(encodeKey)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
     for (const key of stored) this.#checkMemoryLock(key, view)
-    const slice = this.#slice('batch_get', context)
-    const replicaRead = needsGuard(context) ? { readTs: version, ranges: stored.map(rangeOf) } : undefined
-    const read = (snapshot: KvSnapshot, budget: ReplyBudget) => {
+    const slice = this.#startTimeSlice('batch_get', context)
+    const replicaRead = needsReplicaReadCheck(context)
+      ? { readTs: version, ranges: stored.map(singleKeyRange) }
+      : undefined
+    const read = (snapshot: KvSnapshot, budget: ResponseBudget) => {
       const pairs: KvPair[] = []
       const add = (outcome: ReadOutcome, index: number) => {
         if (outcome === undefined) return
         const key = keys[index]!
         const pair: KvPair = outcome instanceof MvccError ? { key, error: outcome } : { key, value: outcome }
-        take(budget, pair)
+        chargePair(budget, pair)
         pairs.push(pair)
       }
       for (const key of stored) checkKeyInRegion(key, snapshot.region)
@@ -125,42 +129,42 @@ export class TxnReads {
       )
       return chain(done, () => pairs)
     }
-    return this.#readList(context, read, replicaRead)
+    return this.#readWithBudget(context, read, replicaRead)
   }
 
   scan(request: ScanRequest): MaybePromise<readonly KvPair[]> {
     const { context, startKey, endKey, version, reverse = false } = request
     const { apiVersion, concurrency, commandCounter } = this.#deps
     commandCounter('scan')
-    const range = boundsOf(startKey, endKey, reverse)
+    const range = encodeScanBounds(startKey, endKey, reverse)
     apiVersion.checkRanges(context.apiVersion ?? 0, 'txn', 'scan', [range])
     const view = readView(version, context)
     concurrency.updateMaxTs(version)
     concurrency.checkRange(range.start, range.end, memoryLockCheck(view))
-    const replicaRead = needsGuard(context) ? { readTs: version, ranges: [range] } : undefined
-    const read = (snapshot: KvSnapshot, budget: ReplyBudget) => {
+    const replicaRead = needsReplicaReadCheck(context) ? { readTs: version, ranges: [range] } : undefined
+    const read = (snapshot: KvSnapshot, budget: ResponseBudget) => {
       checkRangeInRegion(range, snapshot)
       this.#deps.checkSafePoint?.(version)
       if (request.limit <= 0 || isEmptyRange(range)) return []
       return this.#scanPages(snapshot, range, view, request, budget)
     }
-    return this.#readList(context, read, replicaRead)
+    return this.#readWithBudget(context, read, replicaRead)
   }
 
   scanLock({ context, startKey, endKey, maxVersion, limit }: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
     const { concurrency, commandCounter } = this.#deps
     // As in TiKV, the API version is not checked: GC scans the locks of whole regions, regardless of key format.
     commandCounter('scan_lock')
-    const range = boundsOf(startKey, endKey, false)
+    const range = encodeScanBounds(startKey, endKey, false)
     concurrency.updateMaxTs(maxVersion)
     // Every kind of lock counts here, while `checkMemoryLockConflict` ignores some.
     concurrency.checkRange(range.start, range.end, (lock, key) => {
       if (lock.startTs <= maxVersion) throw new KeyIsLockedError(lockInfo(key, lock))
     })
     if (isEmptyRange(range)) return []
-    const slice = this.#slice('scan_lock', context)
+    const slice = this.#startTimeSlice('scan_lock', context)
     const found: LockInfo[] = []
-    return this.#readList(context, (snapshot, budget) => {
+    return this.#readWithBudget(context, (snapshot, budget) => {
       let start = range.start
       const done = repeat(slice, () => {
         const wantedCount = limit === 0 ? pageEntryCount : Math.min(pageEntryCount, limit - found.length)
@@ -169,7 +173,7 @@ export class TxnReads {
         return chain(page, ({ locks, hasMore }) => {
           for (const { key, lock } of locks) {
             const info = lockInfo(key, lock)
-            budget.take(info.key, info.primary)
+            budget.charge(info.key, info.primary)
             found.push(info)
           }
           const last = locks.at(-1)
@@ -205,12 +209,12 @@ export class TxnReads {
     )
   }
 
-  #readList<T>(
+  #readWithBudget<T>(
     context: RequestContext,
-    read: (snapshot: KvSnapshot, budget: ReplyBudget) => MaybePromise<T>,
+    read: (snapshot: KvSnapshot, budget: ResponseBudget) => MaybePromise<T>,
     replicaRead?: ReplicaRead,
   ): MaybePromise<T> {
-    return withReplyBudget(this.#options, (budget) =>
+    return withResponseBudget(this.#options, (budget) =>
       readSnapshot(this.#deps, context, (snapshot) => read(snapshot, budget), replicaRead),
     )
   }
@@ -220,7 +224,7 @@ export class TxnReads {
     range: Bounds,
     view: ReadView,
     request: ScanRequest,
-    budget: ReplyBudget,
+    budget: ResponseBudget,
   ): MaybePromise<KvPair[]> {
     const { limit, sampleStep = 0 } = request
     const scanner = openScanner(snapshot, {
@@ -231,7 +235,7 @@ export class TxnReads {
       keysOnly: request.keyOnly ?? false,
       expectedCount: limit * Math.max(1, sampleStep),
     })
-    const slice = this.#slice('scan', request.context)
+    const slice = this.#startTimeSlice('scan', request.context)
     const pairs: KvPair[] = []
     let visibleCount = 0
     const readPage = () => {
@@ -240,7 +244,7 @@ export class TxnReads {
       return chain(scanner.scan({ limit: wantedCount }), (entries) => {
         for (const entry of entries) {
           if (entry.error === undefined && sampleStep > 1 && visibleCount++ % sampleStep !== 0) continue
-          take(budget, entry)
+          chargePair(budget, entry)
           pairs.push(entry)
           if (pairs.length === limit) return false
         }
@@ -259,7 +263,7 @@ export class TxnReads {
     return pairs
   }
 
-  #begin(command: string, context: RequestContext, keys: readonly Uint8Array[]): void {
+  #countAndCheckKeys(command: string, context: RequestContext, keys: readonly Uint8Array[]): void {
     this.#deps.commandCounter(command)
     this.#deps.apiVersion.checkKeys(context.apiVersion ?? 0, 'txn', command, keys)
   }
@@ -268,7 +272,7 @@ export class TxnReads {
     this.#deps.concurrency.checkKey(key, memoryLockCheck(view))
   }
 
-  #slice(command: string, context: RequestContext): TimeSlice {
+  #startTimeSlice(command: string, context: RequestContext): TimeSlice {
     return startTimeSlice(command, context, this.#deps, this.#options.readSliceMs)
   }
 }
@@ -283,17 +287,17 @@ interface Bounds {
  * True if the read may be served by a follower, so that the leader must check its memory locks. Read committed ignores
  * locks.
  */
-function needsGuard({ kv, isolation }: ReadContext): boolean {
+function needsReplicaReadCheck({ kv, isolation }: ReadContext): boolean {
   return kv.replicaRead === true && isolation !== 'rc'
 }
 
 /** The range that contains only this key. */
-function rangeOf(key: Uint8Array): KeyRange {
+function singleKeyRange(key: Uint8Array): KeyRange {
   return { start: key, end: concatBytes(key, Uint8Array.of(0)) }
 }
 
 /** Encodes the bounds of a scan. In a reverse scan, `startKey` is the upper bound. */
-function boundsOf(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): Bounds {
+function encodeScanBounds(startKey: Uint8Array, endKey: Uint8Array, reverse: boolean): Bounds {
   const [lower, upper] = reverse ? [endKey, startKey] : [startKey, endKey]
   return {
     start: lower.length === 0 ? emptyBytes : encodeKey(lower),
@@ -331,13 +335,13 @@ function readView(readTs: Timestamp, { isolation = 'si', resolvedLocks, committe
 function memoryLockCheck(view: ReadView): (lock: Lock, key: Uint8Array) => void {
   const { committedLocks: _, ...memoryView } = view
   return (lock, key) => {
-    const verdict = checkMemoryLockConflict(key, lock, memoryView)
-    if (verdict instanceof MvccError) throw verdict
+    const conflict = checkMemoryLockConflict(key, lock, memoryView)
+    if (conflict instanceof MvccError) throw conflict
   }
 }
 
-function take(budget: ReplyBudget, pair: KvPair): void {
-  budget.take(
+function chargePair(budget: ResponseBudget, pair: KvPair): void {
+  budget.charge(
     pair.key,
     pair.value ?? emptyBytes,
     pair.error instanceof KeyIsLockedError ? pair.error.lockInfo : undefined,

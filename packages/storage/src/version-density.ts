@@ -1,14 +1,14 @@
 /** Weight of one scan in the moving average, which therefore reflects about the last ten scans. */
-const weight = 0.1
+const smoothingFactor = 0.1
 /** Minimum number of keys for a scan to be sampled. Shorter scans are not representative. */
 const minKeyCount = 8
 /**
  * Safety factor for readahead. Version counts vary between keys, and reading slightly too much is cheaper than a second
  * read.
  */
-const margin = 1.1
+const readaheadMargin = 1.1
 /** At this many versions per key, fetching only the newest values separately is cheaper than reading all values. */
-const versionsPerKeyHigh = 3
+const highDensityThreshold = 3
 
 /**
  * Moving average of the number of versions per raw key in recent scans, used to size engine readahead. Readahead counts
@@ -19,15 +19,16 @@ export class VersionDensity {
 
   /** Estimated number of engine entries (versions) that must be read to get `keyCount` keys. */
   entriesFor(keyCount: number): number {
-    return Math.ceil(keyCount * (1 + (this.#versionsPerKey - 1) * margin))
+    return Math.ceil(keyCount * (1 + (this.#versionsPerKey - 1) * readaheadMargin))
   }
 
   /** True when most entries are older versions, whose values are not needed. */
   get isHigh(): boolean {
-    return this.#versionsPerKey >= versionsPerKeyHigh
+    return this.#versionsPerKey >= highDensityThreshold
   }
 
-  scanned(versionCount: number, keyCount: number): void {
-    if (keyCount >= minKeyCount) this.#versionsPerKey += (versionCount / keyCount - this.#versionsPerKey) * weight
+  recordScan(versionCount: number, keyCount: number): void {
+    if (keyCount >= minKeyCount)
+      this.#versionsPerKey += (versionCount / keyCount - this.#versionsPerKey) * smoothingFactor
   }
 }

@@ -1,5 +1,5 @@
 import type { Timestamp } from '@stratakv/core'
-import { type SimulatedClock, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { BatchTsoProvider } from '../src/batch-tso-provider.ts'
 
@@ -50,7 +50,7 @@ describe('BatchTsoProvider', () => {
     await clock.advance(50)
     takeMany(provider, 6)
     expect(provider.take()).toBe(1007n)
-    await settled()
+    await flushPromises()
     // 6 in 50 ms are 360 in three seconds.
     expect(requested).toEqual([10, 360])
     expect(provider.take()).toBe(1011n)
@@ -60,7 +60,7 @@ describe('BatchTsoProvider', () => {
     const provider = await filledProvider()
     await clock.advance(100)
     expect(provider.take()).toBe(1001n)
-    await settled()
+    await flushPromises()
     expect(provider.take()).toBe(1011n)
     await clock.advance(3001)
     expect(provider.take()).toBeUndefined()
@@ -74,14 +74,14 @@ describe('BatchTsoProvider', () => {
 
   it('continues above a timestamp that others have seen', async () => {
     const provider = await filledProvider()
-    provider.startAbove(1004n)
+    provider.advanceMinTs(1004n)
     expect(provider.take()).toBe(1005n)
-    provider.startAbove(2n)
+    provider.advanceMinTs(2n)
     expect(provider.take()).toBe(1006n)
     last = 2000n
-    provider.startAbove(2000n)
+    provider.advanceMinTs(2000n)
     expect(provider.take()).toBeUndefined()
-    await settled()
+    await flushPromises()
     expect(provider.take()).toBe(2001n)
   })
 
@@ -89,7 +89,7 @@ describe('BatchTsoProvider', () => {
     const provider = new BatchTsoProvider({ clock, placementDriver }, options)
     const refilled = provider.refill()
     // The response, up to 1010, is in flight.
-    provider.startAbove(1015n)
+    provider.advanceMinTs(1015n)
     await refilled
     expect(requested).toEqual([10, 10])
     expect(provider.take()).toBe(1016n)

@@ -7,10 +7,10 @@ import {
   type WritePurpose,
 } from '@stratakv/core'
 import { createLock } from '@stratakv/mvcc'
-import { plainMemoryLocks, type SimulatedClock, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, plainMemoryLocks, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { WriteCommand } from '../src/command.ts'
-import { changesBytes } from '../src/command-admission.ts'
+import { writeSizeBytes } from '../src/command-admission.ts'
 import { CommandScheduler } from '../src/command-scheduler.ts'
 import { commitCommand } from '../src/commands/commit.ts'
 import { prewriteCommand } from '../src/commands/prewrite.ts'
@@ -137,7 +137,7 @@ describe('under flow control', () => {
     await expect(request(storage, context)).rejects.toMatchObject(busy)
     expect([charges, kv.writes]).toEqual([[], []])
     await request(storage, { ...context, isHighPriority: true })
-    expect(charges).toEqual(kv.writes.map((changes) => ({ writeBytes: changesBytes(changes), purpose: 'normal' })))
+    expect(charges).toEqual(kv.writes.map((changes) => ({ writeBytes: writeSizeBytes(changes), purpose: 'normal' })))
     expect(charges).toHaveLength(1)
   })
 
@@ -147,7 +147,7 @@ describe('under flow control', () => {
     fallBehind()
     kv.writes.length = 0
     await run(storage, context)
-    expect(charges).toEqual(kv.writes.map((changes) => ({ writeBytes: changesBytes(changes), purpose: 'release' })))
+    expect(charges).toEqual(kv.writes.map((changes) => ({ writeBytes: writeSizeBytes(changes), purpose: 'release' })))
     expect(charges).toHaveLength(1)
   })
 
@@ -264,7 +264,7 @@ describe('charging a command', () => {
       later(() => {
         const end = randomBelow(random, 4)
         if (end === 0) throw new NotLeaderError(1, undefined)
-        keptBytes += changesBytes(changes)
+        keptBytes += writeSizeBytes(changes)
         if (end === 1) throw new WriteOutcomeUnknownError(1, 'replica-gone')
       })
     const running: Promise<'written' | 'failed'>[] = []
@@ -285,7 +285,7 @@ describe('charging a command', () => {
     expect(new Set(await clock.settle(Promise.all(running), 60_000))).toEqual(new Set(['written', 'failed']))
     // A write whose deadline has passed continues after its caller has a response.
     await clock.advance(1000)
-    await settled()
+    await flushPromises()
     expect(scheduler.pendingCommandCount()).toBe(0)
     expect(admission.balanceBytes).toBe(keptBytes)
     clock.assertIdle()

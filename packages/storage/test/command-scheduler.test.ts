@@ -7,10 +7,10 @@ import {
   type ServerIsBusyError,
 } from '@stratakv/core'
 import { createLock } from '@stratakv/mvcc'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { CommandEnv, WriteCommand, WriteResult } from '../src/command.ts'
-import { changesBytes } from '../src/command-admission.ts'
+import { writeSizeBytes } from '../src/command-admission.ts'
 import { CommandScheduler } from '../src/command-scheduler.ts'
 import type { CommandSchedulerOptions } from '../src/command-scheduler-options.ts'
 import { type ConcurrencyManager, createConcurrencyManager } from '../src/concurrency-manager.ts'
@@ -90,7 +90,7 @@ async function expectNothingHeld(key: string): Promise<void> {
   kv.onSnapshot = (open) => open()
   kv.onWrite = () => Promise.resolve()
   admission.onCharge = () => 'charged'
-  admission.onAdmit = () => 'go'
+  admission.onAdmit = () => 'admitted'
   expect(await scheduler.execute(writing(key, 'next'))).toBe('next')
 }
 
@@ -106,7 +106,7 @@ describe('an uncontended command', () => {
     expect(kv.written).toEqual([[put('k')]])
     expect(kv.openSnapshotCount).toBe(0)
     expect([concurrency.lockedKeyCount(), scheduler.pendingBytes(), admission.balanceBytes]).toEqual([1, 10, 2])
-    await settled()
+    await flushPromises()
     expect(responded).toBe(false)
     write.resolve()
     expect(await running).toBe('done')
@@ -146,7 +146,7 @@ describe('an uncontended command', () => {
     ]
     await scheduler.execute(command('key', () => ({ changes, response: 0 })))
     expect(charged).toEqual([8 + (3 + 4) + (3 + 5)])
-    expect(changesBytes(changes)).toBe(23)
+    expect(writeSizeBytes(changes)).toBe(23)
   })
 })
 
@@ -168,10 +168,10 @@ describe('commands that share a key', () => {
     )
     expect(order).toEqual([0])
     writes[0]!.resolve()
-    await settled()
+    await flushPromises()
     expect(order).toEqual([0, 1])
     writes[1]!.resolve()
-    await settled()
+    await flushPromises()
     writes[2]!.resolve()
     expect(await Promise.all(running)).toEqual([0, 1, 2])
     await expectNothingHeld('k')
@@ -442,7 +442,7 @@ describe('client cancellation', () => {
     const running = scheduler.execute(writing('k', 1), { signal: client.signal })
     client.abort()
     const next = scheduler.execute(writing('k', 2))
-    await settled()
+    await flushPromises()
     expect(kv.written.length).toBe(1)
     write.resolve()
     expect(await running).toBe(1)

@@ -1,7 +1,7 @@
 import { randomBelow } from '@stratakv/core'
 import { type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { changesBytes } from '../src/command-admission.ts'
+import { writeSizeBytes } from '../src/command-admission.ts'
 import type { Storage } from '../src/storage.ts'
 import { withRandomDelays } from './delayed-kv.ts'
 import { checkHistories } from './history-checker.ts'
@@ -36,7 +36,7 @@ describe('snapshot isolation', () => {
     const cleaner = new PercolatorClient(storage, oracle, random.fork('cleaner'))
     for (const key of keys) await cleaner.read(key, oracle.next())
     await checkHistories(storage, keys, traces)
-    expect(admission.balanceBytes).toBe(kv.writes.reduce((sum, changes) => sum + changesBytes(changes), 0))
+    expect(admission.balanceBytes).toBe(kv.writes.reduce((sum, changes) => sum + writeSizeBytes(changes), 0))
     expect(new Set(traces.map(({ outcome }) => outcome.type))).toEqual(new Set(['committed', 'aborted', 'died']))
   })
 })

@@ -6,7 +6,7 @@ import {
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
 import { KeyIsLockedError } from '@stratakv/mvcc'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
 import type { Storage } from '../src/storage.ts'
@@ -83,7 +83,7 @@ describe('a region that the store has just become leader of', () => {
     let calls = 0
     const { storage } = unsynced(() => responses[calls++]!.promise)
     const first = lead(storage, 1)
-    await settled()
+    await flushPromises()
     storage.observer.onLoseLeadership?.(wholeRegion)
     const second = lead(storage, 1)
     responses[0]!.resolve(5n)
@@ -171,7 +171,7 @@ describe('a failed one-phase write', () => {
     const { storage } = storageOn(undefined, {}, { kv })
     await expect(prewrite(storage, 5n)).rejects.toBeInstanceOf(StoreDiskFullError)
     expect(await storage.get({ context, key, version: 6n })).toBeUndefined()
-    await settled()
+    await flushPromises()
     expect([storage.concurrency.lockedKeyCount(), storage.concurrency.isMaxTsSynced(1)]).toEqual([0, true])
   })
 })

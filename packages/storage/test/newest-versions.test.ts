@@ -2,7 +2,7 @@ import { v2 } from '@stratakv/api-v2'
 import { type EngineIterator, type EngineReader, emptyBytes, type MaybePromise } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
-import { rawRecords } from '../src/newest-versions.ts'
+import { createRawReader } from '../src/newest-versions.ts'
 import { VersionDensity } from '../src/version-density.ts'
 import { bytes, text } from './memory-kv.ts'
 
@@ -58,7 +58,7 @@ function delayed(engine: EngineReader): EngineReader {
 
 function density(versionsPerKey: number): VersionDensity {
   const known = new VersionDensity()
-  for (let scan = 0; scan < 50; scan++) known.scanned(100 * versionsPerKey, 100)
+  for (let scan = 0; scan < 50; scan++) known.recordScan(100 * versionsPerKey, 100)
   return known
 }
 
@@ -86,7 +86,7 @@ describe.each([
   const open = async (isAsync: boolean) => {
     const engine = await engineWithVersions()
     const source = isAsync ? delayed(engine) : engine
-    return rawRecords(apiVersion, source, density(versionsPerKey)).iterate('default', { expectedCount: 10 })
+    return createRawReader(apiVersion, source, density(versionsPerKey)).iterate('default', { expectedCount: 10 })
   }
 
   it.each([false, true])('visits each key once, both ways (async: %s)', async (isAsync) => {
@@ -124,7 +124,7 @@ describe.each([
 
   it('has no values when only keys are requested', async () => {
     const engine = await engineWithVersions()
-    const cursor = rawRecords(apiVersion, engine, density(versionsPerKey)).iterate('default', { keysOnly: true })
+    const cursor = createRawReader(apiVersion, engine, density(versionsPerKey)).iterate('default', { keysOnly: true })
     expect(await cursor.seekToFirst()).toBe(true)
     expect(cursor.value).toEqual(emptyBytes)
     cursor.close()

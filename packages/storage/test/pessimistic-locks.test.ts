@@ -15,7 +15,7 @@ import {
   LockTypeNotMatchError,
   WriteConflictError,
 } from '@stratakv/mvcc'
-import { plainMemoryLocks, type SimulatedClock, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, plainMemoryLocks, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import type { PessimisticLockRequest } from '../src/commands/pessimistic-lock.ts'
@@ -235,7 +235,7 @@ it.each([
   const running = lock(5n, 'a').then(() => {
     hasResponded = true
   })
-  await settled()
+  await flushPromises()
   expect(hasResponded).toBe(stage === 'proposed')
   apply()
   await running
@@ -261,7 +261,7 @@ describe('a lock wait', () => {
       key: bytes('a'),
       primary: bytes('b'),
     })
-    await settled()
+    await flushPromises()
     expect(waits.waiting).toEqual([
       expect.objectContaining({ key: bytes('a'), startTs: 6n, lockTs: 5n, isFirstLock: true, tag: bytes('tag') }),
     ])
@@ -302,7 +302,7 @@ describe('a lock wait', () => {
       heldKeyHash: 77n,
       chain: [],
     })
-    await settled()
+    await flushPromises()
     waits.endFirst({ type: 'deadlock', heldKeyHash: 77n, chain: [] })
     await notified
   })
@@ -311,7 +311,7 @@ describe('a lock wait', () => {
     await lock(5n, 'a')
     const client = new AbortController()
     const notified = expect(lock(6n, 'a', { context: { ...context, signal: client.signal } })).rejects.toThrow()
-    await settled()
+    await flushPromises()
     client.abort()
     await notified
     expect(waits.waiting).toEqual([])
@@ -331,7 +331,7 @@ describe('a lock wait', () => {
   it('does not block the key for other commands', async () => {
     await lock(5n, 'a')
     const waiting = lock(6n, 'a')
-    await settled()
+    await flushPromises()
     expect(storage.pendingWriteBytes()).toBe(0)
     await prewrite(5n, 'a')
     const notified = expect(waiting).rejects.toBeInstanceOf(KeyIsLockedError)

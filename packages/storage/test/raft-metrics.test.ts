@@ -1,7 +1,7 @@
 import { type Kv, NotLeaderError, noTelemetry, RegionNotFoundError, type Telemetry } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { beforeEach, expect, it } from 'vitest'
-import { timedSnapshots, writeTimers } from '../src/raft-metrics.ts'
+import { createWriteTimerFactory, withSnapshotMetrics } from '../src/raft-metrics.ts'
 import { context } from './scripted-kv.ts'
 
 let noted: string[]
@@ -17,14 +17,14 @@ beforeEach(() => {
 
 it("measures each write stage from the previous one, with TiKV's metric names", async () => {
   const clock = simulatedClock()
-  const timer = writeTimers({ clock, telemetry })()
+  const timer = createWriteTimerFactory({ clock, telemetry })()
   for (const [stage, durationMs] of [
     ['proposed', 1],
     ['committed', 20],
     ['applied', 300],
   ] as const) {
     await clock.advance(durationMs)
-    timer.reached(stage)
+    timer.recordStage(stage)
   }
   expect(timer.end()).toBe(321)
   expect(noted).toEqual([
@@ -43,8 +43,8 @@ it("counts failures with TiKV's status labels", () => {
     },
     write: () => Promise.resolve(),
   }
-  expect(() => timedSnapshots(rejecting, { clock, telemetry }).snapshot(context)).toThrow(RegionNotFoundError)
-  writeTimers({ clock, telemetry })().end(new NotLeaderError(2, undefined))
+  expect(() => withSnapshotMetrics(rejecting, { clock, telemetry }).snapshot(context)).toThrow(RegionNotFoundError)
+  createWriteTimerFactory({ clock, telemetry })().end(new NotLeaderError(2, undefined))
   expect(noted).toEqual([
     'tikv_storage_engine_async_request_total snapshot err_region_not_found 1',
     'tikv_storage_engine_async_request_total write err_not_leader 1',

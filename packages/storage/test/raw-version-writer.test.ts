@@ -80,7 +80,7 @@ describe('raw writes in flight', () => {
     const { storage, at } = await rawFixture(v2, {}, { kv })
     const inFlight = storage.rawWritesInFlight
     await storage.raw.put({ ...at('a'), value: bytes('1') })
-    expect(inFlight.lowest(1)).toBeUndefined()
+    expect(inFlight.minInFlightTs(1)).toBeUndefined()
     let release = () => {}
     hold(
       new Promise((resolve) => {
@@ -88,12 +88,12 @@ describe('raw writes in flight', () => {
       }),
     )
     const writes = ['a', 'b'].map((name) => storage.raw.put({ ...at(name), value: bytes('2') }))
-    const lowest = inFlight.lowest(1)!
-    expect(inFlight.lowest(2)).toBeUndefined()
-    inFlight.startAbove(lowest + 1000n)
+    const lowest = inFlight.minInFlightTs(1)!
+    expect(inFlight.minInFlightTs(2)).toBeUndefined()
+    inFlight.advanceMinTs(lowest + 1000n)
     release()
     await Promise.all(writes)
-    expect(inFlight.lowest(1)).toBeUndefined()
+    expect(inFlight.minInFlightTs(1)).toBeUndefined()
     expect(timestampsOf(kv).slice(1)).toEqual([lowest, lowest + 1n])
   })
 
@@ -104,10 +104,10 @@ describe('raw writes in flight', () => {
     for (const error of [new NotLeaderError(1, undefined), new WriteOutcomeUnknownError(1, 'replica-gone')]) {
       hold(Promise.reject(error))
       await expect(put()).rejects.toThrow(error.message)
-      expect(storage.rawWritesInFlight.lowest(1)).toBeUndefined()
+      expect(storage.rawWritesInFlight.minInFlightTs(1)).toBeUndefined()
     }
     hold(Promise.reject(new WriteOutcomeUnknownError(1, 'failure')))
     await expect(put()).rejects.toThrow(WriteOutcomeUnknownError)
-    expect(storage.rawWritesInFlight.lowest(1)).toBeDefined()
+    expect(storage.rawWritesInFlight.minInFlightTs(1)).toBeDefined()
   })
 })

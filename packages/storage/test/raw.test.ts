@@ -10,14 +10,14 @@ import {
   type Region,
   TtlNotEnabledError,
 } from '@stratakv/core'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import {
   CommandCancelledError,
   InvalidKeyRangesError,
   InvalidRequestRangeError,
   RawKeyTooLargeError,
-  ReplyTooLargeError,
+  ResponseTooLargeError,
   TtlCountMismatchError,
 } from '../src/errors.ts'
 import type { RawStore } from '../src/raw.ts'
@@ -149,13 +149,13 @@ describe('a raw scan', () => {
   })
 
   it('is rejected, not truncated, if the response gets too large', async () => {
-    const { storage, kv } = storageOn([wholeRegion], { maxReplyBytes: 50 })
+    const { storage, kv } = storageOn([wholeRegion], { maxResultBytes: 50 })
     await filled(storage.raw, 'abcde')
     expect(await scan(storage.raw, 'a', '', { limit: 2 })).toHaveLength(2)
     expect(() => storage.raw.scan({ context, startKey: bytes('a'), endKey: emptyBytes, limit: 3 })).toThrow(
-      ReplyTooLargeError,
+      ResponseTooLargeError,
     )
-    expect(() => storage.raw.batchGet({ context, keys: [...'abc'].map(bytes) })).toThrow(ReplyTooLargeError)
+    expect(() => storage.raw.batchGet({ context, keys: [...'abc'].map(bytes) })).toThrow(ResponseTooLargeError)
     expect(kv.openSnapshotCount()).toBe(0)
   })
 
@@ -164,7 +164,7 @@ describe('a raw scan', () => {
     const keys = Array.from({ length: 300 }, (_, index) => `k${String(index).padStart(3, '0')}`)
     await storage.raw.batchPut({ context, pairs: keys.map((key) => ({ key: bytes(key), value: bytes('v') })) })
     const running = storage.raw.scan({ context, startKey: bytes('k'), endKey: emptyBytes, limit: 250 })
-    await settled()
+    await flushPromises()
     expect(clock.pendingTimers()).toHaveLength(1)
     const pairs = await clock.settle(Promise.resolve(running), 1000)
     expect(pairs.map(({ key }) => text(key))).toEqual(keys.slice(0, 250))

@@ -1,4 +1,4 @@
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { ReadPool } from '../src/read-pool.ts'
 
@@ -9,7 +9,7 @@ async function read(readPool: ReadPool, log: string[], name: string, count: numb
     await long.acquire(slice * 20)
     log.push(name)
     // This simulates the work of the slice. No other read may start meanwhile.
-    await settled()
+    await flushPromises()
     log.push(`${name} ends`)
     long.release()
   }

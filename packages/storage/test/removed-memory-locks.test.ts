@@ -7,7 +7,7 @@ import {
   noTelemetry,
   type WriteStage,
 } from '@stratakv/core'
-import { type SimulatedClock, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { WriteCommand, WriteResult } from '../src/command.ts'
 import { CommandScheduler } from '../src/command-scheduler.ts'
@@ -99,7 +99,7 @@ describe('in-memory locks that a write replaces or removes', () => {
     await notified
     expect(events).toEqual(['begin a,c'])
     write.reject(new NotLeaderError(1, undefined))
-    await settled()
+    await flushPromises()
     expect(events).toEqual(['begin a,c', 'undo'])
   })
 })
@@ -137,14 +137,14 @@ describe('a command that responds when its write is proposed', () => {
     onStage('proposed')
     write.reject(new NotLeaderError(1, undefined))
     expect(await running).toBe('done')
-    await settled()
+    await flushPromises()
     expect(scheduler.pendingCommandCount()).toBe(0)
   })
 
   it('responds at the latest when the write has finished', async () => {
-    const silent = scheduler.execute(pipelined())
+    const pipelinedWrite = scheduler.execute(pipelined())
     write.resolve()
-    expect(await silent).toBe('done')
+    expect(await pipelinedWrite).toBe('done')
     write = deferred()
     const rejected = scheduler.execute(pipelined())
     write.reject(new NotLeaderError(1, undefined))

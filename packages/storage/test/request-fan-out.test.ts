@@ -1,10 +1,10 @@
 import { type Instant, KiB, MiB, RaftEntryTooLargeError, ServerIsBusyError, type Timestamp } from '@stratakv/core'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, vi } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
 import { checkSecondaryLocksCommand } from '../src/commands/txn-status.ts'
-import { ReplyTooLargeError } from '../src/errors.ts'
+import { ResponseTooLargeError } from '../src/errors.ts'
 import { bytes } from './memory-kv.ts'
 import { storageOn } from './storage-fixture.ts'
 
@@ -31,9 +31,9 @@ describe('a small request', () => {
     const { storage } = storageOn()
     await storage.execute(prewrite(5n, 1, { asyncCommitSecondaries: times(256, new Uint8Array(KiB(4))) }))
     const keys = times(100, key)
-    await expect(async () => storage.batchGet({ context, keys, version: 9n })).rejects.toThrow(ReplyTooLargeError)
+    await expect(async () => storage.batchGet({ context, keys, version: 9n })).rejects.toThrow(ResponseTooLargeError)
     await expect(storage.execute(checkSecondaryLocksCommand({ context, keys, startTs: 5n }))).rejects.toThrow(
-      ReplyTooLargeError,
+      ResponseTooLargeError,
     )
     expect((await storage.execute(prewrite(9n, 100))).locked.length).toBeLessThanOrEqual(64)
   })
@@ -54,7 +54,9 @@ describe('a small request', () => {
     await storage.execute(prewrite(5n, 1, { mutations: [{ kind: 'put', key, value: new Uint8Array(MiB(1)) }] }))
     await storage.execute(commitCommand({ context, keys: [key], startTs: 5n, commitTs: 6n }))
     const request = { context, keys: times(100, { key }), primary: key, startTs: 9n, forUpdateTs: 9n, lockTtlMs: 1 }
-    await expect(storage.lockKeys({ ...request, returns: 'value' }).then(() => {})).rejects.toThrow(ReplyTooLargeError)
+    await expect(storage.lockKeys({ ...request, returns: 'value' }).then(() => {})).rejects.toThrow(
+      ResponseTooLargeError,
+    )
   })
 
   it.each(['batchGet', 'batchScan', 'checksum'] as const)('of many empty lookups pauses: raw %s', async (method) => {
@@ -70,7 +72,7 @@ describe('a small request', () => {
     }
     clock.after.mockClear()
     expect(calls[method]()).toBeInstanceOf(Promise)
-    await settled()
+    await flushPromises()
     expect(clock.after).toHaveBeenCalled()
   })
 })

@@ -90,7 +90,7 @@ type ChargeVerdict = 'charged' | 'deadline' | AdmissionRejection
 
 /** A scripted admission controller that tracks the charged bytes. */
 export interface ScriptedAdmission extends WriteAdmission {
-  onAdmit: () => 'go' | AdmissionRejection
+  onAdmit: () => 'admitted' | AdmissionRejection
   onCharge: (writeBytes: number, deadline: Instant, purpose: WritePurpose) => MaybePromise<ChargeVerdict>
   /** Bytes that were charged and not refunded. */
   balanceBytes: number
@@ -99,7 +99,7 @@ export interface ScriptedAdmission extends WriteAdmission {
 export function scriptedAdmission(): ScriptedAdmission {
   const admission: ScriptedAdmission = {
     balanceBytes: 0,
-    onAdmit: () => 'go',
+    onAdmit: () => 'admitted',
     onCharge: () => 'charged',
     admit: () => admission.onAdmit(),
     charge(writeBytes, deadline, purpose) {

@@ -14,11 +14,11 @@ import {
   type MutationKind,
   WriteConflictError,
 } from '@stratakv/mvcc'
-import { settled } from '@stratakv/testkit'
+import { flushPromises } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { commitCommand } from '../src/commands/commit.ts'
 import { type PrewriteRequest, prewriteCommand } from '../src/commands/prewrite.ts'
-import { InvalidRequestRangeError, ReplyTooLargeError } from '../src/errors.ts'
+import { InvalidRequestRangeError, ResponseTooLargeError } from '../src/errors.ts'
 import type { KvPair, ReadContext, ScanRequest } from '../src/request.ts'
 import { bytes, text, wholeRegion } from './memory-kv.ts'
 import { type StorageFixture, storageOn } from './storage-fixture.ts'
@@ -213,7 +213,7 @@ describe('reads and memory locks', () => {
       asyncCommitSecondaries: [],
     }
     const running = storage.execute(prewriteCommand(request))
-    await settled()
+    await flushPromises()
     expect(() => get('k', 60n)).toThrow(KeyIsLockedError)
     expect(get('k', 50n)).toBe(undefined)
     release()
@@ -279,10 +279,10 @@ describe('a transactional scan', () => {
   })
 
   it('is rejected if the response gets too large', async () => {
-    fixture = storageOn([wholeRegion], { maxReplyBytes: 40 })
+    fixture = storageOn([wholeRegion], { maxResultBytes: 40 })
     await write('a=1 b=2 c=3', 10n, 11n)
     expect(await scan({ limit: 2 })).toHaveLength(2)
-    await expect(scan()).rejects.toThrow(ReplyTooLargeError)
+    await expect(scan()).rejects.toThrow(ResponseTooLargeError)
     expect(fixture.kv.openSnapshotCount()).toBe(0)
   })
 
@@ -290,7 +290,7 @@ describe('a transactional scan', () => {
     fixture = storageOn([wholeRegion], { readSliceMs: 0 })
     await write(Array.from({ length: 300 }, (_, index) => `k${index}=v`).join(' '), 10n, 11n)
     const running = scan({ limit: 290 })
-    await settled()
+    await flushPromises()
     expect(fixture.clock.pendingTimers()).toHaveLength(1)
     expect(await fixture.clock.settle(running, 100)).toHaveLength(290)
     expect(fixture.kv.openSnapshotCount()).toBe(0)

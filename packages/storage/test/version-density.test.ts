@@ -5,16 +5,16 @@ describe('version density', () => {
   it('follows what scans have found', () => {
     const density = new VersionDensity()
     expect(density.entriesFor(100)).toBe(100)
-    for (let scan = 0; scan < 100; scan++) density.scanned(300, 100)
+    for (let scan = 0; scan < 100; scan++) density.recordScan(300, 100)
     // A tenth more older versions than were found, because the next keys may have more.
     expect(density.entriesFor(100)).toBe(320)
-    for (let scan = 0; scan < 100; scan++) density.scanned(100, 100)
+    for (let scan = 0; scan < 100; scan++) density.recordScan(100, 100)
     expect(density.entriesFor(100)).toBe(101)
   })
 
   it('ignores scans of only a few keys', () => {
     const density = new VersionDensity()
-    density.scanned(1000, 1)
+    density.recordScan(1000, 1)
     expect(density.entriesFor(1)).toBe(1)
   })
 })

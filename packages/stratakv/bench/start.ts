@@ -18,14 +18,14 @@ const clock = systemClock()
 const command = args.command ?? join(import.meta.dirname, '..', '..', 'dist', 'main.js')
 const directory = await mkdtemp(join(tmpdir(), 'stratakv-start-'))
 
-interface Start {
+interface StartupResult {
   readonly readyMs: number
   readonly stoppedMs: number
   /** Resident memory after the start. 0 on systems without /proc. */
   readonly residentMiB: number
 }
 
-async function start(): Promise<Start> {
+async function measureStartup(): Promise<StartupResult> {
   const ports = ['--addr', '127.0.0.1:0', '--pd-addr', '127.0.0.1:0', '--status-addr', '']
   const flags = ['server', ...ports, '--log-level', 'error', '--data-dir', join(directory, 'data')]
   const startedAt = clock.now()
@@ -46,9 +46,9 @@ function median(values: readonly number[]): number {
   return values.toSorted((left, right) => left - right)[Math.floor(values.length / 2)]!
 }
 
-const first = await start()
-const warm: Start[] = []
-for (let round = 0; round < warmCount; round++) warm.push(await start())
+const first = await measureStartup()
+const warm: StartupResult[] = []
+for (let round = 0; round < warmCount; round++) warm.push(await measureStartup())
 await rm(directory, { recursive: true })
 
 const results = [

@@ -3,7 +3,7 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { productVersion } from '@stratakv/server'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { Command } from 'commander'
-import { type Manifest, totalSum } from './backup/manifest.ts'
+import { type Manifest, totalChecksum } from './backup/manifest.ts'
 import { defaultBackupOptions, fileBytesLimits, takeBackup } from './backup/take-backup.ts'
 import { verifyBackup } from './backup/verify-backup.ts'
 import {
@@ -32,7 +32,7 @@ interface BackupFlags extends SecurityFlags, KeyspaceFlags {
 }
 
 /** Creates the dependencies of backup and restore, except for the cluster connection. */
-export function backupTools() {
+export function createBackupDeps() {
   const clock = systemClock()
   const line = new ProgressLine(process.stderr, clock)
   return {
@@ -88,10 +88,10 @@ export function backupCommand(): Command {
 
 function runBackup(directory: string, flags: BackupFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const tools = backupTools()
-    await using connection = await connectCluster(tools, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
+    const deps = createBackupDeps()
+    await using connection = await connectCluster(deps, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
     const manifest = await takeBackup(
-      { ...tools, cluster: connection.cluster },
+      { ...deps, cluster: connection.cluster },
       {
         directory,
         mode: flags.raw ? 'raw' : 'txn',
@@ -103,8 +103,8 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
           flags.fileSize === undefined
             ? defaultBackupOptions.maxFileBytes
             : parseSizeFlag('--file-size', flags.fileSize, fileBytesLimits),
-        protectSeconds:
-          flags.gcTtl === undefined ? defaultBackupOptions.protectSeconds : parseSecondsFlag('--gc-ttl', flags.gcTtl),
+        gcTtlSeconds:
+          flags.gcTtl === undefined ? defaultBackupOptions.gcTtlSeconds : parseSecondsFlag('--gc-ttl', flags.gcTtl),
         signal,
       },
     )
@@ -114,7 +114,7 @@ function runBackup(directory: string, flags: BackupFlags): Promise<void> {
 
 function runVerify(directory: string, _flags: object, command: Command): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const manifest = await verifyBackup(backupTools(), directory, signal)
+    const manifest = await verifyBackup(createBackupDeps(), directory, signal)
     // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
     process.stdout.write(formatBackupSummary('verified', directory, manifest, json))
@@ -129,7 +129,7 @@ export function formatBackupSummary(
   json: boolean | undefined,
 ): string {
   const { mode, apiVersion, keyspace, ts, clusterId, files, createdBy } = manifest
-  const { count, bytes, crc64Xor } = totalSum(manifest)
+  const { count, bytes, crc64Xor } = totalChecksum(manifest)
   if (json) {
     return `${JSON.stringify({ directory, mode, apiVersion, keyspace, ts: `${ts}`, clusterId: `${clusterId}`, createdBy, files: files.length, count, bytes, crc64Xor: `${crc64Xor}` })}\n`
   }

@@ -67,13 +67,13 @@ export function parseCountFlag(flag: string, text: string, max: number): number 
 }
 
 /** Formats progress as `restoring: 1234 pairs, 5.6 MiB of 9.1 MiB (61%)`. */
-export function formatProgress({ phase, count, bytes, bytesTotal }: BackupProgress): string {
-  const percent = bytesTotal === undefined || bytesTotal === 0 ? '' : ` (${Math.floor((100 * bytes) / bytesTotal)}%)`
-  const total = bytesTotal === undefined ? '' : ` of ${mebibytes(bytesTotal)}${percent}`
-  return `${phase}: ${count} pairs, ${mebibytes(bytes)}${total}`
+export function formatProgress({ phase, count, bytes, totalBytes }: BackupProgress): string {
+  const percent = totalBytes === undefined || totalBytes === 0 ? '' : ` (${Math.floor((100 * bytes) / totalBytes)}%)`
+  const total = totalBytes === undefined ? '' : ` of ${formatMebibytes(totalBytes)}${percent}`
+  return `${phase}: ${count} pairs, ${formatMebibytes(bytes)}${total}`
 }
 
-function mebibytes(bytes: number): string {
+function formatMebibytes(bytes: number): string {
   return `${(bytes / 1024 ** 2).toFixed(1)} MiB`
 }
 

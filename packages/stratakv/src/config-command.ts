@@ -6,7 +6,7 @@ export function configCommand(): Command {
   return new Command('config')
     .description('Print a configuration file with the default and description of every key.')
     .action(() => {
-      process.stdout.write(defaultConfigFile())
+      process.stdout.write(renderDefaultConfig())
     })
 }
 
@@ -14,7 +14,7 @@ export function configCommand(): Command {
  * Returns a TOML file that documents every key. All keys are commented out, so the file has no effect until it is
  * edited.
  */
-function defaultConfigFile(): string {
+function renderDefaultConfig(): string {
   const tables = new Map<string, string[]>()
   for (const { key, default: value, doc } of describeKeys()) {
     const dot = key.lastIndexOf('.')

@@ -1,11 +1,11 @@
 import { systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { readToken, replaceToken } from '@stratakv/server'
+import { readToken, rotateToken } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
-import { withErrorReporting } from './node-run.ts'
+import { withErrorReporting } from './run-node.ts'
 
 interface TokenFlags extends SecurityFlags {
   readonly pd: string
@@ -35,7 +35,7 @@ function printToken(flags: TokenFlags): Promise<void> {
     const rpc = grpcRpc(deps, security === undefined ? {} : { security })
     const placementDriver = new PdClient({ ...deps, rpc }, { endpoints: parseEndpoints(flags.pd), failFast: true })
     try {
-      const token = await (flags.new ? replaceToken : readToken)(placementDriver.records, deps.random)
+      const token = await (flags.new ? rotateToken : readToken)(placementDriver.records, deps.random)
       process.stdout.write(`${token}\n`)
     } finally {
       placementDriver.close()

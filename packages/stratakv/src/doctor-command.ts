@@ -1,6 +1,6 @@
 import { StrataError, systemClock } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
-import { type DoctorReport, defaultConfig, examineDirectory, type Finding, productVersion } from '@stratakv/server'
+import { type DoctorReport, defaultConfig, type Finding, inspectDataDirectory, productVersion } from '@stratakv/server'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import { Command } from 'commander'
 import { ProgressLine } from './progress-line.ts'
@@ -35,7 +35,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
   const clock = systemClock()
   const line = new ProgressLine(process.stderr, clock)
   try {
-    const report = await examineDirectory(
+    const report = await inspectDataDirectory(
       {
         fs: createNodeFileSystem(),
         clock,
@@ -51,7 +51,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
         directory,
         repair: flags.repair ?? false,
         version: productVersion,
-        ...(flags.scratch === undefined ? {} : { scratchParent: flags.scratch }),
+        ...(flags.scratch === undefined ? {} : { tempDirectory: flags.scratch }),
       },
     )
     line.end()
@@ -86,17 +86,17 @@ function formatDoctorReport({ directory, findings, repairs, facts }: DoctorRepor
     `  records   ${records === undefined ? 'not checked' : `${records.locks} locks, ${records.writes} writes, ${records.values} values`}`,
     '',
     ...repairs.map((repair) => `repaired: ${repair}`),
-    ...findings.flatMap(findingLines),
-    summary(findings),
+    ...findings.flatMap(formatFinding),
+    formatSummary(findings),
   ]
   return `${lines.join('\n')}\n`
 }
 
-function findingLines({ severity, code, location, detail, advice }: Finding): string[] {
+function formatFinding({ severity, code, location, detail, advice }: Finding): string[] {
   return [`${severity}: ${code} ${location}`, `  ${detail}`, `  advice: ${advice}`, '']
 }
 
-function summary(findings: readonly Finding[]): string {
+function formatSummary(findings: readonly Finding[]): string {
   const count = (severity: Finding['severity']) => findings.filter((finding) => finding.severity === severity).length
   const [errors, warnings] = [count('error'), count('warning')]
   return errors + warnings === 0 ? 'healthy' : `${errors} errors, ${warnings} warnings`

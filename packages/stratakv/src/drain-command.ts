@@ -1,11 +1,11 @@
 import { systemClock } from '@stratakv/core'
-import { PdHttp } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/server'
 import { Command, Option } from 'commander'
 import { defaultPdAddress, parseEndpoints, parseSecondsFlag } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { DrainWaitError, StoreDrainer } from './drain/store-drainer.ts'
-import { withErrorReporting } from './node-run.ts'
 import { ProgressLine } from './progress-line.ts'
+import { withErrorReporting } from './run-node.ts'
 
 interface DrainFlags extends SecurityFlags {
   readonly pd: string
@@ -43,9 +43,9 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
     ]
     const clock = systemClock()
     const progress = new ProgressLine(process.stderr, clock)
-    const pd = new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
+    const pd = new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
     const drainer = new StoreDrainer({ pd, clock, onProgress: (text) => progress.show(text) })
-    const target = await drainer.find(idOrAddress)
+    const target = await drainer.findStore(idOrAddress)
     const name = `store ${target.store.id} (${target.store.address})`
     const print = (text: string) => {
       progress.end()
@@ -53,8 +53,8 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
     }
     try {
       if (flags.undo) {
-        const isEnded = await drainer.end(target)
-        print(isEnded ? `${name} accepts leaders again` : `${name} is not drained`)
+        const wasDrained = await drainer.end(target)
+        print(wasDrained ? `${name} accepts leaders again` : `${name} is not drained`)
         return
       }
       if (flags.untilBack) {

@@ -42,9 +42,9 @@ export function parseFaultFlags({ faults, fault, faultSeed, faultsExposed }: Fau
 }
 
 /** Returns the flags that pass the same fault settings to another process. */
-export function faultArguments(run: FaultSettings | undefined): string[] {
-  if (run === undefined) return []
-  const { options, rules } = run
+export function toFaultArguments(settings: FaultSettings | undefined): string[] {
+  if (settings === undefined) return []
+  const { options, rules } = settings
   return [
     '--faults',
     ...(options.exposed ? ['--faults-exposed'] : []),

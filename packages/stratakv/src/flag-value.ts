@@ -4,17 +4,17 @@ import { StrataError } from '@stratakv/core'
 export class FlagValueError extends StrataError {
   readonly code = 'STRATAKV_FLAG_VALUE'
   readonly flag: string
-  readonly got: string
-  constructor(flag: string, got: string, expected: string) {
-    super(`invalid value ${JSON.stringify(got)} for ${flag}: expected ${expected}`)
+  readonly actual: string
+  constructor(flag: string, actual: string, expected: string) {
+    super(`invalid value ${JSON.stringify(actual)} for ${flag}: expected ${expected}`)
     this.flag = flag
-    this.got = got
+    this.actual = actual
   }
 }
 
 /** Parses an integer flag within a range. @throws FlagValueError */
-export function parseIntegerFlag(flag: string, got: string, min: number, max: number): number {
-  const value = /^\d+$/.test(got) ? Number(got) : Number.NaN
-  if (!(value >= min && value <= max)) throw new FlagValueError(flag, got, `an integer from ${min} to ${max}`)
+export function parseIntegerFlag(flag: string, actual: string, min: number, max: number): number {
+  const value = /^\d+$/.test(actual) ? Number(actual) : Number.NaN
+  if (!(value >= min && value <= max)) throw new FlagValueError(flag, actual, `an integer from ${min} to ${max}`)
   return value
 }

@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
-import { PdHttp } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
-import { withErrorReporting } from './node-run.ts'
+import { withErrorReporting } from './run-node.ts'
 
 interface KeyspaceFlags extends SecurityFlags {
   readonly pd: string
@@ -53,15 +53,15 @@ export function keyspaceCommand(): Command {
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
     .option('--json', 'print JSON')
-  const sub = (name: string, description: string) =>
+  const createSubcommand = (name: string, description: string) =>
     new Command(name).description(description).configureHelp({ showGlobalOptions: true })
   keyspace.addCommand(
-    sub('list', 'List all keyspaces.').action((_, command: Command) =>
+    createSubcommand('list', 'List all keyspaces.').action((_, command: Command) =>
       runAndPrint(command, async (pd) => listKeyspaces(pd)),
     ),
   )
   keyspace.addCommand(
-    sub('create', 'Create a keyspace.')
+    createSubcommand('create', 'Create a keyspace.')
       .argument('<name>', 'up to 20 letters, digits, - and _')
       .argument('[key=value...]', 'config entries, for use by your own tools')
       .action((name: string, entries: string[], _, command: Command) =>
@@ -71,7 +71,7 @@ export function keyspaceCommand(): Command {
       ),
   )
   keyspace.addCommand(
-    sub('config', 'Change the config of a keyspace.')
+    createSubcommand('config', 'Change the config of a keyspace.')
       .argument('<name>', 'name of the keyspace')
       .argument('<key=value...>', 'new values; `key=` removes the entry')
       .action((name: string, entries: string[], _, command: Command) =>
@@ -81,18 +81,20 @@ export function keyspaceCommand(): Command {
             value === '' ? null : value,
           ])
           return [
-            await pd.callV2<KeyspaceResponse>('PATCH', pathOf(name, 'config'), { config: Object.fromEntries(changes) }),
+            await pd.callV2<KeyspaceResponse>('PATCH', keyspacePath(name, 'config'), {
+              config: Object.fromEntries(changes),
+            }),
           ]
         }),
       ),
   )
   for (const [command, state, description] of stateCommands) {
     keyspace.addCommand(
-      sub(command, description)
+      createSubcommand(command, description)
         .argument('<name>', 'name of the keyspace')
         .action((name: string, _, command: Command) =>
           runAndPrint(command, async (pd) => [
-            await pd.callV2<KeyspaceResponse>('PUT', pathOf(name, 'state'), { state }),
+            await pd.callV2<KeyspaceResponse>('PUT', keyspacePath(name, 'state'), { state }),
           ]),
         ),
     )
@@ -101,15 +103,20 @@ export function keyspaceCommand(): Command {
 }
 
 /** Runs a request, and prints the keyspaces that it returns. */
-function runAndPrint(command: Command, request: (pd: PdHttp) => Promise<readonly KeyspaceResponse[]>): Promise<void> {
+function runAndPrint(
+  command: Command,
+  request: (pd: PdHttpClient) => Promise<readonly KeyspaceResponse[]>,
+): Promise<void> {
   return withErrorReporting(async () => {
     const flags = command.optsWithGlobals<KeyspaceFlags>()
-    const shown = await request(new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }))
-    process.stdout.write(flags.json ? `${JSON.stringify(shown, undefined, 2)}\n` : formatKeyspaces(shown))
+    const keyspaces = await request(
+      new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }),
+    )
+    process.stdout.write(flags.json ? `${JSON.stringify(keyspaces, undefined, 2)}\n` : formatKeyspaces(keyspaces))
   })
 }
 
-async function listKeyspaces(pd: PdHttp): Promise<readonly KeyspaceResponse[]> {
+async function listKeyspaces(pd: PdHttpClient): Promise<readonly KeyspaceResponse[]> {
   const all: KeyspaceResponse[] = []
   for (let token = '0'; token !== ''; ) {
     const page = await pd.callV2<KeyspacePage>('GET', `/keyspaces?limit=${pageSize}&page_token=${token}`)
@@ -131,16 +138,16 @@ export function formatKeyspaces(keyspaces: readonly KeyspaceResponse[]): string 
   ])
   const table = [['ID', 'NAME', 'STATE', 'CREATED', 'CONFIG'], ...rows]
   const widths = table[0]!.map((_, column) => Math.max(...table.map((row) => row[column]!.length)))
-  const line = (row: readonly string[]) =>
+  const formatRow = (row: readonly string[]) =>
     row
       .map((cell, column) => cell.padEnd(widths[column]!))
       .join('  ')
       .trimEnd()
-  return table.map((row) => `${line(row)}\n`).join('')
+  return table.map((row) => `${formatRow(row)}\n`).join('')
 }
 
-function pathOf(name: string, what: 'config' | 'state'): string {
-  return `/keyspaces/${encodeURIComponent(name)}/${what}`
+function keyspacePath(name: string, resource: 'config' | 'state'): string {
+  return `/keyspaces/${encodeURIComponent(name)}/${resource}`
 }
 
 /** @throws ConfigEntryError */

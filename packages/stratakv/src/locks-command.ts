@@ -1,12 +1,12 @@
 import { type StoreMeta, StrataError, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { callHttp, type LocksReport, readToken } from '@stratakv/server'
+import { type LocksReport, readToken, sendHttpRequest } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { formatLocks, type StoreLocks } from './locks-format.ts'
-import { withErrorReporting } from './node-run.ts'
+import { withErrorReporting } from './run-node.ts'
 
 interface LocksFlags extends SecurityFlags {
   readonly pd: string
@@ -14,7 +14,7 @@ interface LocksFlags extends SecurityFlags {
 }
 
 /** The locks of a store could not be fetched. */
-class NoLocksReportError extends StrataError {
+class FetchLocksError extends StrataError {
   readonly code = 'STRATAKV_NO_LOCKS_REPORT'
 }
 
@@ -50,8 +50,8 @@ function showLocks(flags: LocksFlags): Promise<void> {
       )
       if (flags.json) {
         for (const { storeId, locks } of all) {
-          const shown = locks instanceof Error ? { error: locks.message } : locks
-          process.stdout.write(`${JSON.stringify({ store_id: storeId, ...shown })}\n`)
+          const result = locks instanceof Error ? { error: locks.message } : locks
+          process.stdout.write(`${JSON.stringify({ store_id: storeId, ...result })}\n`)
         }
       } else process.stdout.write(formatLocks(all, clock.unixMs()))
     } finally {
@@ -71,9 +71,9 @@ async function fetchLocks(
   token: string,
   flags: SecurityFlags,
 ): Promise<LocksReport | Error> {
-  if (statusAddress === '') return new NoLocksReportError('it has no status port (server.status-addr)')
+  if (statusAddress === '') return new FetchLocksError('it has no status port (server.status-addr)')
   try {
-    const { status, text } = await callHttp({
+    const { status, text } = await sendHttpRequest({
       method: 'GET',
       address: statusAddress,
       path: '/locks',
@@ -81,10 +81,10 @@ async function fetchLocks(
       security: toSecurityOptions(flags),
       timeoutMs: requestTimeoutMs,
     })
-    if (status === 404) return new NoLocksReportError('it is not a StrataKV store')
-    if (status !== 200) return new NoLocksReportError(`its status port returned HTTP ${status}`)
+    if (status === 404) return new FetchLocksError('it is not a StrataKV store')
+    if (status !== 200) return new FetchLocksError(`its status port returned HTTP ${status}`)
     return JSON.parse(text) as LocksReport
   } catch (cause) {
-    return new NoLocksReportError(cause instanceof Error ? cause.message : String(cause), { cause })
+    return new FetchLocksError(cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }

@@ -13,7 +13,7 @@ interface Row {
   readonly waiters: readonly string[]
 }
 
-const headings: Row = { key: 'KEY', holder: 'LOCKED BY', waiters: ['WAITING'] }
+const headerRow: Row = { key: 'KEY', holder: 'LOCKED BY', waiters: ['WAITING'] }
 
 /** Maximum displayed key length. Longer keys are truncated. */
 const maxKeyChars = 60
@@ -25,7 +25,7 @@ const maxKeyChars = 60
  */
 export function formatLocks(stores: readonly StoreLocks[], unixMs: number): string {
   const lines: string[] = []
-  const shown: Row[] = []
+  const rows: Row[] = []
   const deadlocks: LocksReport['deadlocks'][number][] = []
   const truncationNotes: string[] = []
   const expired = expiredLocks(stores.flatMap(({ locks }) => (locks instanceof Error ? [] : locks.locks)))
@@ -34,7 +34,7 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
       lines.push(`cannot fetch locks from store ${storeId}: ${locks.message}`)
       continue
     }
-    shown.push(...rowsOf(locks, expired, unixMs))
+    rows.push(...toRows(locks, expired, unixMs))
     deadlocks.push(...locks.deadlocks)
     if (locks.locks.length < locks.lock_count) {
       const more = locks.is_complete ? '' : 'more than '
@@ -43,8 +43,8 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
       )
     }
   }
-  if (shown.length === 0) lines.push('No locks and no lock waits.')
-  else lines.push(...tableOf(shown), ...truncationNotes)
+  if (rows.length === 0) lines.push('No locks and no lock waits.')
+  else lines.push(...formatTable(rows), ...truncationNotes)
   for (const { time, chain } of deadlocks.sort((left, right) => (left.time < right.time ? -1 : 1))) {
     lines.push('', `deadlock at ${time}`)
     for (const { start_ts, waits_for_ts, key } of chain) {
@@ -56,24 +56,24 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
 }
 
 /** One row for each key that is locked or waited for. */
-function rowsOf({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>, unixMs: number): Row[] {
+function toRows({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>, unixMs: number): Row[] {
   const rows = new Map<string, { holder: string; hasExpired: boolean; waiters: string[] }>()
   for (const lock of locks) rows.set(lock.key, { holder: lock.start_ts, hasExpired: expired.has(lock), waiters: [] })
   for (const { key, start_ts, waits_for_ts, waited_ms } of waits) {
     // The lock may be missing from a truncated list, or may have just been released.
     const row = rows.get(key) ?? { holder: waits_for_ts, hasExpired: false, waiters: [] }
     rows.set(key, row)
-    row.waiters.push(`${start_ts} for ${seconds(waited_ms)}`)
+    row.waiters.push(`${start_ts} for ${formatSeconds(waited_ms)}`)
   }
   return [...rows].map(([key, { holder, hasExpired, waiters }]) => {
     const ageMs = Math.max(0, unixMs - physicalMs(BigInt(holder)))
-    const end = hasExpired ? ', expired' : ''
-    return { key: truncate(key), holder: `${holder}, started ${seconds(ageMs)} ago${end}`, waiters }
+    const expiredSuffix = hasExpired ? ', expired' : ''
+    return { key: truncate(key), holder: `${holder}, started ${formatSeconds(ageMs)} ago${expiredSuffix}`, waiters }
   })
 }
 
-function tableOf(rows: readonly Row[]): string[] {
-  const all = [headings, ...rows]
+function formatTable(rows: readonly Row[]): string[] {
+  const all = [headerRow, ...rows]
   const keyChars = Math.max(...all.map(({ key }) => key.length))
   const holderChars = Math.max(...all.map(({ holder }) => holder.length))
   return all.flatMap(({ key, holder, waiters }) =>
@@ -87,6 +87,6 @@ function truncate(key: string): string {
   return key.length > maxKeyChars ? `${key.slice(0, maxKeyChars - 1)}…` : key
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`
 }

@@ -2,11 +2,11 @@ import { createClient } from '@stratakv/client'
 import { noTelemetry, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { PdHttp } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { ApiMigration, MigrationRejectedError } from './api-migration/api-migration.ts'
 import { enforceKeyspaceBoundaries } from './api-migration/boundary-rule.ts'
-import { checkKeys, type KeyCheck } from './api-migration/key-check.ts'
+import { checkKeys, type KeyCheckResult } from './api-migration/key-check.ts'
 import { defaultPdAddress, parseEndpoints, runInterruptibly } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { ProgressLine } from './progress-line.ts'
@@ -16,7 +16,7 @@ interface MigrateFlags extends SecurityFlags {
 }
 
 interface ApiV2Flags extends MigrateFlags {
-  readonly check?: boolean
+  readonly runCheckOnly?: boolean
 }
 
 /**
@@ -24,16 +24,16 @@ interface ApiV2Flags extends MigrateFlags {
  * back.
  */
 export function migrateCommand(): Command {
-  const apiV2 = withConnection(new Command('api-v2'))
+  const apiV2 = withConnectionFlags(new Command('api-v2'))
     .description(
       'Migrate the raw keys of a running cluster from API V1 to API V2. Both V1 and V2 clients are served until "commit". Safe to interrupt and rerun.',
     )
     .option('--check', 'only check whether the cluster can be migrated, and list any blocking keys')
-    .action((flags: ApiV2Flags) => (flags.check ? check(flags) : begin(flags)))
-  const commit = withConnection(new Command('commit'))
+    .action((flags: ApiV2Flags) => (flags.runCheckOnly ? runCheckOnly(flags) : startMigration(flags)))
+  const commit = withConnectionFlags(new Command('commit'))
     .description('Stop serving API V1 clients and remove the old data. Irreversible.')
     .action((_: MigrateFlags, command: Command) => commitMigration(command.optsWithGlobals()))
-  const rollback = withConnection(new Command('rollback'))
+  const rollback = withConnectionFlags(new Command('rollback'))
     .description('Return to API V1, keeping all writes from both V1 and V2 clients. Possible until "commit".')
     .action((_: MigrateFlags, command: Command) => rollBack(command.optsWithGlobals()))
   return new Command('migrate')
@@ -41,7 +41,7 @@ export function migrateCommand(): Command {
     .addCommand(apiV2.addCommand(commit).addCommand(rollback))
 }
 
-function withConnection(command: Command): Command {
+function withConnectionFlags(command: Command): Command {
   return command
     .option('--pd <host:port,...>', 'PD endpoints', defaultPdAddress)
     .option('--ca-path <file>', 'CA certificate file for TLS')
@@ -52,12 +52,12 @@ function withConnection(command: Command): Command {
 /** The context of one command invocation. */
 interface CommandContext {
   readonly migration: ApiMigration
-  readonly checkKeys: () => Promise<KeyCheck>
+  readonly checkKeys: () => Promise<KeyCheckResult>
   readonly signal: AbortSignal
   readonly print: (text: string) => void
 }
 
-function withCluster(flags: MigrateFlags, run: (tools: CommandContext) => Promise<void>): Promise<void> {
+function withCluster(flags: MigrateFlags, run: (context: CommandContext) => Promise<void>): Promise<void> {
   return runInterruptibly(async (signal) => {
     const deps = { clock: systemClock(), random: systemRandom() }
     const security = toSecurityOptions(flags)
@@ -69,12 +69,12 @@ function withCluster(flags: MigrateFlags, run: (tools: CommandContext) => Promis
       { ...deps, rpc, placementDriver, telemetry: noTelemetry() },
       { requestSource: 'stratakv-migrate' },
     )
-    const pdHttp = new PdHttp({ endpoints, security })
+    const pdHttp = new PdHttpClient({ endpoints, security })
     const migration = new ApiMigration({
       clock: deps.clock,
       records: placementDriver.records,
       placementDriver,
-      enforceBoundaries: (isKept) => enforceKeyspaceBoundaries(pdHttp, isKept),
+      enforceBoundaries: (isEnforced) => enforceKeyspaceBoundaries(pdHttp, isEnforced),
       onProgress: (text) => progress.show(text),
     })
     const print = (text: string) => {
@@ -94,7 +94,7 @@ function withCluster(flags: MigrateFlags, run: (tools: CommandContext) => Promis
 }
 
 /** @throws MigrationRejectedError listing the blocking keys */
-function summarizeKeyCheck({ blockingKeys, blockingKeyCount, rawKeyCount, tidbKeyCount }: KeyCheck): string {
+function summarizeKeyCheck({ blockingKeys, blockingKeyCount, rawKeyCount, tidbKeyCount }: KeyCheckResult): string {
   if (blockingKeyCount > 0) {
     const listed = blockingKeys.map(
       ({ key, columnFamily, reason }) => `${key} in column family ${columnFamily}: ${reason}`,
@@ -106,17 +106,17 @@ function summarizeKeyCheck({ blockingKeys, blockingKeyCount, rawKeyCount, tidbKe
   return `${rawKeyCount} raw keys can be migrated to API V2${tidb}`
 }
 
-function check(flags: ApiV2Flags): Promise<void> {
+function runCheckOnly(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, print }) => {
-    const { phase } = (await migration.view()).state
+    const { phase } = (await migration.readView()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
     print(summarizeKeyCheck(await checkKeys()))
   })
 }
 
-function begin(flags: ApiV2Flags): Promise<void> {
+function startMigration(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, signal, print }) => {
-    const { phase } = (await migration.view()).state
+    const { phase } = (await migration.readView()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
     if (phase === 'none') print(summarizeKeyCheck(await checkKeys()))
     await migration.begin(signal)

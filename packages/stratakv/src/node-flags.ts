@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs'
 import { type CheckedConfig, ConfigFileError, type ConfigKeyName, checkConfig, readToml } from '@stratakv/server'
 
 /** Values by configuration key. `undefined` counts as unset. */
-export type KeyValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
+export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
 
 export interface ConfigSources {
   /** Command-specific defaults that override those of the configuration keys. */
-  readonly defaults?: KeyValues
+  readonly defaults?: ConfigValues
   /** The path of a TOML file; `-` is standard input. */
   readonly file: string | undefined
-  readonly flags: KeyValues
+  readonly flags: ConfigValues
 }
 
 /**

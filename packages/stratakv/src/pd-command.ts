@@ -7,9 +7,9 @@ import {
 } from '@stratakv/server'
 import { Command } from 'commander'
 import { nodeConfig } from './node-flags.ts'
-import { openLog, printBanner, stopSignal, warnAboutUnknownKeys, withErrorReporting } from './node-run.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
+import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys, withErrorReporting } from './run-node.ts'
 
 interface PdFlags {
   readonly config?: string
@@ -21,7 +21,7 @@ interface PdFlags {
   readonly logLevel?: string
 }
 
-const keyOfFlag: Record<Exclude<keyof PdFlags, 'config' | 'memory' | 'join'>, ConfigKeyName> = {
+const configKeyByFlag: Record<Exclude<keyof PdFlags, 'config' | 'memory' | 'join'>, ConfigKeyName> = {
   dataDir: 'storage.data-dir',
   addr: 'embedded-pd.addr',
   advertiseAddr: 'embedded-pd.advertise-addr',
@@ -49,15 +49,18 @@ export function pdCommand(): Command {
 
 function runPd(flags: PdFlags): Promise<void> {
   return withErrorReporting(async () => {
-    const given = Object.entries(keyOfFlag).map(([flag, key]) => [key, flags[flag as keyof typeof keyOfFlag]])
+    const flagValues = Object.entries(configKeyByFlag).map(([flag, key]) => [
+      key,
+      flags[flag as keyof typeof configKeyByFlag],
+    ])
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
     const { config, unknownKeys } = nodeConfig({
       file: flags.config,
-      flags: { ...Object.fromEntries(given), ...engine, 'embedded-pd.join': flags.join?.split(',') },
+      flags: { ...Object.fromEntries(flagValues), ...engine, 'embedded-pd.join': flags.join?.split(',') },
     })
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
-    const stop = stopSignal()
+    const stop = waitForStopSignal()
     const options = {
       directory: `${config['storage.data-dir']}/pd`,
       config,

@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
-import { PdHttp } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
-import { withErrorReporting } from './node-run.ts'
+import { withErrorReporting } from './run-node.ts'
 
 interface MembersFlags extends SecurityFlags {
   readonly pd: string
@@ -67,8 +67,8 @@ function withConnectionFlags(command: Command): Command {
     .option('--key-path <file>', 'private key file of the client certificate')
 }
 
-function createPdHttp(flags: MembersFlags): PdHttp {
-  return new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
+function createPdHttp(flags: MembersFlags): PdHttpClient {
+  return new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
 }
 
 async function list(flags: MembersFlags): Promise<void> {
@@ -78,24 +78,24 @@ async function list(flags: MembersFlags): Promise<void> {
 
 async function remove(nameOrAddress: string, flags: MembersFlags): Promise<void> {
   const pd = createPdHttp(flags)
-  const { name } = find(nameOrAddress, await listMembers(pd))
+  const { name } = findMember(nameOrAddress, await listMembers(pd))
   await pd.change('DELETE', `/members/name/${encodeURIComponent(name)}`)
   process.stdout.write(`removed member ${name}. To add it again, start it with an empty pd/ directory\n`)
 }
 
 async function transfer(nameOrAddress: string, flags: MembersFlags): Promise<void> {
   const pd = createPdHttp(flags)
-  const { name } = find(nameOrAddress, await listMembers(pd))
+  const { name } = findMember(nameOrAddress, await listMembers(pd))
   await pd.change('POST', `/leader/transfer/${encodeURIComponent(name)}`)
   process.stdout.write(`${name} is now the leader\n`)
 }
 
-async function listMembers(pd: PdHttp): Promise<readonly MemberRow[]> {
+async function listMembers(pd: PdHttpClient): Promise<readonly MemberRow[]> {
   const { members, leader } = await pd.get<MembersResponse>('/members')
   const health = await pd.get<readonly { readonly name: string; readonly health: boolean }[]>('/health')
   return members
     .map(({ name, client_urls }): MemberRow => {
-      const isHealthy = health.some((each) => each.name === name && each.health)
+      const isHealthy = health.some((entry) => entry.name === name && entry.health)
       const isLeader = leader?.name === name
       return {
         name,
@@ -107,7 +107,7 @@ async function listMembers(pd: PdHttp): Promise<readonly MemberRow[]> {
 }
 
 /** @throws UnknownMemberError */
-function find(nameOrAddress: string, members: readonly MemberRow[]): MemberRow {
+function findMember(nameOrAddress: string, members: readonly MemberRow[]): MemberRow {
   const found = members.find(({ name, address }) => name === nameOrAddress || address === nameOrAddress)
   if (found === undefined) throw new UnknownMemberError(nameOrAddress, members)
   return found

@@ -1,9 +1,9 @@
 import { sleep, systemClock } from '@stratakv/core'
-import { clusterStatus, PdHttp } from '@stratakv/server'
+import { fetchClusterStatus, PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
-import { withErrorReporting } from './node-run.ts'
+import { withErrorReporting } from './run-node.ts'
 import { formatStatus } from './status-format.ts'
 
 interface StatusFlags extends SecurityFlags {
@@ -32,20 +32,20 @@ export function pdStatusCommand(): Command {
 function showStatus(flags: StatusFlags): Promise<void> {
   return withErrorReporting(async () => {
     const clock = systemClock()
-    const pd = new PdHttp({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
-    const show = async () => {
-      const status = await clusterStatus(pd, Math.floor(clock.unixMs() / 1000))
+    const pd = new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) })
+    const render = async () => {
+      const status = await fetchClusterStatus(pd, Math.floor(clock.unixMs() / 1000))
       return flags.json ? `${JSON.stringify(status)}\n` : formatStatus(status)
     }
     if (!flags.watch) {
-      process.stdout.write(await show())
+      process.stdout.write(await render())
       return
     }
-    const before = process.stdout.isTTY && !flags.json ? clearScreen : ''
+    const prefix = process.stdout.isTTY && !flags.json ? clearScreen : ''
     for (;;) {
       // Keep watching after an error: PD may be changing its leader.
-      const text = await show().catch((error: Error) => `${error.message}\n`)
-      process.stdout.write(`${before}${text}`)
+      const text = await render().catch((error: Error) => `${error.message}\n`)
+      process.stdout.write(`${prefix}${text}`)
       await sleep(clock, watchIntervalMs)
     }
   })

@@ -2,11 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command } from 'commander'
-import { runCluster } from './cluster-run.ts'
 import { addFaultFlags, type FaultFlags, type FaultSettings, parseFaultFlags } from './fault-flags.ts'
 import { FlagValueError, parseIntegerFlag } from './flag-value.ts'
-import { type KeyValues, nodeConfig } from './node-flags.ts'
-import { runNode, withErrorReporting } from './node-run.ts'
+import { type ConfigValues, nodeConfig } from './node-flags.ts'
+import { runCluster } from './run-cluster.ts'
+import { runNode, withErrorReporting } from './run-node.ts'
 
 interface PlaygroundFlags extends FaultFlags {
   readonly stores: string
@@ -25,7 +25,7 @@ const maxStoreCount = 100
  * Tick intervals that are shorter than the production defaults, so that the cluster reacts within seconds. The
  * configuration file can override them.
  */
-const fastTickDefaults: KeyValues = {
+const fastTickDefaults: ConfigValues = {
   'raftstore.raft-base-tick-interval': '100ms',
   'raftstore.pd-heartbeat-tick-interval': '1s',
   'raftstore.pd-store-heartbeat-tick-interval': '1s',
@@ -69,17 +69,17 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     }
     const faults = parseFaultFlags(flags)
     const isCluster = storeCount > 1 || flags.processes === true
-    const runOne = (engine: KeyValues, data: string) =>
+    const runSingleNode = (engine: ConfigValues, dataLocation: string) =>
       runNode({
-        checked: nodeConfig({
+        checkedConfig: nodeConfig({
           defaults: { 'log.level': 'warn' },
           file: flags.config,
-          flags: { 'log.level': flags.logLevel, ...addresses(flags.basePort, 1), ...engine },
+          flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, 1), ...engine },
         }),
-        data,
+        dataLocation,
         faults,
       })
-    const run = isCluster ? clusterRun(flags, storeCount, faults) : runOne
+    const run = isCluster ? createClusterRunner(flags, storeCount, faults) : runSingleNode
     if (flags.memory) return run({ 'storage.engine': 'memory' }, 'in memory')
     if (flags.dir !== undefined) return run({ 'storage.data-dir': flags.dir }, flags.dir)
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-playground-'))
@@ -92,21 +92,21 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
 }
 
 /** Returns a function that runs a cluster. The directories of its stores are below the configured `storage.data-dir`. */
-function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultSettings | undefined) {
-  return (engine: KeyValues, data: string): Promise<void> => {
-    const checked = nodeConfig({
+function createClusterRunner(flags: PlaygroundFlags, storeCount: number, faults: FaultSettings | undefined) {
+  return (engine: ConfigValues, dataLocation: string): Promise<void> => {
+    const checkedConfig = nodeConfig({
       defaults: { 'log.level': 'warn', ...fastTickDefaults },
       file: flags.config,
-      flags: { 'log.level': flags.logLevel, ...addresses(flags.basePort, storeCount), ...engine },
+      flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, storeCount), ...engine },
     })
-    const directory = checked.config['storage.data-dir']
-    const stores = Array.from({ length: storeCount }, (_, at) => ({
-      address: addressOf(flags.basePort, at, 1, 20160),
-      statusAddress: addressOf(flags.basePort, at, 2, 20180),
-      dataDir: `${directory}/store-${at + 1}`,
+    const directory = checkedConfig.config['storage.data-dir']
+    const stores = Array.from({ length: storeCount }, (_, index) => ({
+      address: storeAddress(flags.basePort, index, 1, 20160),
+      statusAddress: storeAddress(flags.basePort, index, 2, 20180),
+      dataDir: `${directory}/store-${index + 1}`,
     }))
-    const processes = flags.processes === true
-    return runCluster({ checked, stores, pdDirectory: `${directory}/pd`, data, processes, faults })
+    const useProcesses = flags.processes === true
+    return runCluster({ checkedConfig, stores, pdDirectory: `${directory}/pd`, dataLocation, useProcesses, faults })
   }
 }
 
@@ -114,17 +114,17 @@ function clusterRun(flags: PlaygroundFlags, storeCount: number, faults: FaultSet
  * Returns the gRPC address (`offset` 1) or status address (`offset` 2) of the store with the zero-based `index`.
  * `--base-port` is PD's port, and each store uses the next two ports.
  */
-function addressOf(basePort: string | undefined, at: number, offset: 1 | 2, defaultPort: number): string {
+function storeAddress(basePort: string | undefined, index: number, offset: 1 | 2, defaultPort: number): string {
   const base = basePort === undefined ? undefined : Number(basePort)
-  return `127.0.0.1:${base === undefined ? defaultPort + at : base === 0 ? 0 : base + 2 * at + offset}`
+  return `127.0.0.1:${base === undefined ? defaultPort + index : base === 0 ? 0 : base + 2 * index + offset}`
 }
 
-function addresses(basePort: string | undefined, storeCount: number): KeyValues {
+function addressConfig(basePort: string | undefined, storeCount: number): ConfigValues {
   if (basePort === undefined) return {}
   const base = parseIntegerFlag('--base-port', basePort, 0, maxPort - 2 * storeCount)
   return {
     'embedded-pd.addr': `127.0.0.1:${base}`,
-    'server.addr': addressOf(basePort, 0, 1, 20160),
-    'server.status-addr': addressOf(basePort, 0, 2, 20180),
+    'server.addr': storeAddress(basePort, 0, 1, 20160),
+    'server.status-addr': storeAddress(basePort, 0, 2, 20180),
   }
 }

@@ -17,7 +17,7 @@ export class ProgressLine {
   readonly #output: ProgressOutput
   readonly #clock: Clock
   #shownAt: Instant | undefined
-  #isOpen = false
+  #hasUnterminatedLine = false
 
   constructor(output: ProgressOutput, clock: Clock) {
     this.#output = output
@@ -28,26 +28,26 @@ export class ProgressLine {
    * Shows `text`, unless the previous update was too recent. @param isFinal if true, skips the throttling and ends the
    * line
    */
-  show(text: string, isLast = false): void {
+  show(text: string, isFinal = false): void {
     const isTerminal = this.#output.isTTY === true
     const now = this.#clock.now()
     const interval = isTerminal ? intervalMs.terminal : intervalMs.lines
-    if (!isLast && this.#shownAt !== undefined && now - this.#shownAt < interval) return
+    if (!isFinal && this.#shownAt !== undefined && now - this.#shownAt < interval) return
     // Outside a terminal, skip the first update, which shows no progress yet.
-    const isFirst = this.#shownAt === undefined
+    const isFirstUpdate = this.#shownAt === undefined
     this.#shownAt = now
     if (isTerminal) {
       this.#output.write(`\r\u001b[K${text}`)
-      this.#isOpen = true
-      if (isLast) this.end()
-    } else if (isLast || !isFirst) {
+      this.#hasUnterminatedLine = true
+      if (isFinal) this.end()
+    } else if (isFinal || !isFirstUpdate) {
       this.#output.write(`${text}\n`)
     }
   }
 
   /** Ends the line on a terminal, so that other output begins on a new one. */
   end(): void {
-    if (this.#isOpen) this.#output.write('\n')
-    this.#isOpen = false
+    if (this.#hasUnterminatedLine) this.#output.write('\n')
+    this.#hasUnterminatedLine = false
   }
 }

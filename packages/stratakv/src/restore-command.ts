@@ -1,7 +1,7 @@
 import { GiB, KiB } from '@stratakv/core'
 import { Command } from 'commander'
 import { defaultRestoreOptions, restoreBackup } from './backup/restore-backup.ts'
-import { backupTools, formatBackupSummary } from './backup-command.ts'
+import { createBackupDeps, formatBackupSummary } from './backup-command.ts'
 import { defaultPdAddress, parseCountFlag, parseEndpoints, parseSizeFlag, runInterruptibly } from './backup-flags.ts'
 import { connectCluster, type KeyspaceFlags, type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 
@@ -42,10 +42,10 @@ export function restoreCommand(): Command {
 
 function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const tools = backupTools()
-    await using connection = await connectCluster(tools, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
+    const deps = createBackupDeps()
+    await using connection = await connectCluster(deps, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
     const manifest = await restoreBackup(
-      { ...tools, cluster: connection.cluster },
+      { ...deps, cluster: connection.cluster },
       {
         ...defaultRestoreOptions,
         directory,

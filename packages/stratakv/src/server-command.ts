@@ -2,7 +2,7 @@ import type { ConfigKeyName } from '@stratakv/server'
 import { Command } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { nodeConfig } from './node-flags.ts'
-import { runNode, withErrorReporting } from './node-run.ts'
+import { runNode, withErrorReporting } from './run-node.ts'
 
 interface ServerFlags extends FaultFlags {
   readonly config?: string
@@ -21,7 +21,7 @@ interface ServerFlags extends FaultFlags {
 }
 
 /** The configuration key that each flag sets. Flags override the configuration file. */
-const keyOfFlag: Record<
+const configKeyByFlag: Record<
   Exclude<keyof ServerFlags, keyof FaultFlags | 'config' | 'memory' | 'pdEndpoints' | 'join'>,
   ConfigKeyName
 > = {
@@ -73,16 +73,22 @@ export function serverCommand(): Command {
 
 function runServer(flags: ServerFlags): Promise<void> {
   return withErrorReporting(async () => {
-    const given = Object.entries(keyOfFlag).map(([flag, key]) => [key, flags[flag as keyof typeof keyOfFlag]])
+    const flagValues = Object.entries(configKeyByFlag).map(([flag, key]) => [
+      key,
+      flags[flag as keyof typeof configKeyByFlag],
+    ])
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
     const pd = {
       'pd.endpoints': flags.pdEndpoints?.split(','),
       'embedded-pd.join': flags.join?.split(','),
     }
-    const checked = nodeConfig({ file: flags.config, flags: { ...Object.fromEntries(given), ...engine, ...pd } })
+    const checkedConfig = nodeConfig({
+      file: flags.config,
+      flags: { ...Object.fromEntries(flagValues), ...engine, ...pd },
+    })
     // Online configuration changes cannot be written back to standard input.
     const configFile = flags.config === '-' ? undefined : flags.config
-    const data = flags.memory ? 'in memory' : checked.config['storage.data-dir']
-    await runNode({ checked, configFile, data, faults: parseFaultFlags(flags) })
+    const dataLocation = flags.memory ? 'in memory' : checkedConfig.config['storage.data-dir']
+    await runNode({ checkedConfig, configFile, dataLocation, faults: parseFaultFlags(flags) })
   })
 }

@@ -1,7 +1,7 @@
 import { Command } from 'commander'
 import { exitOnBrokenPipe } from './broken-pipe.ts'
-import { connectData, type DataFlags, withDataFlags } from './data/data-connection.ts'
-import { withErrorReporting } from './node-run.ts'
+import { connectDataClient, type DataFlags, withDataFlags } from './data/data-connection.ts'
+import { withErrorReporting } from './run-node.ts'
 import { Shell } from './shell/shell.ts'
 import { historyFile } from './shell/shell-history.ts'
 
@@ -17,7 +17,7 @@ function runShell(flags: DataFlags): Promise<void> {
   return withErrorReporting(async () => {
     const { stdin, stdout, stderr } = process
     exitOnBrokenPipe(stdout)
-    await using client = await connectData(flags)
+    await using client = await connectDataClient(flags)
     const isInteractive = stdin.isTTY && stdout.isTTY
     if (isInteractive)
       stdout.write('Type help for a list of commands. Tab completes commands and keys; Ctrl-D exits.\n')

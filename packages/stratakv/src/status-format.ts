@@ -3,24 +3,24 @@ import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/serv
 /** Formats the cluster status for the terminal. The layout stays stable as the values change. Ends in a newline. */
 export function formatStatus({ placement_driver, stores, regions, schedulers, operators }: ClusterStatus): string {
   const { leader, member_count } = placement_driver
-  const faults = [
+  const unhealthyCounts = [
     [regions.missing_peer_count, 'with missing peers'],
     [regions.pending_peer_count, 'with pending peers'],
     [regions.down_peer_count, 'with down peers'],
   ]
     .filter(([count]) => count !== 0)
-    .map(([count, what]) => `${count} ${what}`)
+    .map(([count, label]) => `${count} ${label}`)
   const lines = [
     `PD                 leader ${leader}, ${member_count} ${member_count === 1 ? 'member' : 'members'}`,
     '',
-    ...table(
+    ...formatTable(
       ['STORE', 'ADDRESS', 'STATE', '>LEADERS', '>REGIONS', '>AVAILABLE', '>CAPACITY', 'UPTIME', 'LABELS'],
       stores.map(storeCells),
     ),
     '',
-    `regions            ${regions.count}: ${faults.join(', ') || 'all healthy'}`,
+    `regions            ${regions.count}: ${unhealthyCounts.join(', ') || 'all healthy'}`,
     '',
-    ...table(['SCHEDULER', 'STATE', '>PENDING', '>ENDS IN', 'DETAILS'], schedulers.map(schedulerCells)),
+    ...formatTable(['SCHEDULER', 'STATE', '>PENDING', '>ENDS IN', 'DETAILS'], schedulers.map(schedulerCells)),
     '',
     `running operators  ${operators.map(({ reason, count }) => `${count} ${reason}`).join(', ') || 'none'}`,
   ]
@@ -61,7 +61,7 @@ function formatDuration(seconds: number): string {
 }
 
 /** Columns whose heading begins with `>` are right-aligned. */
-function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
+function formatTable(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
   const all = [headings.map((heading) => heading.replace(/^>/, '')), ...rows]
   const widths = headings.map((_, column) => Math.max(...all.map((cells) => cells[column]!.length)))
   return all.map((cells) =>

@@ -1,29 +1,29 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { StrataError } from '@stratakv/core'
-import { type Config, configToml } from '@stratakv/server'
+import { type Config, formatConfigToml } from '@stratakv/server'
 
 /** The child process of a store exited before the store was ready. */
 class StoreProcessError extends StrataError {
   readonly code = 'STRATAKV_STORE_PROCESS'
-  constructor(dataDir: string, how: string) {
-    super(`the store process for ${dataDir} exited with ${how} before it was ready; see its output above`)
+  constructor(dataDir: string, exitStatus: string) {
+    super(`the store process for ${dataDir} exited with ${exitStatus} before it was ready; see its output above`)
   }
 }
 
 /** A store in a child process, which runs `stratakv server`. It shares standard error with this process. */
 export class StoreProcess {
-  readonly id: number
+  readonly pid: number
   readonly address: string
-  readonly status: string | undefined
+  readonly statusAddress: string | undefined
   readonly #child: ChildProcess
   readonly #exited: Promise<void>
 
   private constructor(child: ChildProcess, exited: Promise<void>, banner: string) {
     this.#child = child
     this.#exited = exited
-    this.id = child.pid!
+    this.pid = child.pid!
     this.address = /store +(\S+)/.exec(banner)![1]!
-    this.status = /status +https?:\/\/([^/\s]+)/.exec(banner)?.[1]
+    this.statusAddress = /status +https?:\/\/([^/\s]+)/.exec(banner)?.[1]
   }
 
   /**
@@ -37,7 +37,7 @@ export class StoreProcess {
       stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
       detached: true,
     })
-    child.stdin!.end(configToml(config))
+    child.stdin!.end(formatConfigToml(config))
     const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
     return new Promise((resolve, reject) => {
       let banner = ''

@@ -1,14 +1,14 @@
 import { sleep, systemClock } from '@stratakv/core'
-import { PdHttp } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/server'
 import { Command, Option } from 'commander'
 import { defaultPdAddress, parseEndpoints, parseSecondsFlag } from './backup-flags.ts'
 import { exitOnBrokenPipe } from './broken-pipe.ts'
 import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
-import { withErrorReporting } from './node-run.ts'
+import { withErrorReporting } from './run-node.ts'
 import { type ClusterSample, type SampleDeps, sampleCluster } from './top/cluster-sample.ts'
 import { defaultSelection, handleKey, parseKeys, topHelp } from './top/top-keys.ts'
 import { renderTop, type TopTable, topTables } from './top/top-render.ts'
-import { type TopView, topView } from './top/top-view.ts'
+import { computeTopView, type TopView } from './top/top-view.ts'
 
 interface TopFlags extends SecurityFlags {
   readonly pd: string
@@ -37,17 +37,21 @@ export function topCommand(): Command {
 function showTop(flags: TopFlags): Promise<void> {
   return withErrorReporting(async () => {
     const security = toSecurityOptions(flags)
-    const deps = { clock: systemClock(), pd: new PdHttp({ endpoints: parseEndpoints(flags.pd), security }), security }
+    const deps = {
+      clock: systemClock(),
+      pd: new PdHttpClient({ endpoints: parseEndpoints(flags.pd), security }),
+      security,
+    }
     const intervalMs = parseSecondsFlag('--interval', flags.interval) * 1000
     const { stdin, stdout } = process
-    if (!flags.once && !flags.json && stdin.isTTY && stdout.isTTY) return showScreen(deps, flags.table, intervalMs)
+    if (!flags.once && !flags.json && stdin.isTTY && stdout.isTTY) return runInteractive(deps, flags.table, intervalMs)
     exitOnBrokenPipe(stdout)
     const size = { width: stdout.columns ?? Number.POSITIVE_INFINITY, height: Number.POSITIVE_INFINITY }
     let before = await sampleCluster(deps)
     do {
       await sleep(deps.clock, intervalMs)
       const after = await sampleCluster(deps)
-      const view = topView(before, after)
+      const view = computeTopView(before, after)
       const lines = flags.json
         ? [JSON.stringify(view)]
         : topTables.flatMap((table) => renderTop(view, { table, column: 1 }, size).slice(table === 'stores' ? 0 : 1))
@@ -58,25 +62,25 @@ function showTop(flags: TopFlags): Promise<void> {
 }
 
 /** Switches to the alternate screen, so that the terminal is restored on exit, and hides the cursor. */
-const openScreen = '\u001b[?1049h\u001b[?25l'
-const closeScreen = '\u001b[?25h\u001b[?1049l'
+const enterAltScreen = '\u001b[?1049h\u001b[?25l'
+const leaveAltScreen = '\u001b[?25h\u001b[?1049l'
 const clearToEnd = '\u001b[J'
 const clearLine = '\u001b[K'
 
-async function showScreen(deps: SampleDeps, table: TopTable, intervalMs: number): Promise<void> {
+async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: number): Promise<void> {
   const { stdin, stdout } = process
   let selection = { ...defaultSelection, table }
   let view: TopView | undefined
-  let problem = ''
+  let errorText = ''
   const draw = () => {
     const size = { width: stdout.columns, height: stdout.rows - 2 }
     const lines = view === undefined ? ['collecting metrics...'] : renderTop(view, selection, size)
-    const all = [...lines, problem || topHelp].map((line) => `${line.slice(0, size.width)}${clearLine}`)
+    const all = [...lines, errorText || topHelp].map((line) => `${line.slice(0, size.width)}${clearLine}`)
     stdout.write(`\u001b[H${all.join('\r\n')}${clearToEnd}`)
   }
   const quitting = new Promise<void>((resolve) => {
-    stdin.on('data', (typed) => {
-      for (const key of parseKeys(String(typed))) {
+    stdin.on('data', (input) => {
+      for (const key of parseKeys(String(input))) {
         const next = handleKey(selection, key)
         if (next === 'quit') return resolve()
         selection = next
@@ -85,31 +89,31 @@ async function showScreen(deps: SampleDeps, table: TopTable, intervalMs: number)
     })
   })
   stdin.setRawMode(true)
-  stdout.write(openScreen)
+  stdout.write(enterAltScreen)
   stdout.on('resize', draw)
-  const end = new AbortController()
-  let endPause = () => {}
+  const abortController = new AbortController()
+  let cancelSleep = () => {}
   void quitting.then(() => {
-    end.abort()
-    endPause()
+    abortController.abort()
+    cancelSleep()
   })
   try {
     let before: ClusterSample | undefined
-    while (!end.signal.aborted) {
+    while (!abortController.signal.aborted) {
       try {
-        const after = await sampleCluster(deps, end.signal)
-        if (before !== undefined) view = topView(before, after)
+        const after = await sampleCluster(deps, abortController.signal)
+        if (before !== undefined) view = computeTopView(before, after)
         before = after
-        problem = ''
+        errorText = ''
       } catch (error) {
         // A PD leader election may be in progress. Keep showing the last values.
-        problem = error instanceof Error ? error.message : String(error)
+        errorText = error instanceof Error ? error.message : String(error)
       }
-      if (end.signal.aborted) break
+      if (abortController.signal.aborted) break
       draw()
       await new Promise<void>((resolve) => {
         const timer = deps.clock.after(view === undefined ? firstIntervalMs : intervalMs, resolve)
-        endPause = () => {
+        cancelSleep = () => {
           timer.cancel()
           resolve()
         }
@@ -118,7 +122,7 @@ async function showScreen(deps: SampleDeps, table: TopTable, intervalMs: number)
   } finally {
     stdin.setRawMode(false)
     stdin.pause()
-    stdout.write(closeScreen)
+    stdout.write(leaveAltScreen)
   }
 }
 

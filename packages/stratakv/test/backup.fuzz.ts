@@ -8,14 +8,14 @@ import {
   checkFileHeader,
   decodeBlockHeader,
   decodePairs,
-  encodeEnd,
+  encodeEndBlock,
   encodeFileHeader,
   encodePairs,
   maxBlockBytes,
 } from '../src/backup/data-file-format.ts'
 import { BackupCorruptedError, BackupTooNewError } from '../src/backup/errors.ts'
 import { decodeManifest, type Manifest } from '../src/backup/manifest.ts'
-import type { Pair } from '../src/backup/pair-sum.ts'
+import type { Pair } from '../src/backup/pair-checksum.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 const bytes = (content: string) => new TextEncoder().encode(content)
@@ -81,9 +81,10 @@ export const backupJsonChecksumTarget: FuzzTarget<Record<string, unknown>> = {
 export const backupBlockHeaderTarget: FuzzTarget<BlockFrame> = {
   name: 'stratakv/backup-block-header',
   expectedErrors: [BackupCorruptedError],
-  seeds: () => [encodeEnd(checksum, 3)[0]!],
+  seeds: () => [encodeEndBlock(checksum, 3)[0]!],
   decode: (input) => decodeBlockHeader('data-000001.skb', 0, input),
-  check: ({ storedBytes, plainBytes }) => assert(Math.max(storedBytes, plainBytes) <= maxBlockBytes, 'within bounds'),
+  check: ({ storedBytes, uncompressedBytes }) =>
+    assert(Math.max(storedBytes, uncompressedBytes) <= maxBlockBytes, 'within bounds'),
 }
 
 export const backupFileHeaderTarget: FuzzTarget<void> = {

@@ -13,7 +13,7 @@ import {
   wholeRange,
 } from '../../pd-scheduler/test/sample-driver.ts'
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
-import { regionsAtRisk } from '../src/drain/stop-risk.ts'
+import { regionsAtRisk } from '../src/drain/quorum-check.ts'
 import { StoreDrainer } from '../src/drain/store-drainer.ts'
 import { bundleCommand } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
@@ -73,17 +73,17 @@ describe('a drain', () => {
   }
 
   it('is rejected without changes when the other stores would have no quorum', async () => {
-    await expect(drainer.begin(await drainer.find('1'), 60)).rejects.toThrow('no other store is running')
+    await expect(drainer.begin(await drainer.findStore('1'), 60)).rejects.toThrow('no other store is running')
     await sample.pd.putStore(storeMeta(2))
     await sample.pd.storeHeartbeat(stats(2))
-    await expect(drainer.begin(await drainer.find('store1:20160'), 60)).rejects.toThrow(
+    await expect(drainer.begin(await drainer.findStore('store1:20160'), 60)).rejects.toThrow(
       'only one other store is running',
     )
-    expect((await drainer.find('1')).store.labels ?? []).toEqual([])
+    expect((await drainer.findStore('1')).store.labels ?? []).toEqual([])
   })
 
   it('lists the known stores when the store is not found', async () => {
-    await expect(drainer.find('store9:20160')).rejects.toThrow(
+    await expect(drainer.findStore('store9:20160')).rejects.toThrow(
       'store store9:20160 not found. Known stores: 1 (store1:20160)',
     )
   })
@@ -91,7 +91,7 @@ describe('a drain', () => {
   it('completes when the last leader has moved and the other peers have caught up', async () => {
     await threeStores()
     await heartbeat(0)
-    const target = await drainer.find('1')
+    const target = await drainer.findStore('1')
     expect(await drainer.begin(target, 60)).toBe('drained')
     let isDone = false
     const done = drainer.awaitStoppable(target, 60_000).then(() => {
@@ -112,7 +112,7 @@ describe('a drain', () => {
   it('reports the blocker when it times out', async () => {
     await threeStores()
     await heartbeat(0)
-    const target = await drainer.find('1')
+    const target = await drainer.findStore('1')
     await drainer.begin(target, 60)
     await expect(sample.clock.settle(drainer.awaitStoppable(target, 5000), 10_000)).rejects.toThrow(
       'store 1 cannot be stopped yet: 1 leader left',
@@ -124,7 +124,7 @@ describe('a drain', () => {
   it('ends when the store has restarted and caught up, even if the store does not end it itself', async () => {
     await threeStores()
     await heartbeat(1)
-    const target = await drainer.find('1')
+    const target = await drainer.findStore('1')
     await drainer.begin(target, 60)
     const back = drainer.awaitRecovered(target, 60_000)
     await sample.clock.advance(2000)
@@ -141,7 +141,7 @@ describe('a drain', () => {
   it('leaves a manually added eviction in place', async () => {
     await threeStores()
     await inProcessPd(sample.pd).change('POST', '/schedulers', { name: 'evict-leader-scheduler', store_id: 1 })
-    expect(await drainer.begin(await drainer.find('1'), 60)).toBe('already-evicted')
+    expect(await drainer.begin(await drainer.findStore('1'), 60)).toBe('already-evicted')
   })
 })
 

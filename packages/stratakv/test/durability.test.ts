@@ -59,29 +59,29 @@ const raftLog = /^raft-engine\/\d+\.raftlog$/
 
 describe("durability, verified from the server's system calls", () => {
   it.skipIf(skipReason)(`syncs the log before the acknowledgement is sent${skipped}`, async () => {
-    const says: string[] = []
+    const labels: string[] = []
     const { store: responses } = await traced(async ({ store, context, clusterId }) => {
       const route = { context, clusterId, storeId: context.peer!.storeId }
-      const say = async (what: string, call: Promise<unknown>) => {
-        says.push(what)
+      const trace = async (label: string, call: Promise<unknown>) => {
+        labels.push(label)
         await call
       }
       const key = bytes('key')
       const value = bytes('value')
-      for (let index = 0; index < 3; index++) await say('write: RawPut', rawPut(store, route, 'key', 'value'))
-      await say('read: RawGet', rawGet(store, route, 'key'))
-      await say(
+      for (let index = 0; index < 3; index++) await trace('write: RawPut', rawPut(store, route, 'key', 'value'))
+      await trace('read: RawGet', rawGet(store, route, 'key'))
+      await trace(
         'write: RawPut in BatchCommands',
         store.batch([{ cmd: { case: 'rawPut', value: kvrpcpb.RawPutRequest.create({ context, key, value }) } }]),
       )
-      await say(
+      await trace(
         'write: RawDeleteRange',
         store.call(
           tikvMethods.rawDeleteRange,
           kvrpcpb.RawDeleteRangeRequest.create({ context, startKey: key, endKey: bytes('z') }),
         ),
       )
-      await say(
+      await trace(
         'write: KvPrewrite',
         store.call(
           tikvMethods.kvPrewrite,
@@ -94,15 +94,18 @@ describe("durability, verified from the server's system calls", () => {
           }),
         ),
       )
-      await say('read: KvGet', store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context, key, version: 20n })))
-      await say(
+      await trace(
+        'read: KvGet',
+        store.call(tikvMethods.kvGet, kvrpcpb.GetRequest.create({ context, key, version: 20n })),
+      )
+      await trace(
         'write: KvCommit',
         store.call(
           tikvMethods.kvCommit,
           kvrpcpb.CommitRequest.create({ context, keys: [key], startVersion: 10n, commitVersion: 11n }),
         ),
       )
-      await say(
+      await trace(
         'write: KvBatchRollback',
         store.call(
           tikvMethods.kvBatchRollback,
@@ -112,15 +115,15 @@ describe("durability, verified from the server's system calls", () => {
     })
     // PD's logs may be written concurrently; a store's response makes no guarantee about them.
     const seen = responses.map(({ writtenLogs, unsyncedLogs }, index) => {
-      const [kind] = says[index]!.split(':')
+      const [kind] = labels[index]!.split(':')
       const wrote = index === 0 || writtenLogs.some((log) => raftLog.test(log))
       return {
-        what: says[index],
-        asItSays: wrote === (kind === 'write'),
+        label: labels[index],
+        matchesLabel: wrote === (kind === 'write'),
         unsynced: unsyncedLogs.filter((log) => raftLog.test(log)),
       }
     })
-    expect(seen).toEqual(says.map((what) => ({ what, asItSays: true, unsynced: [] })))
+    expect(seen).toEqual(labels.map((label) => ({ label, matchesLabel: true, unsynced: [] })))
   })
 
   it.skipIf(skipReason)(

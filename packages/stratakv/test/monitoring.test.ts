@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
-import { readMetrics, type Sample } from '../src/top/metrics-text.ts'
+import { parseMetrics, type Sample } from '../src/top/metrics-text.ts'
 import { bundleCommand } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { unmatchedParts } from './support/promql-selectors.ts'
@@ -117,7 +117,7 @@ async function work(address: string, storeAddress: string): Promise<void> {
 async function samplesOf(nodes: readonly NodeProcess[]): Promise<Map<string, Sample[]>> {
   const texts = await Promise.all(nodes.map(async ({ metricsUrl }) => (await fetch(metricsUrl)).text()))
   const byName = new Map<string, Sample[]>()
-  for (const sample of texts.flatMap(readMetrics)) {
+  for (const sample of texts.flatMap(parseMetrics)) {
     const known = byName.get(sample.name)
     if (known === undefined) byName.set(sample.name, [sample])
     else known.push(sample)

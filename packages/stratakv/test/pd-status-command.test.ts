@@ -1,7 +1,7 @@
-import { type ClusterStatus, clusterStatus } from '@stratakv/server'
+import { type ClusterStatus, fetchClusterStatus } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 import { region, report, sampleDriver, stats, storeMeta, wholeRange } from '../../pd-scheduler/test/sample-driver.ts'
-import { secondsLeft } from '../../server/src/pd-http/cluster-status.ts'
+import { estimateRemainingSeconds } from '../../server/src/pd-http/cluster-status.ts'
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
 import { formatStatus } from '../src/status-format.ts'
 
@@ -40,7 +40,7 @@ const status: ClusterStatus = {
     {
       name: 'balance-leader-scheduler',
       status: 'pending',
-      summary: 'leader-schedule-limit 4 reached; 312 moves pending',
+      summary: 'leader-schedule-limit 4 reached; 312 operators pending',
       waiting_moves: 312,
       seconds_left: 95,
     },
@@ -59,7 +59,7 @@ STORE  ADDRESS    STATE         LEADERS  REGIONS  AVAILABLE  CAPACITY  UPTIME  L
 regions            3000: 12 with pending peers, 3 with down peers
 
 SCHEDULER       STATE    PENDING  ENDS IN  DETAILS
-balance-leader  pending      312       2m  leader-schedule-limit 4 reached; 312 moves pending
+balance-leader  pending      312       2m  leader-schedule-limit 4 reached; 312 operators pending
 label           -              -        -
 
 running operators  4 balance-leader
@@ -84,7 +84,7 @@ describe('the cluster status', () => {
       await sample.clock.advance(1000)
       await listening[1]!.report(report(each, { leader: each.peers[1]!, term: 6 }))
     }
-    const found = await clusterStatus(pd, Math.floor(sample.clock.unixMs() / 1000))
+    const found = await fetchClusterStatus(pd, Math.floor(sample.clock.unixMs() / 1000))
     expect(found).toMatchObject({
       placement_driver: { leader: 'pd', member_count: 1 },
       stores: [
@@ -101,8 +101,8 @@ describe('the cluster status', () => {
   })
 
   it('has no estimate until two operators have finished', () => {
-    expect(secondsLeft(100, [1000])).toBeUndefined()
-    expect(secondsLeft(0, [1000, 2000])).toBeUndefined()
-    expect(secondsLeft(100, [1000, 1100, 1200])).toBe(10)
+    expect(estimateRemainingSeconds(100, [1000])).toBeUndefined()
+    expect(estimateRemainingSeconds(0, [1000, 2000])).toBeUndefined()
+    expect(estimateRemainingSeconds(100, [1000, 1100, 1200])).toBe(10)
   })
 })

@@ -113,7 +113,7 @@ describe('stratakv raft-engine dump', () => {
     const { status, stdout } = run('dump', log)
     expect(status).toBe(1)
     expect(stdout).toMatch(
-      /\d+ {2}FAULT checksum: checksum mismatch in the items: stored [0-9a-f]{8}, computed [0-9a-f]{8}\n/,
+      /\d+ {2}CORRUPTION checksum: checksum mismatch in the items: stored [0-9a-f]{8}, computed [0-9a-f]{8}\n/,
     )
   })
 
@@ -180,7 +180,9 @@ describe('stratakv raft-engine repair', () => {
     const before = await contentsOf(log)
     const plan = run('repair', log)
     expect(plan.status).toBe(1)
-    expect(plan.stdout).toMatch(/at \d+: truncate \d+ bytes \(short: .*\)\n1 to change; run again with --apply\n$/)
+    expect(plan.stdout).toMatch(
+      /at \d+: truncate \d+ bytes \(short: .*\)\n1 file\(s\) to modify; run again with --apply\n$/,
+    )
     expect(await contentsOf(log)).toEqual(before)
 
     const done = run('repair', log, '--apply')

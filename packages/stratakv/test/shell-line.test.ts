@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { partialWord, quoted, splitWords } from '../src/shell/shell-line.ts'
+import { parsePartialWord, quoteWord, splitWords } from '../src/shell/shell-line.ts'
 
 const textsOf = (line: string) => splitWords(line).map(({ text }) => text)
 
@@ -11,13 +11,13 @@ it('splits a line into words, preserving quoted spaces and key escapes', () => {
 
 it('round-trips every quoted key', () => {
   for (const key of ['city/ulm', 'two words', 'a "quote"', "it's", 'a\\x00b', ''])
-    expect(textsOf(quoted(key))).toEqual([key])
+    expect(textsOf(quoteWord(key))).toEqual([key])
 })
 
 it('identifies the word to complete', () => {
-  expect(partialWord('ge')).toEqual({ kind: 'command', text: 'ge', typed: 'ge' })
-  expect(partialWord('get ')).toEqual({ kind: 'key', text: '', typed: '' })
-  expect(partialWord('get ci')).toEqual({ kind: 'key', text: 'ci', typed: 'ci' })
-  expect(partialWord('get "two wo')).toEqual({ kind: 'key', text: 'two wo', typed: '"two wo' })
-  expect(partialWord('')).toEqual({ kind: 'command', text: '', typed: '' })
+  expect(parsePartialWord('ge')).toEqual({ kind: 'command', text: 'ge', typed: 'ge' })
+  expect(parsePartialWord('get ')).toEqual({ kind: 'key', text: '', typed: '' })
+  expect(parsePartialWord('get ci')).toEqual({ kind: 'key', text: 'ci', typed: 'ci' })
+  expect(parsePartialWord('get "two wo')).toEqual({ kind: 'key', text: 'two wo', typed: '"two wo' })
+  expect(parsePartialWord('')).toEqual({ kind: 'command', text: '', typed: '' })
 })

@@ -1,15 +1,15 @@
 import { expect, it } from 'vitest'
 import type { ClusterSample, StoreSample } from '../src/top/cluster-sample.ts'
-import { readMetrics } from '../src/top/metrics-text.ts'
+import { parseMetrics } from '../src/top/metrics-text.ts'
 import { defaultSelection, handleKey, parseKeys } from '../src/top/top-keys.ts'
 import { renderTop } from '../src/top/top-render.ts'
-import { topView } from '../src/top/top-view.ts'
+import { computeTopView } from '../src/top/top-view.ts'
 
 /** A store that has served `fast` gets within 1 ms and `slow` gets within 4 ms. */
 function store(id: number, counts: readonly [fast: number, slow: number] | undefined): StoreSample {
   const metrics =
     counts &&
-    readMetrics(`# TYPE tikv_grpc_msg_duration_seconds histogram
+    parseMetrics(`# TYPE tikv_grpc_msg_duration_seconds histogram
 tikv_grpc_msg_duration_seconds_bucket{type="kv_get",le="0.001"} ${counts[0]}
 tikv_grpc_msg_duration_seconds_bucket{type="kv_get",le="0.004"} ${counts[0] + counts[1]}
 tikv_grpc_msg_duration_seconds_bucket{type="kv_get",le="+Inf"} ${counts[0] + counts[1]}
@@ -33,7 +33,7 @@ function sample(takenAt: number, ...stores: StoreSample[]): ClusterSample {
   return { takenAt, stores, regions: [{ id: 7, storeId: 1, startKey: '61ff', writtenBytes: 2048, readBytes: 0 }] }
 }
 
-const view = topView(
+const view = computeTopView(
   sample(1000, store(1, [1000, 0]), store(2, [5000, 5]), store(3, undefined)),
   sample(3000, store(1, [1990, 10]), store(2, [4, 0]), store(3, undefined)),
 )
@@ -43,7 +43,7 @@ it('computes rates from two samples, except for restarted or unreachable stores'
   expect(view.p99Ms).toBeCloseTo(1)
   expect(view.stores[0]).toMatchObject({ commandsPerSecond: 500, cpu: 0.495, writeLimitBytesPerSecond: 2 ** 21 })
   expect(view.stores[1]).not.toHaveProperty('commandsPerSecond')
-  expect(view.stores[2]).toMatchObject({ problem: 'unreachable', leaderCount: 5 })
+  expect(view.stores[2]).toMatchObject({ metricsError: 'unreachable', leaderCount: 5 })
 })
 
 it('fits any width by dropping the least important columns first', () => {

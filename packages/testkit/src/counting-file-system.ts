@@ -42,12 +42,12 @@ const countingFileSystemOptionsCheck = is.options<CountingFileSystemOptions>({ m
 export function countingFileSystem(inner: FileSystem, options: CountingFileSystemOptions = {}): CountingFileSystem {
   checkArgument('inner', inner, is.fileSystem)
   checkArgument('options', options, countingFileSystemOptionsCheck)
-  return new Counting(inner, options.maxLogEntries ?? 100_000)
+  return new CountingFileSystemImpl(inner, options.maxLogEntries ?? 100_000)
 }
 
-class Counting extends InterceptedFileSystem implements CountingFileSystem {
+class CountingFileSystemImpl extends InterceptedFileSystem implements CountingFileSystem {
   readonly #maxLogEntries: number
-  #counts = noCounts()
+  #counts = zeroCounts()
   #readBytes = 0
   #writtenBytes = 0
   #log: FileEvent[] = []
@@ -78,7 +78,7 @@ class Counting extends InterceptedFileSystem implements CountingFileSystem {
   }
 
   reset(): void {
-    this.#counts = noCounts()
+    this.#counts = zeroCounts()
     this.#readBytes = 0
     this.#writtenBytes = 0
     this.#log = []
@@ -116,6 +116,6 @@ function requestedBytes({ target, chunks }: FileCall): number {
   return sum
 }
 
-function noCounts(): Record<FileOperation, number> {
+function zeroCounts(): Record<FileOperation, number> {
   return Object.fromEntries(fileOperations.map((operation) => [operation, 0])) as Record<FileOperation, number>
 }

@@ -1,5 +1,5 @@
 import type { Anomaly, AnomalyType, HistoryTxn } from './snapshot-history.ts'
-import { strongComponents } from './strong-components.ts'
+import { stronglyConnectedComponents } from './strongly-connected-components.ts'
 
 /**
  * How a transaction B depends on an earlier transaction A. `ww`: B wrote the version of a key that follows A's. `wr`: B
@@ -41,14 +41,14 @@ export class DependencyGraph {
       ['write-cycle', (kind) => kind === 'ww'],
       ['circular-information-flow', (kind) => kind !== 'rw'],
     ]
-    for (const [type, follows] of kinds) {
-      const cycle = this.#cycle(follows)
-      if (cycle !== undefined) return [anomalyOf(type, cycle)]
+    for (const [type, canFollow] of kinds) {
+      const cycle = this.#findCycle(canFollow)
+      if (cycle !== undefined) return [createAnomaly(type, cycle)]
     }
-    const skew = this.#cycleWithAntiDependencies(1)
-    if (skew !== undefined) return [anomalyOf('read-skew', skew)]
-    const fork = this.#cycleWithAntiDependencies(Number.POSITIVE_INFINITY)
-    return fork === undefined ? [] : [anomalyOf('long-fork', fork)]
+    const skew = this.#findCycleWithAntiDependencies(1)
+    if (skew !== undefined) return [createAnomaly('read-skew', skew)]
+    const fork = this.#findCycleWithAntiDependencies(Number.POSITIVE_INFINITY)
+    return fork === undefined ? [] : [createAnomaly('long-fork', fork)]
   }
 
   #add(from: number, to: number, kind: Dependency): void {
@@ -61,25 +61,25 @@ export class DependencyGraph {
    */
   #dropEdgesOutsideCycles(): void {
     const successors = new Map([...this.#edges].map(([id, edges]) => [id, edges.map(({ to }) => to)]))
-    const components = strongComponents(successors)
+    const components = stronglyConnectedComponents(successors)
     for (const [id, edges] of this.#edges) {
       const kept = edges.filter(({ to }) => components.get(to) === components.get(id))
       this.#edges.set(id, kept)
     }
   }
 
-  #cycle(follows: (kind: Dependency) => boolean): number[] | undefined {
+  #findCycle(canFollow: (kind: Dependency) => boolean): number[] | undefined {
     for (const start of this.#edges.keys()) {
-      const cycle = this.#pathBack(start, follows, 0)
+      const cycle = this.#findCycleThrough(start, canFollow, 0)
       if (cycle !== undefined) return cycle
     }
     return undefined
   }
 
   /** A cycle with at most `maxCount` anti-dependencies, of which none directly follows another. */
-  #cycleWithAntiDependencies(maxCount: number): number[] | undefined {
+  #findCycleWithAntiDependencies(maxCount: number): number[] | undefined {
     for (const start of this.#edges.keys()) {
-      const cycle = this.#pathBack(start, () => true, maxCount)
+      const cycle = this.#findCycleThrough(start, () => true, maxCount)
       if (cycle !== undefined) return cycle
     }
     return undefined
@@ -90,24 +90,28 @@ export class DependencyGraph {
    * be visited several times, because the search state also includes whether it was reached by an anti-dependency and
    * how many have been used.
    */
-  #pathBack(start: number, follows: (kind: Dependency) => boolean, maxAntiCount: number): number[] | undefined {
+  #findCycleThrough(
+    start: number,
+    canFollow: (kind: Dependency) => boolean,
+    maxAntiCount: number,
+  ): number[] | undefined {
     interface SearchNode {
       readonly id: number
       readonly isReachedByAnti: boolean
       readonly antiCount: number
       readonly startsWithAnti: boolean
-      readonly before: SearchNode | undefined
+      readonly parent: SearchNode | undefined
     }
     const queue: SearchNode[] = [
-      { id: start, isReachedByAnti: false, antiCount: 0, startsWithAnti: false, before: undefined },
+      { id: start, isReachedByAnti: false, antiCount: 0, startsWithAnti: false, parent: undefined },
     ]
     const visited = new Set<string>()
     for (let node = queue.shift(); node !== undefined; node = queue.shift()) {
       for (const { to, kind } of this.#edges.get(node.id) ?? []) {
-        if (!follows(kind)) continue
+        if (!canFollow(kind)) continue
         const isAnti = kind === 'rw'
         if (isAnti && (node.isReachedByAnti || node.antiCount >= maxAntiCount)) continue
-        const startsWithAnti = node.before === undefined ? isAnti : node.startsWithAnti
+        const startsWithAnti = node.parent === undefined ? isAnti : node.startsWithAnti
         // The last edge of a cycle is followed by its first, so they must not both be anti-dependencies.
         if (to === start && isAnti && startsWithAnti) continue
         const next: SearchNode = {
@@ -115,9 +119,9 @@ export class DependencyGraph {
           isReachedByAnti: isAnti,
           antiCount: node.antiCount + (isAnti ? 1 : 0),
           startsWithAnti,
-          before: node,
+          parent: node,
         }
-        if (to === start) return idsOf(next)
+        if (to === start) return pathIds(next)
         const name = `${to}/${isAnti}/${startsWithAnti}/${maxAntiCount === Number.POSITIVE_INFINITY ? 0 : next.antiCount}`
         if (visited.has(name)) continue
         visited.add(name)
@@ -126,14 +130,14 @@ export class DependencyGraph {
     }
     return undefined
 
-    function idsOf(last: SearchNode): number[] {
+    function pathIds(last: SearchNode): number[] {
       const ids: number[] = []
-      for (let node = last.before; node !== undefined; node = node.before) ids.unshift(node.id)
+      for (let node = last.parent; node !== undefined; node = node.parent) ids.unshift(node.id)
       return ids
     }
   }
 }
 
-function anomalyOf(type: AnomalyType, cycle: readonly number[]): Anomaly {
+function createAnomaly(type: AnomalyType, cycle: readonly number[]): Anomaly {
   return { type, txns: cycle, detail: `${cycle.join(' -> ')} -> ${cycle[0]}` }
 }

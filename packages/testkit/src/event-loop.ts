@@ -3,7 +3,7 @@
  * loop iteration, which drains the microtask queue; a fixed number of `await`s could stop in the middle of a long
  * promise chain.
  */
-export function settled(): Promise<void> {
+export function flushPromises(): Promise<void> {
   if (typeof setImmediate === 'function') return new Promise((resolve) => setImmediate(resolve))
   // Browsers have no setImmediate. There, a MessageChannel is the fastest way to wait for an event loop iteration.
   return new Promise((resolve) => {

@@ -10,11 +10,11 @@ import {
 } from '@stratakv/core'
 import {
   type ArmedFileFault,
-  anyPrefix,
   type Fault,
   type FileFaultRule,
   fileFaultRuleCheck,
   RuleState,
+  randomPrefixLength,
 } from './file-fault-rule.ts'
 import { type FileCall, InterceptedFileSystem } from './intercepted-file-system.ts'
 
@@ -49,12 +49,12 @@ const faultyFileSystemOptionsCheck = is.object<FaultyFileSystemOptions>({
 export function faultyFileSystem(inner: FileSystem, options: FaultyFileSystemOptions): FaultyFileSystem {
   checkArgument('inner', inner, is.fileSystem)
   checkArgument('options', options, faultyFileSystemOptionsCheck)
-  return new Faulty(inner, options)
+  return new FaultyFileSystemImpl(inner, options)
 }
 
 const sectorBytes = 512
 
-class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
+class FaultyFileSystemImpl extends InterceptedFileSystem implements FaultyFileSystem {
   readonly #random: Random
   #armed: readonly RuleState[] = []
 
@@ -81,14 +81,14 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
   }
 
   async #applyFault<T>(call: FileCall, run: () => Promise<T>): Promise<T> {
-    const fault = this.#armed.find((state) => state.fires(call, this.#random))?.rule.fault
+    const fault = this.#armed.find((state) => state.shouldFire(call, this.#random))?.rule.fault
     if (fault === undefined) return run()
     switch (fault.type) {
       case 'error':
-        await this.#writeSome(call, (data) => [[0, anyPrefix(data.length, this.#random)]])
-        throw errorFor(fault, call)
+        await this.#writePartially(call, (data) => [[0, randomPrefixLength(data.length, this.#random)]])
+        throw createInjectedError(fault, call)
       case 'torn-write':
-        await this.#writeSome(call, (data, offset) => this.#someSectors(data.length, offset))
+        await this.#writePartially(call, (data, offset) => this.#pickRandomSectors(data.length, offset))
         throw new FileIoError(call.path, call.operation, 'EIO')
       case 'short-read': {
         const readCount = Number(await run())
@@ -111,7 +111,10 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
   }
 
   /** Writes only the parts of a write that `choose` returns, as ranges `[start, end)` in its data. For other calls it does nothing. */
-  async #writeSome(call: FileCall, choose: (data: Uint8Array, offset: number) => [number, number][]): Promise<void> {
+  async #writePartially(
+    call: FileCall,
+    choose: (data: Uint8Array, offset: number) => [number, number][],
+  ): Promise<void> {
     const { file, chunks } = call
     if (file === undefined || chunks === undefined) return
     const data = concatBytes(...chunks)
@@ -121,7 +124,7 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
     }
   }
 
-  #someSectors(lengthBytes: number, offset: number): [number, number][] {
+  #pickRandomSectors(lengthBytes: number, offset: number): [number, number][] {
     const kept: [number, number][] = []
     for (let start = 0; start < lengthBytes; ) {
       const end = Math.min(lengthBytes, start + sectorBytes - ((offset + start) % sectorBytes))
@@ -132,6 +135,6 @@ class Faulty extends InterceptedFileSystem implements FaultyFileSystem {
   }
 }
 
-function errorFor(fault: Fault & { readonly type: 'error' }, { path, newPath, operation }: FileCall): Error {
+function createInjectedError(fault: Fault & { readonly type: 'error' }, { path, newPath, operation }: FileCall): Error {
   return fileError(fault.errno, fault.errno === 'EEXIST' ? (newPath ?? path) : path, operation)
 }

@@ -61,14 +61,14 @@ export function faultyRpc(inner: Rpc, deps: { readonly clock: Clock }, options: 
   checkArgument('inner', inner, is.rpc)
   checkArgument('deps', deps, depsCheck)
   checkArgument('options', options, faultyRpcOptionsCheck)
-  return new Faulty(inner, deps.clock, options)
+  return new FaultyRpcImpl(inner, deps.clock, options)
 }
 
-class Faulty implements FaultyRpc {
+class FaultyRpcImpl implements FaultyRpc {
   readonly #inner: Rpc
   readonly #clock: Clock
   readonly #options: FaultyRpcOptions
-  readonly #late = new Set<Timer>()
+  readonly #lateRequestTimers = new Set<Timer>()
 
   constructor(inner: Rpc, clock: Clock, options: FaultyRpcOptions) {
     this.#inner = inner
@@ -81,7 +81,7 @@ class Faulty implements FaultyRpc {
   }
 
   get lateCount(): number {
-    return this.#late.size
+    return this.#lateRequestTimers.size
   }
 
   unary<Req, Res>(
@@ -95,12 +95,12 @@ class Faulty implements FaultyRpc {
       case undefined:
         return this.#inner.unary(address, method, request, options)
       case 'lose-request':
-        return Promise.reject(lost())
+        return Promise.reject(connectionLostError())
       case 'lose-response':
         return this.#loseResponse(() => this.#inner.unary(address, method, request, options))
       case 'arrive-late':
         this.#sendLate(fault.delayMs, () => this.#inner.unary(address, method, request))
-        return Promise.reject(lost())
+        return Promise.reject(connectionLostError())
       case 'respond':
         return Promise.resolve(fault.response as Res)
       case 'delay':
@@ -120,23 +120,23 @@ class Faulty implements FaultyRpc {
 
   /** Also drops the requests that have not been sent yet. */
   async close(): Promise<void> {
-    for (const timer of this.#late) timer.cancel()
-    this.#late.clear()
+    for (const timer of this.#lateRequestTimers) timer.cancel()
+    this.#lateRequestTimers.clear()
     await this.#inner.close()
   }
 
   async #loseResponse(call: () => MaybePromise<unknown>): Promise<never> {
     await call()
-    throw lost()
+    throw connectionLostError()
   }
 
   #sendLate(delayMs: number, call: () => MaybePromise<unknown>): void {
     const timer = this.#clock.after(delayMs, () => {
-      this.#late.delete(timer)
+      this.#lateRequestTimers.delete(timer)
       // The caller has already received its error, so the response is ignored.
       void (async () => call())().catch(() => {})
     })
-    this.#late.add(timer)
+    this.#lateRequestTimers.add(timer)
   }
 
   /** Delays a call. Its signal and its deadline also end the delay. */
@@ -157,7 +157,7 @@ class Faulty implements FaultyRpc {
 
   #wait(delayMs: number, { signal, timeoutMs }: RpcCallOptions): Promise<void> {
     return new Promise((resolve, reject) => {
-      const isTooLong = timeoutMs !== undefined && timeoutMs < delayMs
+      const exceedsDeadline = timeoutMs !== undefined && timeoutMs < delayMs
       const end = (error?: RpcStatusError) => {
         timer.cancel()
         signal?.removeEventListener('abort', onAbort)
@@ -165,8 +165,10 @@ class Faulty implements FaultyRpc {
         else reject(error)
       }
       const onAbort = () => end(new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled in flight'))
-      const timer = this.#clock.after(isTooLong ? timeoutMs : delayMs, () =>
-        end(isTooLong ? new RpcStatusError(rpcStatus.deadlineExceeded, 'the deadline passed in flight') : undefined),
+      const timer = this.#clock.after(exceedsDeadline ? timeoutMs : delayMs, () =>
+        end(
+          exceedsDeadline ? new RpcStatusError(rpcStatus.deadlineExceeded, 'the deadline passed in flight') : undefined,
+        ),
       )
       signal?.addEventListener('abort', onAbort)
       if (signal?.aborted) onAbort()
@@ -177,13 +179,13 @@ class Faulty implements FaultyRpc {
 /** A stream that breaks after a number of messages from the server. */
 class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
-  #leftCount: number
+  #remainingCount: number
   #receive: ((message: Res) => void) | undefined
   #isBroken = false
 
   constructor(inner: RpcCallStream<Req, Res>, afterCount: number) {
     this.#inner = inner
-    this.#leftCount = afterCount
+    this.#remainingCount = afterCount
     inner.onMessage((message) => this.#onMessage(message))
   }
 
@@ -200,7 +202,7 @@ class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
-    this.#inner.onEnd((error) => notify(this.#isBroken ? lost() : error))
+    this.#inner.onEnd((error) => notify(this.#isBroken ? connectionLostError() : error))
   }
 
   pause(): void {
@@ -221,7 +223,7 @@ class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
 
   #onMessage(message: Res): void {
     if (this.#isBroken) return
-    if (this.#leftCount-- > 0) {
+    if (this.#remainingCount-- > 0) {
       this.#receive?.(message)
       return
     }
@@ -230,6 +232,6 @@ class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 }
 
-function lost(): RpcStatusError {
+function connectionLostError(): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, 'connection lost (injected fault)')
 }

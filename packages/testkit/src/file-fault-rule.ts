@@ -94,7 +94,7 @@ export class RuleState implements ArmedFileFault {
   }
 
   /** Counts the call if it matches, and returns whether it must fail. */
-  fires(call: FileCall, random: Random): boolean {
+  shouldFire(call: FileCall, random: Random): boolean {
     const { path, nth = 1, times = Number.POSITIVE_INFINITY, probability = 1 } = this.rule
     if (!this.#operations.includes(call.operation)) return false
     if (
@@ -128,7 +128,7 @@ function matches(pattern: RegExp, path: string): boolean {
 }
 
 /** A random length in `[0, lengthBytes]`. */
-export function anyPrefix(lengthBytes: number, random: Random): number {
+export function randomPrefixLength(lengthBytes: number, random: Random): number {
   return randomBelow(random, lengthBytes + 1)
 }
 

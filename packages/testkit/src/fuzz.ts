@@ -36,7 +36,7 @@ export class FuzzFindingError extends StrataError {
   readonly input: Uint8Array
   constructor(target: string, input: Uint8Array, cause: unknown) {
     const detail = cause instanceof Error ? `${cause.name}: ${cause.message}` : String(cause)
-    super(`${target}, input of ${input.length} bytes (hex ${hexOf(input)}): ${detail}`, { cause })
+    super(`${target}, input of ${input.length} bytes (hex ${truncatedHex(input)}): ${detail}`, { cause })
     this.target = target
     this.input = input
   }
@@ -136,7 +136,7 @@ function decodeOnce<T>(
   } catch (error) {
     if (!target.expectedErrors.some((errorClass) => error instanceof errorClass))
       throw new FuzzFindingError(target.name, input, error)
-    return { outcome: outcomeOf(error as Error), check: undefined }
+    return { outcome: normalizeError(error as Error), check: undefined }
   }
   const check = () => {
     try {
@@ -152,7 +152,7 @@ function decodeOnce<T>(
  * Strips numbers and quoted strings from an error message, so that the same error at different offsets counts as one
  * outcome.
  */
-function outcomeOf(error: Error): string {
+function normalizeError(error: Error): string {
   return `${error.name} ${error.message
     .replace(/".*"/gs, '""')
     .replace(/\b[0-9a-f]{2,}\b|\d+/gi, '#')
@@ -178,6 +178,6 @@ function pick<T>(random: SeededRandom, list: readonly T[]): T {
   return list[randomBelow(random, list.length)]!
 }
 
-function hexOf(bytes: Uint8Array): string {
+function truncatedHex(bytes: Uint8Array): string {
   return toHex(bytes.subarray(0, 256)) + (bytes.length > 256 ? '...' : '')
 }

@@ -7,14 +7,13 @@
 
 // Defined in core, because fault injection in a running node needs it too. Re-exported here for tests.
 export { type SeededRandom, seededRandom } from '@stratakv/core'
-export { CompactingTree, type CompactingTreeOptions } from './compacting-tree.ts'
 export {
   type CountingFileSystem,
   type CountingFileSystemOptions,
   countingFileSystem,
   type FileEvent,
 } from './counting-file-system.ts'
-export { settled } from './event-loop.ts'
+export { flushPromises } from './event-loop.ts'
 export { type FaultyFileSystem, type FaultyFileSystemOptions, faultyFileSystem } from './faulty-file-system.ts'
 export { type FaultyRpc, type FaultyRpcOptions, faultyRpc, type RpcCallInfo, type RpcFault } from './faulty-rpc.ts'
 export type { ArmedFileFault, Fault, FileFaultRule } from './file-fault-rule.ts'
@@ -54,6 +53,7 @@ export {
   simulatedClock,
   TimersPendingError,
 } from './simulated-clock.ts'
+export { SimulatedLsmTree, type SimulatedLsmTreeOptions } from './simulated-lsm-tree.ts'
 export type { Anomaly, AnomalyType, History, HistoryTxn } from './snapshot-history.ts'
 export { snapshotIsolationAnomalies } from './snapshot-isolation.ts'
-export { type TimestampAllocation, timestampViolation } from './timestamp-order.ts'
+export { findTimestampViolation, type TimestampAllocation } from './timestamp-order.ts'

@@ -79,12 +79,12 @@ export class LocalKv implements Kv {
   }
 
   snapshot(context: KvContext): KvSnapshot {
-    const region = this.#admit(context)
-    return regionView(this.#engine.snapshot(), { region, term: this.term, locks: this.#locks })
+    const region = this.#checkContext(context)
+    return createRegionSnapshot(this.#engine.snapshot(), { region, term: this.term, locks: this.#locks })
   }
 
   async write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
-    const region = this.#admit(context)
+    const region = this.#checkContext(context)
     const entryBytes = sizeOf(changes)
     if (entryBytes > this.#maxEntryBytes) throw new RaftEntryTooLargeError(region.id, entryBytes, this.#maxEntryBytes)
     onStage?.('proposed')
@@ -124,12 +124,13 @@ export class LocalKv implements Kv {
     return pending.length === 1 ? pending[0]! : Promise.all(pending).then(() => {})
   }
 
-  #admit({ regionId, peer, term, epoch }: KvContext): Region {
+  #checkContext({ regionId, peer, term, epoch }: KvContext): Region {
     if (peer !== undefined && peer.storeId !== this.#storeId) throw new StoreNotMatchError(peer.storeId, this.#storeId)
     const region = this.regions.find(({ id }) => id === regionId)
     if (region === undefined) throw new RegionNotFoundError(regionId)
-    const own = region.peers.find(({ storeId }) => storeId === this.#storeId)
-    if (peer !== undefined && own !== undefined && peer.id !== own.id) throw new PeerMismatchError(peer.id, own.id)
+    const localPeer = region.peers.find(({ storeId }) => storeId === this.#storeId)
+    if (peer !== undefined && localPeer !== undefined && peer.id !== localPeer.id)
+      throw new PeerMismatchError(peer.id, localPeer.id)
     // One term behind is accepted, because the client may not know of the last election yet.
     if (term !== undefined && term !== 0 && this.term > term + 1) throw new StaleCommandError()
     if (epoch !== undefined && epoch.version !== region.epoch.version) {
@@ -140,25 +141,25 @@ export class LocalKv implements Kv {
 }
 
 /** An engine snapshot that shows only the keys in a region's range. */
-function regionView(
+function createRegionSnapshot(
   engine: EngineSnapshot,
   { region, term, locks }: Pick<KvSnapshot, 'region' | 'term' | 'locks'>,
 ): KvSnapshot {
-  const holds = (key: Uint8Array) => keyInRange(key, region.startKey, region.endKey)
-  const earlier = (left: Uint8Array, right: Uint8Array) =>
+  const clampToRegion = (key: Uint8Array) => keyInRange(key, region.startKey, region.endKey)
+  const minUpperBound = (left: Uint8Array, right: Uint8Array) =>
     right.length === 0 || (left.length > 0 && compareBytes(left, right) <= 0) ? left : right
   return {
     region,
     term,
     locks,
-    get: (cf, key) => (holds(key) ? engine.get(cf, key) : undefined),
-    getMany: async (cf, keys) => Promise.all(keys.map((key) => (holds(key) ? engine.get(cf, key) : undefined))),
+    get: (cf, key) => (clampToRegion(key) ? engine.get(cf, key) : undefined),
+    getMany: async (cf, keys) => Promise.all(keys.map((key) => (clampToRegion(key) ? engine.get(cf, key) : undefined))),
     iterate(cf, options: IterateOptions = {}) {
       const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
       return engine.iterate(cf, {
         ...options,
         lowerBound: compareBytes(lowerBound, region.startKey) > 0 ? lowerBound : region.startKey,
-        upperBound: earlier(upperBound, region.endKey),
+        upperBound: minUpperBound(upperBound, region.endKey),
       })
     },
     release: () => engine.release(),

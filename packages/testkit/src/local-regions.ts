@@ -23,7 +23,7 @@ import {
 import { LocalKv, type LocalKvOptions, localKvOptionsCheck } from './local-kv.ts'
 
 /** Where a region's leader is: on this store, or on another, simulated store. */
-type LeaderLocation = 'here' | 'elsewhere'
+type LeaderLocation = 'local' | 'remote'
 
 interface LocalRegion {
   region: Region
@@ -45,22 +45,22 @@ interface LocalRegion {
  */
 export class LocalRegions implements Kv {
   /** The other store, which serves the regions that this one does not lead. It has no in-memory locks. */
-  readonly elsewhere: Kv
+  readonly otherStore: Kv
   readonly #kv: LocalKv
   readonly #regions = new Map<RegionId, LocalRegion>()
   /** Regions with a leader transfer or merge in progress. */
   readonly #handingOver = new Set<RegionId>()
   #observers: readonly RegionObserver[] = []
   /** Resolves once the most recently queued step has finished. */
-  #last: Promise<unknown> = Promise.resolve()
+  #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(options: LocalKvOptions) {
     checkArgument('options', options, localKvOptionsCheck)
     this.#kv = new LocalKv(options)
-    for (const region of options.regions) this.#add(region, 'here')
-    this.elsewhere = {
-      snapshot: (context) => ({ ...this.#snapshot(context, 'elsewhere'), locks: noMemoryLocks() }),
-      write: (context, changes, onStage) => this.#write(context, changes, onStage, 'elsewhere'),
+    for (const region of options.regions) this.#add(region, 'local')
+    this.otherStore = {
+      snapshot: (context) => ({ ...this.#snapshot(context, 'remote'), locks: noMemoryLocks() }),
+      write: (context, changes, onStage) => this.#write(context, changes, onStage, 'remote'),
     }
   }
 
@@ -73,7 +73,7 @@ export class LocalRegions implements Kv {
    */
   observe(observer: RegionObserver): () => void {
     for (const { region, term, leaderLocation } of this.#regions.values()) {
-      if (leaderLocation === 'here') observer.onBecomeLeader?.(region, term, false)
+      if (leaderLocation === 'local') observer.onBecomeLeader?.(region, term, false)
     }
     this.#observers = [...this.#observers, observer]
     return () => {
@@ -82,16 +82,16 @@ export class LocalRegions implements Kv {
   }
 
   snapshot(context: KvContext): KvSnapshot {
-    return this.#snapshot(context, 'here')
+    return this.#snapshot(context, 'local')
   }
 
   write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
-    return this.#write(context, changes, onStage, 'here')
+    return this.#write(context, changes, onStage, 'local')
   }
 
   /** Transfers the region's leadership to another store. Rejects if an observer rejects. */
   transferAway(regionId: RegionId): Promise<void> {
-    return this.#runHandover(regionId, () => this.#depose(regionId))
+    return this.#runHandover(regionId, () => this.#stepDown(regionId))
   }
 
   /** Starts a leader transfer that the other store never completes. */
@@ -101,13 +101,13 @@ export class LocalRegions implements Kv {
 
   /** Elects another store without a leader transfer, so observers get no advance notice. */
   loseLeadership(regionId: RegionId): Promise<void> {
-    return this.#step(() => this.#depose(regionId))
+    return this.#enqueue(() => this.#stepDown(regionId))
   }
 
   /** Elects this store in place of another. */
   winLeadership(regionId: RegionId): Promise<void> {
-    return this.#step(() => {
-      assert(this.#get(regionId).leaderLocation === 'elsewhere', 'another store must lead the region')
+    return this.#enqueue(() => {
+      assert(this.#get(regionId).leaderLocation === 'remote', 'another store must lead the region')
       this.#elect(regionId)
     })
   }
@@ -117,7 +117,7 @@ export class LocalRegions implements Kv {
    * left.
    */
   split(regionId: RegionId, splitKey: Uint8Array, ids: SplitIds): Promise<void> {
-    return this.#step(() => {
+    return this.#enqueue(() => {
       const parent = this.#get(regionId)
       const { region, leaderLocation } = parent
       assert(keyInRange(splitKey, region.startKey, region.endKey), 'the split key must be in the region')
@@ -126,9 +126,9 @@ export class LocalRegions implements Kv {
       const peers = region.peers.map((peer, at) => ({ ...peer, id: ids.peerIds[at]! }))
       const created: Region = { ...region, id: ids.regionId, endKey: splitKey, epoch, peers }
       parent.region = { ...region, startKey: splitKey, epoch }
-      this.#add(created, 'elsewhere', leaderLocation === 'elsewhere')
+      this.#add(created, 'remote', leaderLocation === 'remote')
       this.#notifyChange({ type: 'split', region: parent.region, created: [created] })
-      if (leaderLocation === 'here') this.#elect(created.id)
+      if (leaderLocation === 'local') this.#elect(created.id)
     })
   }
 
@@ -162,9 +162,9 @@ export class LocalRegions implements Kv {
    * Simulates a Raft snapshot that contains `changes`, which the leader on another store wrote and this store missed.
    */
   restore(regionId: RegionId, changes: readonly Modify[]): Promise<void> {
-    return this.#step(async () => {
+    return this.#enqueue(async () => {
       const restored = this.#get(regionId)
-      assert(restored.leaderLocation === 'elsewhere', 'a leader cannot receive a Raft snapshot')
+      assert(restored.leaderLocation === 'remote', 'a leader cannot receive a Raft snapshot')
       await this.#kv.write({ regionId }, changes)
       restored.index++
       this.#notifyChange({ type: 'snapshot', region: restored.region })
@@ -172,7 +172,7 @@ export class LocalRegions implements Kv {
   }
 
   #snapshot(context: KvContext, location: LeaderLocation): KvSnapshot {
-    const { term } = this.#admit(context, location)
+    const { term } = this.#checkLeader(context, location)
     return { ...this.#kv.snapshot({ ...context, term: 0 }), term }
   }
 
@@ -184,8 +184,8 @@ export class LocalRegions implements Kv {
   ): Promise<void> {
     // A request without an epoch targets the region as it is now, not as it will be when the write executes.
     const epoch = context.epoch ?? this.#regions.get(context.regionId)?.region.epoch
-    return this.#step(async () => {
-      const written = this.#admit(context, location)
+    return this.#enqueue(async () => {
+      const written = this.#checkLeader(context, location)
       await this.#kv.write({ ...context, ...(epoch && { epoch }), term: 0 }, changes, onStage)
       written.index++
       const { region, index, term } = written
@@ -193,7 +193,7 @@ export class LocalRegions implements Kv {
     })
   }
 
-  #admit({ regionId, term }: KvContext, location: LeaderLocation): LocalRegion {
+  #checkLeader({ regionId, term }: KvContext, location: LeaderLocation): LocalRegion {
     const target = this.#regions.get(regionId)
     if (target === undefined) throw new RegionNotFoundError(regionId)
     if (target.leaderLocation !== location) throw new NotLeaderError(regionId, undefined)
@@ -203,14 +203,14 @@ export class LocalRegions implements Kv {
   }
 
   /** Runs `change` after all previously queued steps. */
-  #step(change: () => void | Promise<void>): Promise<void> {
-    const done = this.#last.then(change)
-    this.#last = done.catch(() => {})
+  #enqueue(change: () => void | Promise<void>): Promise<void> {
+    const done = this.#queueTail.then(change)
+    this.#queueTail = done.catch(() => {})
     return done
   }
 
   async #runHandover(regionId: RegionId, complete: () => void): Promise<void> {
-    const { region, term } = this.#admit({ regionId }, 'here')
+    const { region, term } = this.#checkLeader({ regionId }, 'local')
     assert(!this.#handingOver.has(regionId), 'only one handover per region may be in progress')
     this.#handingOver.add(regionId)
     // Rejected if the region is re-elected before the write executes. A real leader would have appended it by then,
@@ -218,34 +218,34 @@ export class LocalRegions implements Kv {
     const write = (changes: readonly Modify[]) => this.write({ regionId, term }, changes)
     try {
       await Promise.all(this.#observers.map(async (observer) => observer.beforeHandover?.(region, write)))
-      await this.#step(() => {
+      await this.#enqueue(() => {
         // The leadership may have been lost, and won again, while the observers prepared.
-        if (this.#admit({ regionId }, 'here').term !== term) throw new NotLeaderError(regionId, undefined)
+        if (this.#checkLeader({ regionId }, 'local').term !== term) throw new NotLeaderError(regionId, undefined)
         complete()
       })
     } finally {
       this.#handingOver.delete(regionId)
-      const left = this.#regions.get(regionId)
-      if (left?.leaderLocation === 'here' && left.term === term)
-        this.#notify((observer) => observer.onHandoverAborted?.(left.region))
+      const current = this.#regions.get(regionId)
+      if (current?.leaderLocation === 'local' && current.term === term)
+        this.#notify((observer) => observer.onHandoverAborted?.(current.region))
     }
   }
 
-  #depose(regionId: RegionId): void {
+  #stepDown(regionId: RegionId): void {
     const deposed = this.#get(regionId)
-    assert(deposed.leaderLocation === 'here', 'this store must lead the region')
-    deposed.leaderLocation = 'elsewhere'
+    assert(deposed.leaderLocation === 'local', 'this store must lead the region')
+    deposed.leaderLocation = 'remote'
     deposed.term++
     this.#notify((observer) => observer.onLoseLeadership?.(deposed.region))
   }
 
   #elect(regionId: RegionId): void {
     const elected = this.#get(regionId)
-    const isFirst = !elected.hadLeader
-    elected.leaderLocation = 'here'
+    const isFirstLeader = !elected.hadLeader
+    elected.leaderLocation = 'local'
     elected.hadLeader = true
     elected.term++
-    this.#notify((observer) => observer.onBecomeLeader?.(elected.region, elected.term, isFirst))
+    this.#notify((observer) => observer.onBecomeLeader?.(elected.region, elected.term, isFirstLeader))
   }
 
   /** Simulates preparing or rolling back a merge of the region. */

@@ -29,11 +29,11 @@ export function mutate(random: Random, input: Uint8Array, other: Uint8Array, max
   let bytes: Uint8Array = input.slice(0, maxBytes)
   // Usually one or two mutations, because a decoder stops at the first one that it rejects.
   const changeCount = 1 + (randomBelow(random, 4) === 0 ? randomBelow(random, 8) : randomBelow(random, 2))
-  for (let change = 0; change < changeCount; change++) bytes = changeOnce(random, bytes, other)
+  for (let change = 0; change < changeCount; change++) bytes = mutateOnce(random, bytes, other)
   return bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes
 }
 
-function changeOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8Array {
+function mutateOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8Array {
   const { length } = bytes
   if (length === 0) return other.slice(0, 1 + randomBelow(random, Math.max(1, other.length)))
   const at = randomBelow(random, length)
@@ -54,27 +54,27 @@ function changeOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8
       return bytes
     case 5: {
       const run = interestingSequences[randomBelow(random, interestingSequences.length)]!
-      return randomBelow(random, 2) === 0 ? spliced(bytes, at, at, run) : spliced(bytes, at, at + run.length, run)
+      return randomBelow(random, 2) === 0 ? splice(bytes, at, at, run) : splice(bytes, at, at + run.length, run)
     }
     case 6:
       return bytes.subarray(0, at)
     case 7:
-      return spliced(bytes, at, at + 1 + randomBelow(random, Math.min(16, length - at)), bytes.subarray(0, 0))
+      return splice(bytes, at, at + 1 + randomBelow(random, Math.min(16, length - at)), bytes.subarray(0, 0))
     case 8: {
       const from = randomBelow(random, length)
-      return spliced(bytes, at, at, bytes.slice(from, from + 1 + randomBelow(random, Math.min(64, length - from))))
+      return splice(bytes, at, at, bytes.slice(from, from + 1 + randomBelow(random, Math.min(64, length - from))))
     }
     default: {
       if (other.length === 0) return bytes.subarray(0, at)
       const from = randomBelow(random, other.length)
       const piece = other.subarray(from, from + 1 + randomBelow(random, other.length - from))
-      return spliced(bytes, at, randomBelow(random, 2) === 0 ? at : at + piece.length, piece)
+      return splice(bytes, at, randomBelow(random, 2) === 0 ? at : at + piece.length, piece)
     }
   }
 }
 
 /** A copy of `bytes` with `[start, end)` replaced by `piece`. */
-function spliced(bytes: Uint8Array, start: number, end: number, piece: Uint8Array): Uint8Array {
+function splice(bytes: Uint8Array, start: number, end: number, piece: Uint8Array): Uint8Array {
   const tail = bytes.subarray(Math.min(end, bytes.length))
   const result = new Uint8Array(start + piece.length + tail.length)
   result.set(bytes.subarray(0, start))

@@ -59,20 +59,20 @@ export function parseScenarioFile(text: string): ScenarioCommand[] {
     let head = lines[at++]!.trim()
     while (head.endsWith('\\') && at < lines.length) head = `${head.slice(0, -1)} ${lines[at++]!.trim()}`
     const input: string[] = []
-    while (at < lines.length && lines[at] !== rule) input.push(lines[at++]!)
-    if (at === lines.length) throw new ScenarioSyntaxError(line, `missing ${rule} line after ${head}`)
+    while (at < lines.length && lines[at] !== separator) input.push(lines[at++]!)
+    if (at === lines.length) throw new ScenarioSyntaxError(line, `missing ${separator} line after ${head}`)
     at++
-    const isFenced = lines[at] === rule
+    const isFenced = lines[at] === separator
     if (isFenced) at++
     const output: string[] = []
     while (at < lines.length) {
-      if (isFenced ? lines[at] === rule && lines[at + 1] === rule : isBlank(lines[at]!)) break
+      if (isFenced ? lines[at] === separator && lines[at + 1] === separator : isBlank(lines[at]!)) break
       output.push(lines[at++]!)
     }
     if (isFenced && at === lines.length)
-      throw new ScenarioSyntaxError(line, `unterminated output: expected two ${rule} lines`)
+      throw new ScenarioSyntaxError(line, `unterminated output: expected two ${separator} lines`)
     if (isFenced) at += 2
-    const [name, ...rest] = tokensOf(head, line)
+    const [name, ...rest] = tokenize(head, line)
     commands.push({
       line,
       name: name!.key,
@@ -113,13 +113,13 @@ export async function runScenario(
   return undefined
 }
 
-const rule = '----'
+const separator = '----'
 
 function isBlank(line: string): boolean {
   return line.trim() === ''
 }
 
-function tokensOf(head: string, line: number): ScenarioArgument[] {
+function tokenize(head: string, line: number): ScenarioArgument[] {
   const tokens: ScenarioArgument[] = []
   const token = /\s*([^\s=()]+)(?:=(?:\(([^()]*)\)|([^\s()]*)))?(?=\s|$)/gy
   let end = 0

@@ -1,5 +1,5 @@
 import { assert, type Clock, checkArgument, type Instant, is, StrataError, type Timer } from '@stratakv/core'
-import { settled } from './event-loop.ts'
+import { flushPromises } from './event-loop.ts'
 
 export interface SimulatedClockOptions {
   /** Initial wall-clock time, in integer milliseconds since the Unix epoch. Default: 2023-01-01. */
@@ -77,7 +77,7 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
   let now = 0
   let wallOffsetMs = options.unixMs ?? Date.UTC(2023, 0, 1)
   let armedCount = 0
-  let moving = false
+  let isAdvancing = false
   // In the order in which they will fire. Tests have few timers, so a sorted array is fast enough.
   const timers: ArmedTimer[] = []
 
@@ -99,11 +99,11 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
    * Fires the timers that are due by `target`, one at a time, while `shouldContinue` returns true. Then moves the clock
    * to `target`.
    */
-  async function move(target: number, shouldContinue: () => boolean): Promise<void> {
-    assert(!moving, 'a simulated clock must not be advanced concurrently')
-    moving = true
+  async function advanceTo(target: number, shouldContinue: () => boolean): Promise<void> {
+    assert(!isAdvancing, 'a simulated clock must not be advanced concurrently')
+    isAdvancing = true
     try {
-      await settled()
+      await flushPromises()
       while (shouldContinue()) {
         const next = timers[0]
         if (next === undefined || next.firesAt > target) {
@@ -113,10 +113,10 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
         timers.shift()
         now = Math.max(now, next.firesAt)
         next.fire()
-        await settled()
+        await flushPromises()
       }
     } finally {
-      moving = false
+      isAdvancing = false
     }
   }
 
@@ -126,13 +126,13 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     after: arm,
     advance(ms) {
       assert(ms >= 0, 'time only moves forward')
-      return move(now + ms, () => true)
+      return advanceTo(now + ms, () => true)
     },
     async advanceToNext() {
-      await settled()
+      await flushPromises()
       const next = timers[0]
       if (next === undefined) return false
-      await move(next.firesAt, () => true)
+      await advanceTo(next.firesAt, () => true)
       return true
     },
     async settle(promise, withinMs) {
@@ -144,11 +144,11 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
       watched.catch(() => {})
       const start = now
       const deadline = now + withinMs
-      await settled()
+      await flushPromises()
       while (!done) {
         const next = timers[0]
         if (next === undefined || next.firesAt > deadline) throw new StillPendingError(now - start, timers.length)
-        await move(next.firesAt, () => !done)
+        await advanceTo(next.firesAt, () => !done)
       }
       return watched
     },

@@ -20,7 +20,7 @@ export function snapshotIsolationAnomalies(history: History): Anomaly[] {
     ...lostWrites(analysis),
     ...lostUpdates(analysis),
     ...partialReads(analysis),
-    ...timestampFaults(analysis),
+    ...timestampAnomalies(analysis),
     ...wrongSnapshots(analysis),
   ]
   // Dependencies, and so cycles, are defined only if the lists of each key agree.
@@ -172,7 +172,7 @@ function* partialReads({ effective, byId }: Analysis): Iterable<Anomaly> {
   }
 }
 
-function* timestampFaults({ effective, byId, orders }: Analysis): Iterable<Anomaly> {
+function* timestampAnomalies({ effective, byId, orders }: Analysis): Iterable<Anomaly> {
   for (const { id, startTs, commitTs } of effective) {
     if (commitTs === undefined || commitTs > startTs) continue
     yield { type: 'wrong-timestamp', txns: [id], detail: `committed at ${commitTs}, started at ${startTs}` }

@@ -25,7 +25,7 @@ const allocationsCheck = is.arrayOf(timestampAllocationCheck)
  * gets greater timestamps, across all clients and PD members. Returns a description of the first violation, or
  * `undefined` if there is none.
  */
-export function timestampViolation(allocations: readonly TimestampAllocation[]): string | undefined {
+export function findTimestampViolation(allocations: readonly TimestampAllocation[]): string | undefined {
   checkArgument('allocations', allocations, allocationsCheck)
   const byReturn = [...allocations].sort((left, right) => left.returnedAt - right.returnedAt)
   const byInvocation = [...allocations].sort((left, right) => left.invokedAt - right.invokedAt)
@@ -35,18 +35,18 @@ export function timestampViolation(allocations: readonly TimestampAllocation[]):
     for (; at < byReturn.length && byReturn[at]!.returnedAt < request.invokedAt; at++) {
       if (greatest === undefined || byReturn[at]!.last > greatest.last) greatest = byReturn[at]!
     }
-    if (greatest !== undefined && firstOf(request) <= greatest.last) {
-      return `timestamp ${firstOf(request)} was requested at ${request.invokedAt}, after ${greatest.last} had been allocated at ${greatest.returnedAt}`
+    if (greatest !== undefined && firstTimestamp(request) <= greatest.last) {
+      return `timestamp ${firstTimestamp(request)} was requested at ${request.invokedAt}, after ${greatest.last} had been allocated at ${greatest.returnedAt}`
     }
   }
   const byValue = [...allocations].sort((left, right) => (left.last < right.last ? -1 : 1))
   for (let next = 1; next < byValue.length; next++) {
-    if (firstOf(byValue[next]!) <= byValue[next - 1]!.last)
+    if (firstTimestamp(byValue[next]!) <= byValue[next - 1]!.last)
       return `timestamp ${byValue[next - 1]!.last} was allocated twice`
   }
   return undefined
 }
 
-function firstOf({ last, count }: TimestampAllocation): Timestamp {
+function firstTimestamp({ last, count }: TimestampAllocation): Timestamp {
   return last - BigInt(count - 1)
 }

@@ -168,7 +168,7 @@ describe('a synced write', () => {
     expect([...(await contentOf(disk, '/a'))]).toEqual([1])
     expect(disk.syncs.fileCount).toBe(0)
     const sizes = new Set<number | undefined>()
-    for (let cut = 0; cut < 40; cut++) sizes.add((await disk.clonePowerCut().stat('/a'))?.sizeBytes)
+    for (let cut = 0; cut < 40; cut++) sizes.add((await disk.cloneAfterPowerFailure().stat('/a'))?.sizeBytes)
     expect([...sizes].sort()).toEqual([0, 1])
   })
 
@@ -204,7 +204,7 @@ describe('a sync', () => {
     await file.sync('data')
     expect(disk.syncs.fileCount).toBe(0)
     const sizes = new Set<number | undefined>()
-    for (let cut = 0; cut < 40; cut++) sizes.add((await disk.clonePowerCut().stat('/a'))?.sizeBytes)
+    for (let cut = 0; cut < 40; cut++) sizes.add((await disk.cloneAfterPowerFailure().stat('/a'))?.sizeBytes)
     expect([...sizes].sort()).toEqual([0, 1])
   })
 

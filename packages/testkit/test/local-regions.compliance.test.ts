@@ -1,7 +1,7 @@
 import { emptyBytes, type Region } from '@stratakv/core'
 import { kvCompliance, regionObserverCompliance } from '@stratakv/core/compliance'
 import { createMemoryEngine } from '@stratakv/memory'
-import { LocalRegions, settled } from '@stratakv/testkit'
+import { flushPromises, LocalRegions } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
 const t = { describe, it, expect }
@@ -35,9 +35,9 @@ describe('LocalRegions', () => {
       return {
         region,
         kv: regions,
-        elsewhere: regions.elsewhere,
+        otherStoreKv: regions.otherStore,
         observe: (observer) => regions.observe(observer),
-        pass: settled,
+        advance: flushPromises,
         settle: (promise) => promise,
         transferAway: (id) => regions.transferAway(id),
         failTransfer: (id) => regions.failTransfer(id),
@@ -45,7 +45,7 @@ describe('LocalRegions', () => {
         split: (id, splitKey) => regions.split(id, splitKey, { regionId: nextId++, peerIds: [nextId++] }),
         merge: (source, target) => regions.merge(source, target),
         restore: (id, changes) => regions.restore(id, changes),
-        stored: (key) => engine.get('default', key),
+        readEngine: (key) => engine.get('default', key),
         dispose: () => engine.close(),
       }
     },

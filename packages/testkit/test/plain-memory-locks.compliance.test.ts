@@ -4,5 +4,5 @@ import { plainMemoryLocks } from '../src/plain-memory-locks.ts'
 
 memoryLocksCompliance(
   { describe, it, expect },
-  { create: () => ({ locks: plainMemoryLocks({ maxLockCount: 100 }), tooManyCount: 101 }) },
+  { create: () => ({ locks: plainMemoryLocks({ maxLockCount: 100 }), overflowCount: 101 }) },
 )

@@ -7,7 +7,7 @@ clockCompliance(
   {
     create() {
       const clock = simulatedClock()
-      return { clock, pass: (ms) => clock.advance(ms) }
+      return { clock, advance: (ms) => clock.advance(ms) }
     },
   },
 )

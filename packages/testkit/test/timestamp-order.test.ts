@@ -1,4 +1,4 @@
-import { type TimestampAllocation, timestampViolation } from '@stratakv/testkit'
+import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 
 const taken = (invokedAt: number, returnedAt: number, last: bigint, count = 1): TimestampAllocation => ({
@@ -10,15 +10,17 @@ const taken = (invokedAt: number, returnedAt: number, last: bigint, count = 1): 
 
 describe('the order of timestamps', () => {
   it('is unconstrained among concurrent requests', () => {
-    expect(timestampViolation([taken(1, 4, 9n), taken(2, 3, 5n), taken(5, 6, 10n)])).toBeUndefined()
+    expect(findTimestampViolation([taken(1, 4, 9n), taken(2, 3, 5n), taken(5, 6, 10n)])).toBeUndefined()
   })
 
   it('otherwise follows real time, across callers', () => {
-    expect(timestampViolation([taken(1, 2, 9n), taken(3, 4, 8n)])).toMatch(/timestamp 8 .* after 9/)
-    expect(timestampViolation([taken(1, 6, 9n), taken(2, 3, 7n), taken(4, 5, 8n, 2)])).toMatch(/timestamp 7 .* after 7/)
+    expect(findTimestampViolation([taken(1, 2, 9n), taken(3, 4, 8n)])).toMatch(/timestamp 8 .* after 9/)
+    expect(findTimestampViolation([taken(1, 6, 9n), taken(2, 3, 7n), taken(4, 5, 8n, 2)])).toMatch(
+      /timestamp 7 .* after 7/,
+    )
   })
 
   it('allows no duplicate timestamps, even for concurrent requests', () => {
-    expect(timestampViolation([taken(1, 3, 9n, 3), taken(2, 4, 7n)])).toMatch(/allocated twice/)
+    expect(findTimestampViolation([taken(1, 3, 9n, 3), taken(2, 4, 7n)])).toMatch(/allocated twice/)
   })
 })

@@ -16,14 +16,19 @@ async function memoryDisk() {
 /** Wraps a memory disk. A power cut happens to the disk below the wrapper. */
 async function wrapped(wrap: (disk: FileSystem) => FileSystem) {
   const disk = await memoryDisk()
-  return { fs: wrap(disk), root: '/data', dispose: async () => {}, powerCut: async () => disk.clonePowerCut() }
+  return {
+    fs: wrap(disk),
+    root: '/data',
+    dispose: async () => {},
+    simulatePowerFailure: async () => disk.cloneAfterPowerFailure(),
+  }
 }
 
 describe('a faulty file system without rules', () => {
   fileSystemCompliance(t, {
     create: () => wrapped((disk) => faultyFileSystem(disk, { random: seededRandom(2) })),
-    ownDisk: true,
-    powerCuts: true,
+    exclusiveDisk: true,
+    supportsPowerFailure: true,
   })
 })
 
@@ -35,15 +40,15 @@ describe('a faulty file system whose rules match nothing', () => {
   }
   fileSystemCompliance(t, {
     create: () => wrapped((disk) => faultyFileSystem(disk, { random: seededRandom(2), rules: [rule] })),
-    ownDisk: true,
-    powerCuts: true,
+    exclusiveDisk: true,
+    supportsPowerFailure: true,
   })
 })
 
 describe('a counting file system', () => {
   fileSystemCompliance(t, {
     create: () => wrapped(countingFileSystem),
-    ownDisk: true,
-    powerCuts: true,
+    exclusiveDisk: true,
+    supportsPowerFailure: true,
   })
 })

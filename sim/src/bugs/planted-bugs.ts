@@ -16,9 +16,9 @@ export interface PlantedBug extends CodeChange {
   readonly name: string
   readonly summary: string
   readonly file: string
-  readonly more?: readonly CodeChange[]
+  readonly extraChanges?: readonly CodeChange[]
   /** Seed options that narrow the search of `--bugs`. If omitted, unconstrained random seeds must find the bug. */
-  readonly hunt?: SeedOptions
+  readonly seedOptions?: SeedOptions
 }
 
 export const plantedBugs: readonly PlantedBug[] = [
@@ -28,7 +28,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/store/apply-loop.ts',
     find: 'const count = this.#stagedCount\n    this.start()',
     replacement: 'this.start(); const count = this.#stagedCount',
-    more: [{ find: 'assert(this.#isRunning,', replacement: 'assert(true,' }],
+    extraChanges: [{ find: 'assert(this.#isRunning,', replacement: 'assert(true,' }],
   },
   {
     name: 'changes-lose-key-after-merge',
@@ -36,12 +36,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'change-feed/src/resolved-timestamps.ts',
     find: 'return this.#tracked.get(regionId)?.latest?.resolvedTs',
     replacement: 'return this.#tracked.has(regionId) ? this.published?.[regionId] : undefined',
-    more: [
+    extraChanges: [
       {
-        find: 'moved.push(tracked.latest)',
+        find: 'advanced.push(tracked.latest)',
         replacement: `if (resolvedTs <= ((this.published ??= {})[region.id] ?? 0n)) return
           this.published[region.id] = resolvedTs
-          moved.push(tracked.latest)`,
+          advanced.push(tracked.latest)`,
       },
     ],
   },
@@ -56,8 +56,8 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'changes-lose-commit-on-overflow',
     summary: 'the client does not reread dropped changes that an earlier subscription had delivered',
     file: 'client/src/changes/region-subscription.ts',
-    find: 'this.#newest = resolved',
-    replacement: 'this.#newest = 0n',
+    find: 'this.#maxDeliveredTs = resolved',
+    replacement: 'this.#maxDeliveredTs = 0n',
   },
   {
     name: 'learner-store-never-starts',
@@ -65,7 +65,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/store/raft-store.ts',
     find: 'if (isSoleVoter(replica.region, replica.meta)) await',
     replacement: "if (replica.region.peers.filter(({ role }) => role !== 'learner').length === 1) await",
-    hunt: { features: ['counter', 'learners', 'power-cuts'], only: true },
+    seedOptions: { features: ['counter', 'learners', 'power-cuts'], only: true },
   },
   {
     name: 'secondary-taken-for-primary',
@@ -74,16 +74,16 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'mvcc/src/actions/txn-status.ts',
     find: 'isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)',
     replacement: 'true',
-    hunt: { features: ['abandoned-transactions'], only: true },
+    seedOptions: { features: ['abandoned-transactions'], only: true },
   },
   {
     name: 'unprotected-primary-rollback',
     summary:
       'the rollback of a primary leaves no record, so a duplicate prewrite revives half the transaction (tikv#16621)',
     file: 'mvcc/src/actions/rollback.ts',
-    find: 'const keeps = isProtected || isEncodedFrom(key, lock.primary)',
-    replacement: 'const keeps = isProtected || (lock.forUpdateTs !== 0n && isEncodedFrom(key, lock.primary))',
-    hunt: { features: ['abandoned-transactions'], only: true },
+    find: 'const mustProtect = isProtected || isEncodedFrom(key, lock.primary)',
+    replacement: 'const mustProtect = isProtected || (lock.forUpdateTs !== 0n && isEncodedFrom(key, lock.primary))',
+    seedOptions: { features: ['abandoned-transactions'], only: true },
   },
   {
     name: 'one-phase-commit-fills-disk',
@@ -91,7 +91,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/raft-kv.ts',
     find: 'rejectionReason(changes, context.addsData)',
     replacement: 'rejectionReason(changes)',
-    hunt: { features: ['disk-space'], only: true, fault: 'all disks full' },
+    seedOptions: { features: ['disk-space'], only: true, fault: 'all disks full' },
   },
   {
     name: 'skip-fsync',
@@ -99,23 +99,27 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/store/log-writer.ts',
     find: '.write(changes, { sync: true })',
     replacement: '.write(changes, { sync: false })',
-    hunt: { features: ['ledger', 'power-cuts'], only: true },
+    seedOptions: { features: ['ledger', 'power-cuts'], only: true },
   },
   {
     name: 'apply-before-commit',
     summary: 'a leader treats everything in its own log as committed',
     file: 'raft/src/raft-core.ts',
-    find: 'const index = jointCommitted(this.voters, (id) => this.progress(id)?.match)',
+    find: 'const index = jointCommittedIndex(this.voters, (id) => this.progress(id)?.match)',
     replacement: 'const index = this.log.lastIndex',
-    hunt: { features: ['ledger', 'partitions'], only: true, fault: 'leader isolated with clients' },
+    seedOptions: { features: ['ledger', 'partitions'], only: true, fault: 'leader isolated with clients' },
   },
   {
     name: 'forget-epoch',
     summary: 'a command is applied to a region whose range or members have changed since it was proposed',
     file: 'raftstore/src/apply/apply-entry.ts',
-    find: 'const rejection = epochError(state.region, command)',
+    find: 'const rejection = checkCommandEpoch(state.region, command)',
     replacement: 'const rejection = undefined',
-    hunt: { features: ['ledger', 'region-churn', 'deferred-polls', 'slow-disks'], only: true, fault: 'slow disks' },
+    seedOptions: {
+      features: ['ledger', 'region-churn', 'deferred-polls', 'slow-disks'],
+      only: true,
+      fault: 'slow disks',
+    },
   },
   {
     name: 'long-lease',
@@ -123,7 +127,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raft/src/lease.ts',
     find: 'sentAt + this.#durationMs',
     replacement: 'sentAt + 8 * this.#durationMs',
-    hunt: { features: ['register', 'pauses'], only: true, fault: 'leader paused and isolated with clients' },
+    seedOptions: { features: ['register', 'pauses'], only: true, fault: 'leader paused and isolated with clients' },
   },
   {
     name: 'compact-ahead',
@@ -131,23 +135,23 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/store/log-compactor.ts',
     find: 'await this.#deps.engine.syncWal()',
     replacement: '',
-    hunt: { features: ['ledger', 'short-logs', 'power-cuts'], only: true },
+    seedOptions: { features: ['ledger', 'short-logs', 'power-cuts'], only: true },
   },
   {
     name: 'deposed-read',
     summary: 'a leader serves lease reads after its lease has expired',
     file: 'raft/src/lease.ts',
-    find: 'return term === this.#term && now < this.#until',
+    find: 'return term === this.#term && now < this.#expiresAt',
     replacement: 'return term === this.#term',
-    hunt: { features: ['register', 'pauses'], only: true, fault: 'leader paused and isolated with clients' },
+    seedOptions: { features: ['register', 'pauses'], only: true, fault: 'leader paused and isolated with clients' },
   },
   {
     name: 'read-unapplied',
     summary: 'a read does not wait for writes that were acknowledged and are not applied',
     file: 'raftstore/src/replica/replica-reads.ts',
-    find: 'return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, exposedIndex))',
+    find: 'return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, followerVisibleIndex))',
     replacement: 'return undefined',
-    hunt: { features: ['register'], only: true },
+    seedOptions: { features: ['register'], only: true },
   },
   {
     name: 'write-in-new-term',
@@ -155,7 +159,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/command-scheduler.ts',
     find: 'epoch: snapshot.region?.epoch, term: snapshot.term }',
     replacement: 'epoch: snapshot.region?.epoch }',
-    hunt: { features: ['register', 'leader-churn', 'no-record-cache'], only: true },
+    seedOptions: { features: ['register', 'leader-churn', 'no-record-cache'], only: true },
   },
   {
     name: 'rejection-after-proposal',
@@ -163,7 +167,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/replica/proposer.ts',
     find: 'return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause })',
     replacement: 'return new NotLeaderError(this.#deps.regionId, undefined)',
-    hunt: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
+    seedOptions: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
   },
   {
     name: 'failure-for-unknown',
@@ -171,7 +175,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/service/error-mapping.ts',
     find: 'throw undeterminedStatus(error)',
     replacement: 'return errorResponses.command(error)',
-    hunt: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
+    seedOptions: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
   },
   {
     name: 'unsettled-proposals',
@@ -179,7 +183,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'raftstore/src/replica/proposals.ts',
     find: 'return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term',
     replacement: 'return false',
-    hunt: { features: ['ledger', 'presplit', 'partitions'], only: true, fault: 'store isolated from stores' },
+    seedOptions: { features: ['ledger', 'presplit', 'partitions'], only: true, fault: 'store isolated from stores' },
   },
   {
     name: 'close-waits-for-quorum',
@@ -187,16 +191,16 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/compose-node.ts',
     find: 'void raftStore.close().catch(() => {})',
     replacement: '',
-    hunt: { features: ['ledger', 'restarts'], only: true, fault: 'store closed without quorum' },
+    seedOptions: { features: ['ledger', 'restarts'], only: true, fault: 'store closed without quorum' },
   },
   {
     name: 'close-waits-for-safe-point',
     summary: 'a store that is shutting down waits for a response from an unreachable PD',
     file: 'storage/src/gc/gc-worker.ts',
-    find: 'await this.#sweeping',
-    replacement: 'await this.polling; await this.#sweeping',
-    more: [{ find: 'void this.#checkSafePoint()', replacement: 'this.polling = this.#checkSafePoint()' }],
-    hunt: { features: ['restarts'], only: true, fault: 'store closed without PD' },
+    find: 'await this.#runningRound',
+    replacement: 'await this.polling; await this.#runningRound',
+    extraChanges: [{ find: 'void this.#checkSafePoint()', replacement: 'this.polling = this.#checkSafePoint()' }],
+    seedOptions: { features: ['restarts'], only: true, fault: 'store closed without PD' },
   },
   {
     name: 'impatient-start',
@@ -204,7 +208,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/pd-connection.ts',
     find: 'if (!(error instanceof PdUnavailableError))',
     replacement: '',
-    hunt: { features: ['restarts'], only: true, fault: 'store started without PD' },
+    seedOptions: { features: ['restarts'], only: true, fault: 'store started without PD' },
   },
   {
     name: 'malformed-boundary',
@@ -213,15 +217,15 @@ export const plantedBugs: readonly PlantedBug[] = [
     find: 'const key: number[] = []',
     replacement:
       "if (boundary.length % 9 !== 0) throw new Error('malformed memcomparable bytes'); const key: number[] = []",
-    hunt: { features: ['bank', 'presplit'], only: true },
+    seedOptions: { features: ['bank', 'presplit'], only: true },
   },
   {
     name: 'locks-left-behind',
     summary: "a leader transfer or merge drops the leader's in-memory pessimistic locks",
     file: 'pessimistic-lock/src/lock-table.ts',
-    find: 'const writes = lockRecords(leaving.entries).map(write)',
+    find: 'const writes = buildLockWrites(state.entries).map(write)',
     replacement: 'const writes = []',
-    hunt: { features: ['held-locks'], only: true },
+    seedOptions: { features: ['held-locks'], only: true },
   },
   {
     name: 'locks-lost-on-split',
@@ -229,17 +233,17 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'entries.moveTo(moved, entry)',
     replacement: 'entries.delete(entry)',
-    hunt: { features: ['held-locks'], only: true },
+    seedOptions: { features: ['held-locks'], only: true },
   },
   {
     name: 'stale-locks',
     summary:
       'a store keeps the pessimistic locks of a region that it has lost, and uses them when it leads the region again',
     file: 'pessimistic-lock/src/lock-table.ts',
-    find: 'ended.entries.clear()',
-    replacement: 'unclaimed.set(id, ended.entries)',
-    more: [{ find: 'if (!isFirst)', replacement: 'if (false)' }],
-    hunt: { features: ['held-locks'], only: true },
+    find: 'state.entries.clear()',
+    replacement: 'unclaimed.set(id, state.entries)',
+    extraChanges: [{ find: 'if (!isFirstLeader)', replacement: 'if (false)' }],
+    seedOptions: { features: ['held-locks'], only: true },
   },
   {
     name: 'unbounded-max-ts',
@@ -247,7 +251,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/storage.ts',
     find: 'createConcurrencyManager(deps)',
     replacement: 'createConcurrencyManager()',
-    hunt: { features: ['future-reads'], only: true },
+    seedOptions: { features: ['future-reads'], only: true },
   },
   {
     name: 'no-commit-wait',
@@ -256,7 +260,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/storage.ts',
     find: 'command.commitWaitTs === undefined',
     replacement: 'true',
-    hunt: { features: ['future-reads'], only: true },
+    seedOptions: { features: ['future-reads'], only: true },
   },
   {
     name: 'read-below-safe-point',
@@ -264,7 +268,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/gc/safe-point-guard.ts',
     find: 'timestamp < this.#safePoint',
     replacement: 'false',
-    hunt: { features: ['gc'], only: true },
+    seedOptions: { features: ['gc'], only: true },
   },
   {
     name: 'gc-overrules-application',
@@ -272,7 +276,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'pd-scheduler/src/gc-safe-points.ts',
     find: 'caller !== builtInGcCaller && requested > 0n',
     replacement: 'false',
-    hunt: { features: ['gc'], only: true },
+    seedOptions: { features: ['gc'], only: true },
   },
   {
     name: 'txn-during-migration',
@@ -280,7 +284,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/api-migration/effective-version.ts',
     find: 'if (!isTidbKey(key))',
     replacement: 'if (false)',
-    hunt: { features: ['api-migration'], only: true },
+    seedOptions: { features: ['api-migration'], only: true },
   },
   {
     name: 'migration-skips-check',
@@ -288,7 +292,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/api-migration/blockers.ts',
     find: "=== 'blocker') keys.push(pair.key)",
     replacement: "=== 'blocker') continue",
-    hunt: { features: ['api-migration'], only: true },
+    seedOptions: { features: ['api-migration'], only: true },
   },
   {
     name: 'raw-key-taken-for-tidb',
@@ -296,8 +300,10 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'api-v2/src/migration/v1-key.ts',
     find: 'isTidbKey(decodeBytes(key).key)',
     replacement: 'key[0] === 0x6d || key[0] === 0x74',
-    more: [{ file: 'server/src/api-migration/blockers.ts', find: "kind === 'tidb' &&", replacement: 'false &&' }],
-    hunt: { features: ['api-migration'], only: true },
+    extraChanges: [
+      { file: 'server/src/api-migration/blockers.ts', find: "kind === 'tidb' &&", replacement: 'false &&' },
+    ],
+    seedOptions: { features: ['api-migration'], only: true },
   },
   {
     name: 'lost-refund',
@@ -305,7 +311,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'storage/src/command-scheduler.ts',
     find: 'this.#deps.admission.refund(task.refundableBytes)',
     replacement: '',
-    hunt: { features: ['ledger', 'leader-churn'], only: true },
+    seedOptions: { features: ['ledger', 'leader-churn'], only: true },
   },
   {
     name: 'unvalidated-pd-record',
@@ -313,30 +319,30 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'pd-scheduler/src/member/member-node.ts',
     find: 'validateChanges(changes)',
     replacement: '',
-    more: [
+    extraChanges: [
       {
-        file: 'pd-scheduler/src/member/group-changes.ts',
+        file: 'pd-scheduler/src/member/membership-changes.ts',
         find: "checkArgument('member', info, isMemberInfo)",
         replacement: '',
       },
     ],
-    hunt: { features: ['pd-membership'], only: true, fault: 'malformed PD request' },
+    seedOptions: { features: ['pd-membership'], only: true, fault: 'malformed PD request' },
   },
   {
     name: 'two-pd-clusters',
     summary: 'a standalone PD node assumes that unresponsive members have no data',
     file: 'pd-scheduler/src/member/group-discovery.ts',
-    find: 'if (silent.length > 0)',
-    replacement: 'if (silent.length > 0 && ownCluster === undefined)',
-    hunt: { features: ['pd-formation'], only: true },
+    find: 'if (unresponsive.length > 0)',
+    replacement: 'if (unresponsive.length > 0 && ownCluster === undefined)',
+    seedOptions: { features: ['pd-formation'], only: true },
   },
   {
     name: 'foreign-pd-ends-search',
     summary: 'one response from another cluster ends the search for the PD leader',
     file: 'grpc/src/pd-members.ts',
-    find: '++foreignCount < this.addresses.length',
+    find: '++mismatchCount < this.addresses.length',
     replacement: 'false',
-    hunt: { features: ['pd-membership'], only: true, fault: "foreign PD at a member's address" },
+    seedOptions: { features: ['pd-membership'], only: true, fault: "foreign PD at a member's address" },
   },
   {
     name: 'stale-pd-members',
@@ -344,7 +350,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'grpc/src/pd-members.ts',
     find: 'if (this.#isClosed) return',
     replacement: 'return;',
-    hunt: { features: ['pd-membership'], only: true, fault: 'all PD members replaced' },
+    seedOptions: { features: ['pd-membership'], only: true, fault: 'all PD members replaced' },
   },
   {
     name: 'startup-gives-up-on-pd',
@@ -352,15 +358,15 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'server/src/pd-connection.ts',
     find: 'startup === undefined || startup.isCancelled()',
     replacement: 'true',
-    hunt: { features: ['pd-pause-at-startup'], only: true },
+    seedOptions: { features: ['pd-pause-at-startup'], only: true },
   },
   {
     name: 'deposed-timestamps',
     summary: 'a PD member allocates timestamps after its lease has expired, although another member may be the leader',
     file: 'pd-scheduler/src/member/member-node.ts',
-    find: 'return this.leadingTerm === term && this.#lease.isValid(term)',
-    replacement: 'return this.leadingTerm === term',
-    hunt: { features: ['pd-faults'], only: true, fault: 'PD member paused and isolated with clients' },
+    find: 'return this.activeLeaderTerm === term && this.#lease.isValid(term)',
+    replacement: 'return this.activeLeaderTerm === term',
+    seedOptions: { features: ['pd-faults'], only: true, fault: 'PD member paused and isolated with clients' },
   },
   {
     name: 'resolved-without-memory-locks',
@@ -368,6 +374,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     file: 'change-feed/src/resolved-timestamps.ts',
     find: 'writes.minLockTs(tracked.region)',
     replacement: 'undefined',
-    hunt: { features: ['changes', 'slow-disks'], only: true, fault: 'slow disks' },
+    seedOptions: { features: ['changes', 'slow-disks'], only: true, fault: 'slow disks' },
   },
 ]

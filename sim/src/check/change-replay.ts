@@ -1,8 +1,8 @@
 import type { ChangeBatch, ChangeKind, KeyVersion, TikvClient } from '@stratakv/client'
 import type { Timestamp } from '@stratakv/core'
-import { textOf } from '../workload/workload.ts'
+import { decodeUtf8 } from '../workload/workload.ts'
 
-export interface FollowedKeys {
+export interface WatchedKeys {
   readonly prefix: string
   readonly kind: ChangeKind
   readonly maxBufferBytes?: number | undefined
@@ -15,12 +15,12 @@ export class ChangeReplay {
   readonly history = new Map<string, string[]>()
   /** Descriptions of the violations found in the stream itself. */
   readonly violations: string[] = []
-  readonly #keys: FollowedKeys
+  readonly #keys: WatchedKeys
   #checkpoint: Timestamp
   #batches: AsyncIterator<ChangeBatch> | undefined
 
   /** @param from timestamp at which the stream starts; the watched range must be empty at that timestamp */
-  constructor(keys: FollowedKeys, from: Timestamp) {
+  constructor(keys: WatchedKeys, from: Timestamp) {
     this.#keys = keys
     this.#checkpoint = from
   }
@@ -43,7 +43,7 @@ export class ChangeReplay {
   #apply({ changes, checkpoint }: ChangeBatch): void {
     let last = this.#checkpoint
     for (const { key, value, timestamp } of changes) {
-      const name = textOf(key)
+      const name = decodeUtf8(key)
       if (timestamp <= this.#checkpoint)
         this.violations.push(`a change of ${name} at ${timestamp} arrived after the checkpoint ${this.#checkpoint}`)
       else if (timestamp < last)
@@ -51,7 +51,7 @@ export class ChangeReplay {
       last = timestamp
       this.history.set(name, [...(this.history.get(name) ?? []), describeChange(timestamp, value)])
       if (value === undefined) this.values.delete(name)
-      else this.values.set(name, textOf(value))
+      else this.values.set(name, decodeUtf8(value))
     }
     if (checkpoint < last)
       this.violations.push(`the checkpoint ${checkpoint} is lower than a change before it, at ${last}`)
@@ -100,5 +100,5 @@ export class ChangeReplay {
 }
 
 function describeChange(timestamp: Timestamp, value: Uint8Array | undefined): string {
-  return `${timestamp} ${value === undefined ? 'delete' : textOf(value)}`
+  return `${timestamp} ${value === undefined ? 'delete' : decodeUtf8(value)}`
 }

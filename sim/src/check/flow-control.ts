@@ -16,7 +16,7 @@ export async function findFlowControlProblem({ clock, machines }: SimulatedClust
       return `${host} has written ${writtenBytes} bytes, but flow control has charged ${controller.writtenBytes}`
     }
     if (controller.limits !== noLimits) {
-      return `${host} still throttles writes: ${JSON.stringify(controller.steps.at(-1))}`
+      return `${host} still throttles writes: ${JSON.stringify(controller.actions.at(-1))}`
     }
   }
   return undefined

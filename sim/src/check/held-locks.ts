@@ -15,7 +15,7 @@ const roundCount = 2
  * competing transaction must not acquire the locks and the commit must succeed. Returns a description of the loss, or
  * `undefined`.
  */
-export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClient, rival: TikvClient) {
+export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClient, competitor: TikvClient) {
   const { clock } = cluster
   for (let round = 0; round < roundCount; round++) {
     for (const { name, run } of changes) {
@@ -23,8 +23,9 @@ export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClien
       await clock.settle(txn.lock(keys), maxStepMs)
       await waitUntil(cluster, () => true)
       await run(cluster)
-      const stolen = await clock.settle(steal(rival), maxStepMs)
-      if (stolen !== undefined) return `another transaction got the lock of ${stolen}, which was held when ${name}`
+      const acquiredKey = await clock.settle(tryAcquireAnyLock(competitor), maxStepMs)
+      if (acquiredKey !== undefined)
+        return `another transaction got the lock of ${acquiredKey}, which was held when ${name}`
       for (const key of keys) txn.put(key, `${txn.startTs}`)
       try {
         await clock.settle(txn.commit(), maxStepMs)
@@ -33,25 +34,26 @@ export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClien
       }
     }
   }
-  return findRevivedLock(cluster, holder)
+  return findResurrectedLock(cluster, holder)
 }
 
 /**
  * Transfers the leader, rolls the transaction back, and transfers the leader back. The original leader must not have
  * the transaction's lock in memory.
  */
-async function findRevivedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
+async function findResurrectedLock(cluster: SimulatedCluster, holder: TikvClient): Promise<string | undefined> {
   const { clock, machines } = cluster
   const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
   await clock.settle(txn.lock([keys[0]]), maxStepMs)
   await waitUntil(cluster, () => true)
-  const home = regionsOf(cluster)[0].leader
+  const originalLeader = regionsOf(cluster)[0].leader
   await transfer(cluster)
   await clock.settle(txn.rollback(), maxStepMs)
   await waitUntil(cluster, () => true)
-  const { region, leader: away } = regionsOf(cluster)[0]
-  if (home === undefined || away === undefined || away.id === home.id) return undefined
-  await transferLeadership(cluster, region, { from: away, to: home }, maxStepMs)
+  const { region, leader: pickTargetStore } = regionsOf(cluster)[0]
+  if (originalLeader === undefined || pickTargetStore === undefined || pickTargetStore.id === originalLeader.id)
+    return undefined
+  await transferLeadership(cluster, region, { from: pickTargetStore, to: originalLeader }, maxStepMs)
   await clock.advance(200)
   const storeWithLock = () =>
     machines.find(({ running }) =>
@@ -63,7 +65,7 @@ async function findRevivedLock(cluster: SimulatedCluster, holder: TikvClient): P
 }
 
 /** Tries to lock each key without waiting. Returns the first key that it could lock. */
-async function steal(client: TikvClient): Promise<string | undefined> {
+async function tryAcquireAnyLock(client: TikvClient): Promise<string | undefined> {
   for (const key of keys) {
     await using txn = await client.begin({ mode: 'pessimistic', lockWaitTimeoutMs: 0 })
     try {
@@ -76,13 +78,13 @@ async function steal(client: TikvClient): Promise<string | undefined> {
   return undefined
 }
 
-interface PlannedChange {
+interface RegionChange {
   readonly name: string
   /** Does nothing if the change is currently impossible. */
   readonly run: (cluster: SimulatedCluster) => Promise<void>
 }
 
-const changes: readonly PlannedChange[] = [
+const changes: readonly RegionChange[] = [
   { name: 'its region was transferred', run: transfer },
   { name: 'its region was split', run: split },
   { name: 'one of its regions was transferred', run: transfer },

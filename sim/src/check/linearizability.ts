@@ -24,7 +24,7 @@ export function findLinearizabilityViolation(
   const operations = [...history].sort((left, right) => left.invokedAt - right.invokedAt)
   const returns = operations.map(({ returnedAt }) => returnedAt ?? Number.POSITIVE_INFINITY)
   const seen = new Set<string>()
-  const isDone = new Array<boolean>(operations.length).fill(false)
+  const isLinearized = new Array<boolean>(operations.length).fill(false)
   /** The linearization so far, with the register value before each operation. */
   const path: { at: number; before: string }[] = []
   let state = initial
@@ -32,33 +32,33 @@ export function findLinearizabilityViolation(
   /** Index from which to search for the next candidate. */
   let from = 0
   for (;;) {
-    const next = candidate(from)
+    const next = findCandidate(from)
     if (next === undefined) {
-      if (operations.every((_, at) => isDone[at] || returns[at] === Number.POSITIVE_INFINITY)) return undefined
+      if (operations.every((_, at) => isLinearized[at] || returns[at] === Number.POSITIVE_INFINITY)) return undefined
       const undone = path.pop()
       if (undone === undefined) {
         const stuck = JSON.stringify(operations.slice(furthest.first, furthest.first + 3))
         return `${furthest.count} of ${operations.length} operations can be linearized, leaving the value ${furthest.state}; the next operations are ${stuck}`
       }
-      isDone[undone.at] = false
+      isLinearized[undone.at] = false
       state = undone.before
       from = undone.at + 1
       continue
     }
     const before = state
     const operation = operations[next]!
-    isDone[next] = true
+    isLinearized[next] = true
     state = operation.value
-    const name = `${signature()} ${state}`
+    const name = `${encodeLinearizedSet()} ${state}`
     if (seen.has(name)) {
-      isDone[next] = false
+      isLinearized[next] = false
       state = before
       from = next + 1
       continue
     }
     seen.add(name)
     path.push({ at: next, before })
-    if (path.length > furthest.count) furthest = { count: path.length, state, first: isDone.indexOf(false) }
+    if (path.length > furthest.count) furthest = { count: path.length, state, first: isLinearized.indexOf(false) }
     from = 0
   }
 
@@ -66,19 +66,19 @@ export function findLinearizabilityViolation(
    * Returns the index of the first operation from `start` that can be linearized next: it matches the register value,
    * and was invoked before any remaining operation returned.
    */
-  function candidate(start: number): number | undefined {
+  function findCandidate(start: number): number | undefined {
     let earliestReturn = Number.POSITIVE_INFINITY
-    for (let at = Math.max(0, isDone.indexOf(false)); at < operations.length; at++) {
+    for (let at = Math.max(0, isLinearized.indexOf(false)); at < operations.length; at++) {
       const operation = operations[at]!
       if (operation.invokedAt > earliestReturn) return undefined
-      if (isDone[at]) continue
-      if (at >= start && fits(operation)) return at
+      if (isLinearized[at]) continue
+      if (at >= start && matchesState(operation)) return at
       earliestReturn = Math.min(earliestReturn, returns[at]!)
     }
     return undefined
   }
 
-  function fits(operation: RegisterOperation): boolean {
+  function matchesState(operation: RegisterOperation): boolean {
     return state === (operation.type === 'read' ? operation.value : operation.previous)
   }
 
@@ -86,11 +86,11 @@ export function findLinearizabilityViolation(
    * Encodes the set of linearized operations as the length of the linearized prefix plus the linearized indexes after
    * it.
    */
-  function signature(): string {
-    const low = isDone.indexOf(false)
+  function encodeLinearizedSet(): string {
+    const low = isLinearized.indexOf(false)
     if (low < 0) return 'all'
     const more: number[] = []
-    for (let at = low; at < isDone.length; at++) if (isDone[at]) more.push(at)
+    for (let at = low; at < isLinearized.length; at++) if (isLinearized[at]) more.push(at)
     return `${low}:${more.join(',')}`
   }
 }

@@ -12,7 +12,7 @@ import { dataEndKey, dataKey } from '@stratakv/raftstore'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import type { StoreProcess } from '../world/simulated-store.ts'
 
-const dataFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
+const dataColumnFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
 /**
  * Describes the first missing or inconsistent replica, or stale data on a store. Returns `undefined` if all replicas
@@ -26,11 +26,11 @@ export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<st
     let first: string | undefined
     for (const { storeId } of region.peers) {
       const running = cluster.machineOf(storeId)?.running
-      const held = running?.node.regions.find(({ id }) => id === region.id)
-      if (running === undefined || held === undefined) return `region ${region.id} is not on store ${storeId}`
-      if (held.epoch.version !== region.epoch.version)
+      const localRegion = running?.node.regions.find(({ id }) => id === region.id)
+      if (running === undefined || localRegion === undefined) return `region ${region.id} is not on store ${storeId}`
+      if (localRegion.epoch.version !== region.epoch.version)
         return `region ${region.id} has a different range on store ${storeId}`
-      const content = await contentOf(running.engine, region)
+      const content = await dumpRegion(running.engine, region)
       first ??= content
       if (content !== first) {
         const [one, other] = firstDifference(first, content)
@@ -39,14 +39,14 @@ export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<st
     }
   }
   for (const { storeId, running } of cluster.machines) {
-    const left = running && (await findLeftovers(storeId!, running, cluster.pd))
+    const left = running && (await findStaleData(storeId!, running, cluster.pd))
     if (left !== undefined) return left
   }
   return undefined
 }
 
 /** Describes a replica or key that a store holds without being a member of its region. */
-async function findLeftovers(
+async function findStaleData(
   storeId: StoreId,
   { node, engine }: StoreProcess,
   pd: EmbeddedPlacementDriver,
@@ -56,7 +56,7 @@ async function findLeftovers(
     if (!members.some((peer) => peer.storeId === storeId)) return `region ${id} is still on store ${storeId}`
   }
   const ranges = node.regions.map(({ startKey, endKey }) => [dataKey(startKey), dataEndKey(endKey)] as const)
-  for (const cf of dataFamilies) {
+  for (const cf of dataColumnFamilies) {
     const cursor = engine.iterate(cf, { lowerBound: dataKey(emptyBytes), upperBound: dataEndKey(emptyBytes) })
     for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
       const { key } = cursor
@@ -69,10 +69,10 @@ async function findLeftovers(
   return undefined
 }
 
-async function contentOf(engine: KvEngine, { startKey, endKey }: Region): Promise<string> {
+async function dumpRegion(engine: KvEngine, { startKey, endKey }: Region): Promise<string> {
   const range = { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) }
   let content = ''
-  for (const cf of dataFamilies) {
+  for (const cf of dataColumnFamilies) {
     const cursor = engine.iterate(cf, range)
     for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
       content += `${cf} ${toHex(cursor.key)} ${toHex(cursor.value)}\n`

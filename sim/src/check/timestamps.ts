@@ -1,10 +1,10 @@
 import type { Timestamp } from '@stratakv/core'
 import { type PdCallOptions, PdClient, type PdClientDeps, type PdClientOptions } from '@stratakv/grpc/pd-client'
-import { type TimestampAllocation, timestampViolation } from '@stratakv/testkit'
+import { findTimestampViolation, type TimestampAllocation } from '@stratakv/testkit'
 
 /** Records every timestamp that a client receives, with the times of its request and response. */
 export class TimestampChecker {
-  readonly #taken: TimestampAllocation[] = []
+  readonly #allocations: TimestampAllocation[] = []
   #logicalTime = 0
 
   /** Creates a PD client whose timestamps are recorded. */
@@ -14,13 +14,13 @@ export class TimestampChecker {
 
   /** Describes a uniqueness or ordering violation; `undefined` if there is none. */
   violation(): string | undefined {
-    return timestampViolation(this.#taken)
+    return findTimestampViolation(this.#allocations)
   }
 
-  async record(count: number, take: () => Promise<Timestamp>): Promise<Timestamp> {
+  async record(count: number, allocate: () => Promise<Timestamp>): Promise<Timestamp> {
     const invokedAt = ++this.#logicalTime
-    const last = await take()
-    this.#taken.push({ invokedAt, returnedAt: ++this.#logicalTime, last, count })
+    const last = await allocate()
+    this.#allocations.push({ invokedAt, returnedAt: ++this.#logicalTime, last, count })
     return last
   }
 }

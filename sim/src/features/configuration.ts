@@ -1,21 +1,25 @@
 import { randomBelow, type SeededRandom } from '@stratakv/core'
 import type { Config } from '@stratakv/server'
-import { drawLimits, tinyConfig, tinyLogEngine } from '../limits.ts'
+import { randomizeLimits, tinyConfig, tinyLogEngine } from '../limits.ts'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
-function configuration(name: string, probability: number, config: (random: SeededRandom) => Partial<Config>): Feature {
+function createConfigFeature(
+  name: string,
+  probability: number,
+  config: (random: SeededRandom) => Partial<Config>,
+): Feature {
   return { name, kind: 'setup', probability, create: (random) => ({ cluster: { config: config(random) } }) }
 }
 
 export const configurationFeatures: readonly Feature[] = [
-  configuration('api-v2', 0.3, () => ({ 'storage.api-version': 2, 'storage.enable-ttl': true })),
-  configuration('hibernation', 0.5, () => ({ 'raftstore.hibernate-regions': true })),
+  createConfigFeature('api-v2', 0.3, () => ({ 'storage.api-version': 2, 'storage.enable-ttl': true })),
+  createConfigFeature('hibernation', 0.5, () => ({ 'raftstore.hibernate-regions': true })),
   // With a short Raft log, a replica that was down needs a snapshot to catch up.
-  configuration('short-logs', 0.5, () => ({ 'raftstore.raft-log-gc-count-limit': 30 })),
-  configuration('io-pool', 0.6, (random) => ({ 'raftstore.store-io-pool-size': pick(random, [0, 2]) })),
-  configuration('tikv-flow-control', 0.5, () => ({ 'storage.flow-control.policy': 'tikv-6.1' })),
-  configuration('persisted-locks', 0.4, (random) => ({
+  createConfigFeature('short-logs', 0.5, () => ({ 'raftstore.raft-log-gc-count-limit': 30 })),
+  createConfigFeature('io-pool', 0.6, (random) => ({ 'raftstore.store-io-pool-size': pick(random, [0, 2]) })),
+  createConfigFeature('tikv-flow-control', 0.5, () => ({ 'storage.flow-control.policy': 'tikv-6.1' })),
+  createConfigFeature('persisted-locks', 0.4, (random) => ({
     'pessimistic-txn.in-memory': false,
     'pessimistic-txn.pipelined': randomBelow(random, 2) === 0,
   })),
@@ -32,7 +36,7 @@ export const configurationFeatures: readonly Feature[] = [
     probability: 0.5,
     create: (random) => ({ cluster: { maxPollDelayMs: pick(random, [0, 3, 10]) } }),
   },
-  configuration('size-splits', 0.1, () => ({
+  createConfigFeature('size-splits', 0.1, () => ({
     'raftstore.region-split-check-diff': 1024,
     'coprocessor.region-max-keys': 150,
     'coprocessor.region-split-keys': 100,
@@ -45,15 +49,19 @@ export const configurationFeatures: readonly Feature[] = [
     create(random) {
       // Lower only some of the limits per seed, because one tiny limit can prevent another from ever being reached.
       const draw = (name: string, values: readonly number[]) => {
-        const own = random.fork(name)
-        return randomBelow(own, 3) === 0 ? pick(own, values) : undefined
+        const forkedRandom = random.fork(name)
+        return randomBelow(forkedRandom, 3) === 0 ? pick(forkedRandom, values) : undefined
       }
       const drawAll = (table: Record<string, readonly number[]>) => {
         const drawn = Object.entries(table).map(([key, values]) => [key, draw(key, values)])
         return Object.fromEntries(drawn.filter(([, value]) => value !== undefined))
       }
       return {
-        cluster: { uncheckedConfig: drawAll(tinyConfig), logEngine: drawAll(tinyLogEngine), limits: drawLimits(draw) },
+        cluster: {
+          uncheckedConfig: drawAll(tinyConfig),
+          logEngine: drawAll(tinyLogEngine),
+          limits: randomizeLimits(draw),
+        },
       }
     },
   },

@@ -4,7 +4,7 @@ import { pick } from '../pick.ts'
 import type { Host } from '../world/network.ts'
 import type { Feature } from './feature.ts'
 
-const maxLateMs = 3500
+const maxDuplicateDelayMs = 3500
 
 /**
  * Delays and duplicates individual RPCs. These features stay active in all rounds, in addition to each round's fault.
@@ -61,21 +61,21 @@ export const delayFeatures: readonly Feature[] = [
     create: (random) => ({
       prepare({ cluster, count }) {
         const oneIn = pick(random, [10, 40])
-        cluster.network.rpcFaults.lateCopies = (path) => {
+        cluster.network.rpcFaults.duplicateDelaysMs = (path) => {
           // Plain raw writes are excluded: as in TiKV, nothing prevents a delayed duplicate from overwriting a newer
           // value.
           if (!/^\/(tikvpb.Tikv\/(Kv|RawCompareAndSwap)|pdpb)/.test(path) || randomBelow(random, oneIn) > 0)
             return undefined
           count('late request')
           return Array.from({ length: 1 + randomBelow(random, 2) }, () =>
-            randomBelow(random, pick(random, [5, 300, maxLateMs])),
+            randomBelow(random, pick(random, [5, 300, maxDuplicateDelayMs])),
           )
         }
       },
       async finish({ cluster }) {
-        cluster.network.rpcFaults.lateCopies = undefined
+        cluster.network.rpcFaults.duplicateDelaysMs = undefined
         // Drain the delayed duplicates, so that none arrives during the final checks.
-        await cluster.clock.advance(maxLateMs)
+        await cluster.clock.advance(maxDuplicateDelayMs)
       },
     }),
   },

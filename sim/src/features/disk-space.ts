@@ -1,6 +1,6 @@
 import { KiB, MiB, randomBelow } from '@stratakv/core'
 import { isOutcomeUnknown } from '../workload/failure.ts'
-import { leadingStore } from './fault-actions.ts'
+import { pickLeaderStore } from './fault-actions.ts'
 import { type Feature, type FeatureContext, fault } from './feature.ts'
 
 const reserveBytes = MiB(1)
@@ -32,7 +32,7 @@ export const diskSpaceFeature: Feature = {
       cluster: { config: { 'storage.reserve-space': reserveBytes } },
       faults: (context) => [
         fault('disk full', () => {
-          leadingStore(context).disk.behavior.availableBytes = randomBelow(random, reserveBytes)
+          pickLeaderStore(context).disk.behavior.availableBytes = randomBelow(random, reserveBytes)
         }),
         // A store then rejects writes based on its own count of bytes written, and accepts them again after each disk
         // usage update.

@@ -8,7 +8,7 @@ import type { FeatureContext } from './feature.ts'
 type Machine = StoreMachine | PdMachine
 
 /** Picks the store that, according to PD, leads the region of a random workload key. Falls back to a random store. */
-export function leadingStore({ cluster, random, splitKeys }: FeatureContext): StoreMachine {
+export function pickLeaderStore({ cluster, random, splitKeys }: FeatureContext): StoreMachine {
   const leader = cluster.pd.regions.byKey(pick(random, splitKeys()))?.leader
   return cluster.machineOf(leader?.storeId ?? 0) ?? pick(random, cluster.machines)
 }
@@ -31,7 +31,7 @@ export function isolateWithClients(context: FeatureContext, { host }: Machine): 
 /**
  * Isolates and pauses the machine, so that it resumes with an expired lease after the others have elected a new leader.
  */
-export async function pauseIsolated(context: FeatureContext, machine: Machine, minPausedMs: number): Promise<void> {
+export async function isolateAndPause(context: FeatureContext, machine: Machine, minPausedMs: number): Promise<void> {
   const { cluster, random } = context
   isolateWithClients(context, machine)
   machine.clock.pause()
@@ -41,7 +41,7 @@ export async function pauseIsolated(context: FeatureContext, machine: Machine, m
 }
 
 /** Crashes the machine, and restarts it after a random delay. */
-export function cutPower({ cluster, random }: FeatureContext, machine: Machine): void {
+export function crashAndRestart({ cluster, random }: FeatureContext, machine: Machine): void {
   machine.crash()
   cluster.clock.after(10 + randomBelow(random, 3000), () => void machine.start())
 }

@@ -25,7 +25,7 @@ export interface FeatureContext {
  * The options, workloads and hooks that a feature contributes to one seed. Async hooks must advance the cluster's clock
  * themselves.
  */
-export interface FeatureParts {
+export interface FeatureInstance {
   /** Overrides the defaults. `config`, `limits` and `placement` are merged key by key. */
   readonly cluster?: Partial<SimulatedClusterOptions>
   readonly workloads?: readonly Workload[]
@@ -54,7 +54,7 @@ export interface Feature {
   /** Features that are mutually exclusive with this feature. Only one of the two has to list the other. */
   readonly excludes?: readonly string[]
   /** @param enabled the names of all features of this seed */
-  create(random: SeededRandom, enabled: ReadonlySet<string>): FeatureParts
+  create(random: SeededRandom, enabled: ReadonlySet<string>): FeatureInstance
 }
 
 export function fault(name: string, run: Fault['run']): Fault {

@@ -2,7 +2,7 @@ import { createClient, SnapshotTooOldError, type TikvClient } from '@stratakv/cl
 import { randomBelow, type Timestamp } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { isOutcomeUnknown } from '../workload/failure.ts'
-import { textOf, type Workload, type WorkloadClient } from '../workload/workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from '../workload/workload.ts'
 import { clientOptionsOf } from '../world/region-keys.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
@@ -12,7 +12,7 @@ const keys = [...'aeimr'].map((letter) => `t/gc/${letter}`)
  * Repeats earlier reads while their versions are overwritten and garbage-collected. Each read must return its original
  * result or fail.
  */
-class OldReadsWorkload implements Workload {
+class HistoricalReadsWorkload implements Workload {
   readonly name = 'gc'
   readonly clientCount = 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
@@ -64,7 +64,7 @@ class OldReadsWorkload implements Workload {
 
   async #read(at: Timestamp, readFrom: 'leader' | 'follower'): Promise<string> {
     const values = await (await this.#reader.snapshot({ at, readFrom })).batchGet(keys)
-    return values.map((value) => value && textOf(value).trim()).join()
+    return values.map((value) => value && decodeUtf8(value).trim()).join()
   }
 }
 
@@ -79,16 +79,16 @@ export const gcFeature: Feature = {
   // The checks of these workloads read the full MVCC history.
   excludes: ['changes', 'raw-changes', 'abandoned-transactions'],
   create() {
-    const workload = new OldReadsWorkload()
-    let takenOverAt: Timestamp | undefined
+    const workload = new HistoricalReadsWorkload()
+    let applicationSafePoint: Timestamp | undefined
     return {
       cluster: {
         config: { 'gc.enable': true, 'gc.life-time': 1000, 'gc.run-interval': 1000 },
-        // A store that cannot reach PD assumes that the clock skew is less than `clientCacheMs` + `maxSafePointAgeMs`:
+        // A store that cannot reach PD assumes that the clock skew is less than `safePointCacheIntervalMs` + `maxSafePointAgeMs`:
         // 110 s in production, 3.5 s here.
         maxWallOffsetMs: 100,
         limits: {
-          'server/src/gc/gc-coordinator.ts#clientCacheMs': 2000,
+          'server/src/gc/gc-coordinator.ts#safePointCacheIntervalMs': 2000,
           'storage/src/gc/gc-worker.ts#maxSafePointAgeMs': 1500,
           'storage/src/gc/gc-worker.ts#pollIntervalMs': 1600,
         },
@@ -98,19 +98,21 @@ export const gcFeature: Feature = {
       prepare: (context) => workload.connect(context),
       async finish({ cluster }) {
         const { placementDriver } = cluster.addClient().deps
-        for (let attempt = 1; takenOverAt === undefined; attempt++) {
-          takenOverAt = await cluster.clock.settle(placementDriver.updateGcSafePoint(1n), 60_000).catch((error) => {
-            if (attempt === 5) throw error
-            return undefined
-          })
+        for (let attempt = 1; applicationSafePoint === undefined; attempt++) {
+          applicationSafePoint = await cluster.clock
+            .settle(placementDriver.updateGcSafePoint(1n), 60_000)
+            .catch((error) => {
+              if (attempt === 5) throw error
+              return undefined
+            })
         }
         await cluster.clock.advance(3000)
       },
       async check({ cluster }) {
         const { gcSafePoint } = cluster.pd.gc
-        return gcSafePoint === takenOverAt
+        return gcSafePoint === applicationSafePoint
           ? []
-          : [`built-in GC moved an application's safe point ${takenOverAt} to ${gcSafePoint}`]
+          : [`built-in GC moved an application's safe point ${applicationSafePoint} to ${gcSafePoint}`]
       },
     }
   },

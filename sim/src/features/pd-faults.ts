@@ -1,6 +1,13 @@
 import { randomBelow } from '@stratakv/core'
 import { pick } from '../pick.ts'
-import { cutPower, hostsExcept, isolate, isolateWithClients, jumpWallClock, pauseIsolated } from './fault-actions.ts'
+import {
+  crashAndRestart,
+  hostsExcept,
+  isolate,
+  isolateAndPause,
+  isolateWithClients,
+  jumpWallClock,
+} from './fault-actions.ts'
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
 export const pdFaultFeatures: readonly Feature[] = [
@@ -36,15 +43,15 @@ async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<
 /** Usually targets the leader. */
 function memberFaults(context: FeatureContext): Fault[] {
   const { cluster, random } = context
-  const victim = (randomBelow(random, 3) > 0 ? cluster.leadingPd : undefined) ?? pick(random, cluster.pdMachines)
+  const victim = (randomBelow(random, 3) > 0 ? cluster.pdLeaderMachine : undefined) ?? pick(random, cluster.pdMachines)
   return [
     fault('PD member isolated', () => isolate(context, [victim.host])),
     fault('PD member isolated with clients', () => isolateWithClients(context, victim)),
-    fault('PD member cannot send', () => cluster.network.cut([victim.host], hostsExcept(context, [victim.host]))),
+    fault('PD member cannot send', () => cluster.network.block([victim.host], hostsExcept(context, [victim.host]))),
     // The pause is shorter than the TSO window: beyond the end of the window a member cannot allocate timestamps, even
     // if it still considers itself the leader.
-    fault('PD member paused and isolated with clients', () => pauseIsolated(context, victim, 1200)),
-    fault('PD member power cut', () => cutPower(context, victim)),
+    fault('PD member paused and isolated with clients', () => isolateAndPause(context, victim, 1200)),
+    fault('PD member power cut', () => crashAndRestart(context, victim)),
     fault('PD member slow disk', () => {
       victim.disk.behavior.syncMs = 20 + randomBelow(random, 1000)
     }),

@@ -17,7 +17,7 @@ export const pdFormationFeature: Feature = {
 async function formCluster({ cluster, random, count }: FeatureContext): Promise<void> {
   const { clock, network } = cluster
   const hosts = ['forming-1', 'forming-2', 'forming-3']
-  const machines = hosts.map((host) => cluster.newPdMachine(host))
+  const machines = hosts.map((host) => cluster.createPdMachine(host))
   const standalone: ClusterId[] = []
   for (const machine of machines) {
     if (randomBelow(random, 2) === 0) {
@@ -42,7 +42,7 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
     }
   }
   for (let step = 0; step < 4; step++) {
-    network.cut([pick(random, hosts)], randomBelow(random, 2) === 0 ? hosts : [pick(random, hosts)])
+    network.block([pick(random, hosts)], randomBelow(random, 2) === 0 ? hosts : [pick(random, hosts)])
     await run(randomBelow(random, 2000))
     if (randomBelow(random, 2) === 0) pick(random, machines).crash()
     network.heal()
@@ -56,5 +56,5 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
     if (waitedMs > 30_000) throw new Error('three PD nodes with the same join list did not form a single cluster')
     await run(200)
   }
-  for (const machine of machines) machine.retire()
+  for (const machine of machines) machine.decommission()
 }

@@ -2,7 +2,7 @@ import { type MessageCodec, randomBelow, StrataError } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { type PdMachine, pdAddressOf } from '../world/pd-machine.ts'
 import type { ClientProcess } from '../world/simulated-cluster.ts'
-import { cutPower } from './fault-actions.ts'
+import { crashAndRestart } from './fault-actions.ts'
 import { type Feature, type FeatureContext, fault } from './feature.ts'
 
 /**
@@ -22,7 +22,7 @@ export const pdMembershipFeature: Feature = {
       fault('all PD members replaced', () => replaceAllMembers(context)),
     ],
     async finish(context) {
-      await healthyLeader(context)
+      await waitForHealthyLeader(context)
     },
   }),
 }
@@ -35,10 +35,10 @@ const joinMethod = { path: '/stratakv.PdMember/Join', kind: 'unary', request: js
 
 async function sendMalformedRequest(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
-  const { host } = await healthyLeader(context)
+  const { host } = await waitForHealthyLeader(context)
   const { rpc, placementDriver } = cluster.addClient().deps
-  const wrong = pick<object>(random, [{ name: undefined }, { id: -1 }, { clientUrls: [7] }, { clientUrls: [] }])
-  const info = { id: 7, name: 'new', clientUrls: ['http://new:2379'], ...wrong }
+  const invalidFields = pick<object>(random, [{ name: undefined }, { id: -1 }, { clientUrls: [7] }, { clientUrls: [] }])
+  const info = { id: 7, name: 'new', clientUrls: ['http://new:2379'], ...invalidFields }
   const send = async () =>
     randomBelow(random, 2) === 0
       ? rpc.unary(pdAddressOf(host), joinMethod, info, { timeoutMs: 3000 })
@@ -49,54 +49,59 @@ async function sendMalformedRequest(context: FeatureContext): Promise<void> {
 /** Wipes one member's data and restarts it. The member catches up during the following faults. */
 async function wipeMember(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
-  const leader = await healthyLeader(context)
+  const leader = await waitForHealthyLeader(context)
   const victim = pick(random, cluster.pdMachines)
   victim.wipe()
   victim.group = cluster.pdHosts
   void victim.start()
   await cluster.clock.advance(randomBelow(random, 100))
-  if (randomBelow(random, 2) === 0) cutPower(context, leader)
+  if (randomBelow(random, 2) === 0) crashAndRestart(context, leader)
 }
 
 async function startForeignPd(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
-  await healthyLeader(context)
+  await waitForHealthyLeader(context)
   const connected = cluster.addClient()
-  await expectService(context, connected)
+  await expectPdAvailable(context, connected)
   const victim = pick(random, cluster.pdMachines)
-  const foreign = cluster.newPdMachine(victim.host)
-  victim.retire()
+  const foreign = cluster.createPdMachine(victim.host)
+  victim.decommission()
   await cluster.clock.settle(foreign.start(), 10_000)
-  for (const machine of [pick(random, cluster.pdMachines), pick(random, cluster.machines)]) cutPower(context, machine)
-  await expectService(context, connected)
-  await until(context, 'the remaining two PD members did not elect a leader', () => cluster.leadingPd !== undefined)
-  await expectService(context, cluster.addClient())
-  foreign.retire()
+  for (const machine of [pick(random, cluster.pdMachines), pick(random, cluster.machines)])
+    crashAndRestart(context, machine)
+  await expectPdAvailable(context, connected)
+  await waitUntil(
+    context,
+    'the remaining two PD members did not elect a leader',
+    () => cluster.pdLeaderMachine !== undefined,
+  )
+  await expectPdAvailable(context, cluster.addClient())
+  foreign.decommission()
   cluster.replacePdMachine(victim, victim.host)
 }
 
 /** Replaces the leader last, so that no failed request makes a client refresh the member list before then. */
 async function replaceAllMembers(context: FeatureContext): Promise<void> {
   const { cluster } = context
-  const leader = await healthyLeader(context)
+  const leader = await waitForHealthyLeader(context)
   const idle = cluster.addClient()
-  await expectService(context, idle)
+  await expectPdAvailable(context, idle)
   for (const old of [...cluster.pdMachines.filter((machine) => machine !== leader), leader]) {
     // Longer than the interval at which clients refresh the member list.
     if (old === leader) await cluster.clock.advance(7000)
     const { id } = old.member!.self
     cluster.replacePdMachine(old, `${old.host}n`)
-    await until(context, `${old.host} could not be removed`, () => {
-      const member = cluster.leadingPd?.member
+    await waitUntil(context, `${old.host} could not be removed`, () => {
+      const member = cluster.pdLeaderMachine?.member
       member?.removeMember(id).catch(ignoreRejection)
       return member?.members.every((each) => each.id !== id) === true
     })
-    await healthyLeader(context)
+    await waitForHealthyLeader(context)
   }
-  await expectService(context, idle)
+  await expectPdAvailable(context, idle)
 }
 
-async function expectService({ cluster }: FeatureContext, { deps, host }: ClientProcess): Promise<void> {
+async function expectPdAvailable({ cluster }: FeatureContext, { deps, host }: ClientProcess): Promise<void> {
   // A restart and an election with a split vote can outlast the retry budget of one call.
   const request = () => deps.placementDriver.timestamps(1)
   await cluster.clock.settle(request().catch(request), 30_000)
@@ -105,9 +110,9 @@ async function expectService({ cluster }: FeatureContext, { deps, host }: Client
 }
 
 /** Heals all faults and waits until every PD member reports exactly `cluster.pdMachines` as the voters. */
-async function healthyLeader(context: FeatureContext): Promise<PdMachine> {
+async function waitForHealthyLeader(context: FeatureContext): Promise<PdMachine> {
   const { cluster } = context
-  await until(context, 'the PD membership did not converge', () => {
+  await waitUntil(context, 'the PD membership did not converge', () => {
     context.heal()
     const expected = cluster.pdMachines
       .map(({ member }) => member?.self.id)
@@ -120,14 +125,14 @@ async function healthyLeader(context: FeatureContext): Promise<PdMachine> {
         .sort()
         .join()
     return (
-      cluster.leadingPd !== undefined &&
+      cluster.pdLeaderMachine !== undefined &&
       cluster.pdMachines.every((machine) => votersOf(machine) === expected && machine.member!.members.length === 3)
     )
   })
-  return cluster.leadingPd!
+  return cluster.pdLeaderMachine!
 }
 
-async function until({ cluster }: FeatureContext, problem: string, isDone: () => boolean): Promise<void> {
+async function waitUntil({ cluster }: FeatureContext, problem: string, isDone: () => boolean): Promise<void> {
   for (let waitedMs = 0; !isDone(); waitedMs += 200) {
     if (waitedMs > 30_000) throw new Error(`${problem} within 30 s`)
     await cluster.clock.advance(200)

@@ -4,7 +4,7 @@ import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 
 /** Creates a feature that adds PD operators at random, as an administrator would. PD rejects invalid operators. */
-function scheduling(
+function createSchedulingFeature(
   name: string,
   probability: number,
   request: (context: FeatureContext, regions: readonly RegionWithLeader[]) => void,
@@ -17,7 +17,7 @@ function scheduling(
       const ticksPerRequest = pick(random, [2, 6])
       return {
         tick(context) {
-          const regions = context.cluster.leadingPd?.current?.regions.scan(emptyBytes, emptyBytes, 0) ?? []
+          const regions = context.cluster.pdLeaderMachine?.current?.regions.scan(emptyBytes, emptyBytes, 0) ?? []
           if (regions.length > 0 && randomBelow(random, ticksPerRequest) === 0) request(context, regions)
         },
       }
@@ -60,7 +60,7 @@ export const schedulingFeatures: readonly Feature[] = [
       let [mergeAt, splitAt] = [0, Number.POSITIVE_INFINITY]
       return {
         tick({ cluster, count, splitKeys }) {
-          const pd = cluster.leadingPd?.current
+          const pd = cluster.pdLeaderMachine?.current
           const now = cluster.clock.now()
           if (pd === undefined) return
           if (now >= splitAt) {
@@ -80,24 +80,24 @@ export const schedulingFeatures: readonly Feature[] = [
       }
     },
   },
-  scheduling('leader-transfers', 0.4, ({ cluster, random, count }, regions) => {
+  createSchedulingFeature('leader-transfers', 0.4, ({ cluster, random, count }, regions) => {
     const { region } = pick(random, regions)
     const voters = votersOf(region)
     if (cluster.pd.coordinator.relocate(region.id, 'sim', voters, pick(random, voters))) count('leader transfer')
   }),
   {
-    ...scheduling('replica-moves', 0.25, ({ cluster, random, count }, regions) => {
+    ...createSchedulingFeature('replica-moves', 0.25, ({ cluster, random, count }, regions) => {
       const stores = cluster.machines.map(({ storeId }) => storeId).filter((id) => id !== undefined)
       while (stores.length > cluster.pd.placement.maxReplicas) stores.splice(randomBelow(random, stores.length), 1)
       if (cluster.pd.coordinator.relocate(pick(random, regions).region.id, 'sim', stores)) count('replica move')
     }),
     requires: ['spare-stores'],
   },
-  scheduling('splits', 0.2, ({ cluster: { pd }, random, count, splitKeys }) => {
+  createSchedulingFeature('splits', 0.2, ({ cluster: { pd }, random, count, splitKeys }) => {
     if (splitRegion(pd, pick(random, splitKeys()))) count('split')
   }),
   {
-    ...scheduling('merges', 0.35, ({ cluster, random, count }, regions) => {
+    ...createSchedulingFeature('merges', 0.35, ({ cluster, random, count }, regions) => {
       const at = randomBelow(random, regions.length)
       const target = regions[at + pick(random, [-1, 1])]
       if (target !== undefined && cluster.pd.coordinator.merge(regions[at]!.region.id, target.region.id)) count('merge')

@@ -3,54 +3,54 @@ import { pick } from '../pick.ts'
 import { transferLeadership } from '../world/leadership.ts'
 import type { StoreMachine } from '../world/simulated-store.ts'
 import {
-  cutPower,
+  crashAndRestart,
   hostsExcept,
   isolate,
+  isolateAndPause,
   isolateWithClients,
   jumpWallClock,
-  leadingStore,
-  pauseIsolated,
+  pickLeaderStore,
 } from './fault-actions.ts'
 import { type Fault, type Feature, type FeatureContext, fault } from './feature.ts'
 
 /** Longer than the retry budget of a PD client. */
 const minPdOutageMs = 12_000
 
-function family(
+function createFaultFeature(
   name: string,
   probability: number,
   faults: (context: FeatureContext, victim: StoreMachine) => Fault[],
 ): Feature {
-  const victimOf = (context: FeatureContext) =>
-    randomBelow(context.random, 2) === 0 ? leadingStore(context) : pick(context.random, context.cluster.machines)
+  const pickVictim = (context: FeatureContext) =>
+    randomBelow(context.random, 2) === 0 ? pickLeaderStore(context) : pick(context.random, context.cluster.machines)
   return {
     name,
     kind: 'faults',
     probability,
-    create: () => ({ faults: (context) => faults(context, victimOf(context)) }),
+    create: () => ({ faults: (context) => faults(context, pickVictim(context)) }),
   }
 }
 
 export const storeFaultFeatures: readonly Feature[] = [
-  family('partitions', 0.4, (context, victim) => {
+  createFaultFeature('partitions', 0.4, (context, victim) => {
     const { cluster, random } = context
     const others = hostsExcept(context, [victim.host])
     return [
       fault('store isolated', () => isolate(context, [victim.host])),
       fault('store isolated from stores', () => isolateFromStores(context, victim)),
-      fault('store cannot send', () => cluster.network.cut([victim.host], others)),
-      fault('store cannot receive', () => cluster.network.cut(others, [victim.host])),
+      fault('store cannot send', () => cluster.network.block([victim.host], others)),
+      fault('store cannot receive', () => cluster.network.block(others, [victim.host])),
       fault('network in halves', () =>
         isolate(
           context,
           cluster.hosts.filter(() => randomBelow(random, 2) === 0),
         ),
       ),
-      fault('leader isolated with clients', () => isolateWithClients(context, leadingStore(context))),
+      fault('leader isolated with clients', () => isolateWithClients(context, pickLeaderStore(context))),
       fault('client isolated', () => isolate(context, [pick(random, cluster.clients).host])),
     ]
   }),
-  family('lossy-network', 0.2, ({ cluster, random }) => [
+  createFaultFeature('lossy-network', 0.2, ({ cluster, random }) => [
     fault('lossy network', () => {
       Object.assign(cluster.network.behavior, {
         dropRate: randomFraction(random) * 0.3,
@@ -60,21 +60,21 @@ export const storeFaultFeatures: readonly Feature[] = [
       })
     }),
   ]),
-  family('power-cuts', 0.35, (context, victim) => [
-    fault('power cut', () => cutPower(context, victim)),
+  createFaultFeature('power-cuts', 0.35, (context, victim) => [
+    fault('power cut', () => crashAndRestart(context, victim)),
     fault('power cut everywhere', () => {
-      for (const machine of context.cluster.machines) cutPower(context, machine)
+      for (const machine of context.cluster.machines) crashAndRestart(context, machine)
     }),
   ]),
-  family('pauses', 0.2, (context, victim) => [
+  createFaultFeature('pauses', 0.2, (context, victim) => [
     fault('store paused', () => {
       victim.clock.pause()
       context.cluster.clock.after(500 + randomBelow(context.random, 4000), () => victim.clock.resume())
     }),
-    fault('leader paused and isolated with clients', () => pauseIsolated(context, leadingStore(context), 2500)),
+    fault('leader paused and isolated with clients', () => isolateAndPause(context, pickLeaderStore(context), 2500)),
     fault('wall clock jump', () => jumpWallClock(context, victim)),
   ]),
-  family('slow-disks', 0.3, (context, victim) => {
+  createFaultFeature('slow-disks', 0.3, (context, victim) => {
     const { cluster, random } = context
     return [
       fault('slow disk', () => {
@@ -90,20 +90,22 @@ export const storeFaultFeatures: readonly Feature[] = [
       fault('stalled compaction', () => {
         victim.disk.behavior.compactionBytesPerSecond = 0
       }),
-      fault('slow reads', () => slowReads(context)),
+      fault('slow reads', () => injectReadLatency(context)),
     ]
   }),
-  family('disk-errors', 0.2, (context, victim) => [
+  createFaultFeature('disk-errors', 0.2, (context, victim) => [
     fault('failing disk', () => {
       victim.disk.behavior.errorRate = 0.03
     }),
     fault('sync fails after writing', () => {
       // Syncs are also slow, so that more than one write is in flight when a sync fails.
-      Object.assign(leadingStore(context).disk.behavior, { lateSyncErrorRate: 0.05, syncMs: 20 })
+      Object.assign(pickLeaderStore(context).disk.behavior, { lateSyncErrorRate: 0.05, syncMs: 20 })
     }),
   ]),
-  family('leader-churn', 0.2, (context) => [fault('leadership away and back', () => awayAndBack(context))]),
-  family('restarts', 0.25, (context, victim) => {
+  createFaultFeature('leader-churn', 0.2, (context) => [
+    fault('leadership away and back', () => transferLeaderAndBack(context)),
+  ]),
+  createFaultFeature('restarts', 0.25, (context, victim) => {
     const { cluster, random } = context
     const closeIsolated = async (machine: StoreMachine) => {
       await cluster.clock.advance(randomBelow(random, 500))
@@ -114,7 +116,7 @@ export const storeFaultFeatures: readonly Feature[] = [
     return [
       fault('store restarted', () => restart(context, victim)),
       fault('store closed without quorum', () => {
-        const leader = leadingStore(context)
+        const leader = pickLeaderStore(context)
         isolateFromStores(context, leader)
         return closeIsolated(leader)
       }),
@@ -124,7 +126,7 @@ export const storeFaultFeatures: readonly Feature[] = [
         await closeIsolated(victim)
       }),
       fault('store started without PD', async () => {
-        cutPower(context, victim)
+        crashAndRestart(context, victim)
         await cluster.restartPd(minPdOutageMs + randomBelow(random, 4000))
       }),
       fault('PD restarted', () => cluster.restartPd()),
@@ -141,7 +143,7 @@ function isolateFromStores({ cluster }: FeatureContext, victim: StoreMachine): v
 }
 
 /** Adds disk read latency, which widens the window between a command's reads and its writes. */
-function slowReads({ cluster, random }: FeatureContext): void {
+function injectReadLatency({ cluster, random }: FeatureContext): void {
   for (const { disk } of cluster.machines) disk.behavior.readMs = 1 + randomBelow(random, 100)
 }
 
@@ -149,16 +151,17 @@ function slowReads({ cluster, random }: FeatureContext): void {
  * Repeatedly transfers the leader to another store and immediately back. A command that is reading during the transfers
  * finds its store leading again when it writes, although other writes were committed in between.
  */
-async function awayAndBack(context: FeatureContext): Promise<void> {
+async function transferLeaderAndBack(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
   for (let round = 0; round < 25; round++) {
-    const { region, leader: home } = cluster.pd.regions.byKey(pick(random, context.splitKeys())) ?? {}
-    const away = region?.peers.find(({ id, role }) => role === 'voter' && id !== home?.id)
-    if (region === undefined || home === undefined || away === undefined) continue
-    for (const { disk, storeId } of cluster.machines) disk.behavior.readMs = storeId === home.storeId ? 100 : 0
+    const { region, leader: originalLeader } = cluster.pd.regions.byKey(pick(random, context.splitKeys())) ?? {}
+    const otherVoter = region?.peers.find(({ id, role }) => role === 'voter' && id !== originalLeader?.id)
+    if (region === undefined || originalLeader === undefined || otherVoter === undefined) continue
+    for (const { disk, storeId } of cluster.machines)
+      disk.behavior.readMs = storeId === originalLeader.storeId ? 100 : 0
     for (const transfer of [
-      { from: home, to: away },
-      { from: away, to: home },
+      { from: originalLeader, to: otherVoter },
+      { from: otherVoter, to: originalLeader },
     ]) {
       if (!(await transferLeadership(cluster, region, transfer, 80))) break
       if (cluster.pd.regions.byId(region.id)?.leader?.id === transfer.to.id) context.count('leader transfer')

@@ -14,13 +14,13 @@ import { RegisterWorkload } from '../workload/register.ts'
 import { TicketWorkload } from '../workload/ticket.ts'
 import { TimestampWorkload } from '../workload/timestamps.ts'
 import type { Workload } from '../workload/workload.ts'
-import type { Feature, FeatureParts } from './feature.ts'
+import type { Feature, FeatureInstance } from './feature.ts'
 
-function workload(
+function createWorkloadFeature(
   name: string,
   probability: number,
   create: (random: SeededRandom) => Workload,
-  splitKeys: FeatureParts['splitKeys'] = {},
+  splitKeys: FeatureInstance['splitKeys'] = {},
 ): Feature {
   return { name, kind: 'workload', probability, create: (random) => ({ workloads: [create(random)], splitKeys }) }
 }
@@ -28,16 +28,20 @@ function workload(
 const feedSplitKeys = { txn: [...'bdegijlnp'].map((letter) => feedPrefix + letter) }
 
 export const workloadFeatures: readonly Feature[] = [
-  workload('register', 0.2, () => new RegisterWorkload(), { raw: ['r/register/2', 'r/register/4'] }),
-  workload('ledger', 0.15, () => new LedgerWorkload(), { raw: ['t/ledger/d', 't/ledger/h', 't/ledger/m'] }),
-  workload('bank', 0.15, () => new BankWorkload(), { txn: ['t/bank/2', 't/bank/4'] }),
-  workload('pessimistic-bank', 0.12, () => new BankWorkload('pessimistic'), { txn: ['t/acct/2', 't/acct/4'] }),
-  workload('counter', 0.1, () => new CounterWorkload(), { txn: ['t/counter/1'] }),
-  workload('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
-  workload('future-reads', 0.12, () => new FutureReadsWorkload(), { txn: ['t/future/m'] }),
-  workload('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
-  workload('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
-  workload('changes', 0.15, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
+  createWorkloadFeature('register', 0.2, () => new RegisterWorkload(), { raw: ['r/register/2', 'r/register/4'] }),
+  createWorkloadFeature('ledger', 0.15, () => new LedgerWorkload(), {
+    raw: ['t/ledger/d', 't/ledger/h', 't/ledger/m'],
+  }),
+  createWorkloadFeature('bank', 0.15, () => new BankWorkload(), { txn: ['t/bank/2', 't/bank/4'] }),
+  createWorkloadFeature('pessimistic-bank', 0.12, () => new BankWorkload('pessimistic'), {
+    txn: ['t/acct/2', 't/acct/4'],
+  }),
+  createWorkloadFeature('counter', 0.1, () => new CounterWorkload(), { txn: ['t/counter/1'] }),
+  createWorkloadFeature('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
+  createWorkloadFeature('future-reads', 0.12, () => new FutureReadsWorkload(), { txn: ['t/future/m'] }),
+  createWorkloadFeature('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
+  createWorkloadFeature('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
+  createWorkloadFeature('changes', 0.15, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
   {
     name: 'abandoned-transactions',
     kind: 'workload',
@@ -48,13 +52,18 @@ export const workloadFeatures: readonly Feature[] = [
     },
   },
   {
-    ...workload('raw-changes', 0.1, (random) => new RawChangeStreamWorkload(pick(random, [2000, 10_000, undefined])), {
-      raw: ['r/feed/d', 'r/feed/g', 'r/feed/k'],
-    }),
+    ...createWorkloadFeature(
+      'raw-changes',
+      0.1,
+      (random) => new RawChangeStreamWorkload(pick(random, [2000, 10_000, undefined])),
+      {
+        raw: ['r/feed/d', 'r/feed/g', 'r/feed/k'],
+      },
+    ),
     requires: ['api-v2'],
   },
   // Has kind `setup` rather than `workload`, because it writes nothing.
-  { ...workload('timestamps', 0.05, () => new TimestampWorkload()), kind: 'setup' },
+  { ...createWorkloadFeature('timestamps', 0.05, () => new TimestampWorkload()), kind: 'setup' },
   {
     name: 'held-locks',
     kind: 'setup',

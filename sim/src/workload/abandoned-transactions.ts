@@ -63,8 +63,8 @@ export class AbandonedTransactionsWorkload implements Workload {
   }
 
   async #transact({ client, clock, random }: WorkloadClient): Promise<Attempt> {
-    const draw = (role: string) => `${feedPrefix}${pick(random, feedLetters)}/${role}`
-    const [primary, secondary, stray] = [draw('primary'), draw('secondary'), draw('stray')]
+    const randomKey = (role: string) => `${feedPrefix}${pick(random, feedLetters)}/${role}`
+    const [primary, secondary, orphan] = [randomKey('primary'), randomKey('secondary'), randomKey('stray')]
     const write = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
     const [earlierTs, startTs] = [await client.timestamp(), await client.timestamp()]
     if (randomBelow(random, 4) > 0) await this.#commitAt(primary, earlierTs, startTs)
@@ -76,14 +76,14 @@ export class AbandonedTransactionsWorkload implements Workload {
       outcome: 'uncommitted',
     }
     this.#attempts.push(attempt)
-    const steps = this.#stepsOf(attempt, stray, client)
+    const steps = this.#createSteps(attempt, orphan, client)
     // Just before or just after the commit of the primary, where the outcome is decided.
     const stallAt = steps.length - pick(random, [2, 3])
     for (const [at, step] of steps.entries()) {
       if (!(await step()) || randomBelow(random, 12) === 0) break
       if (at !== stallAt && randomBelow(random, 8) > 0) continue
       await sleep(clock, lockTtl / 2 + randomBelow(random, 3 * lockTtl))
-      if (randomBelow(random, 2) === 0) await write(pick(random, [primary, secondary, stray, stray]))
+      if (randomBelow(random, 2) === 0) await write(pick(random, [primary, secondary, orphan, orphan]))
       else await (await client.snapshot()).get(pick(random, [primary, secondary, secondary]))
       for (const earlier of steps.slice(0, at + 1)) if (randomBelow(random, 4) > 0) await earlier()
     }
@@ -95,7 +95,7 @@ export class AbandonedTransactionsWorkload implements Workload {
    * another transaction, whose rollback record then collides with the commit record.
    */
   async #commitAt(key: string, startVersion: Timestamp, minCommitTs: Timestamp): Promise<void> {
-    const primaryLock = this.#requests.keyOf(key)
+    const primaryLock = this.#requests.encodeKey(key)
     const mutations = [Mutation.create({ op: Op.Put, key: primaryLock, value: new TextEncoder().encode('earlier') })]
     const request = PrewriteRequest.create({
       mutations,
@@ -108,15 +108,15 @@ export class AbandonedTransactionsWorkload implements Workload {
     await this.#requests.send(key, tikvMethods.kvPrewrite, request)
   }
 
-  #stepsOf(attempt: Attempt, stray: string, client: TikvClient): Step[] {
+  #createSteps(attempt: Attempt, orphan: string, client: TikvClient): Step[] {
     const requests = this.#requests
     const { startTs: startVersion, keys, mode } = attempt
     const [primary, secondary] = keys
     const minCommitTs = new Map<string, Timestamp>()
     let commitVersion: Timestamp | undefined
     const lock = (key: string, primaryKey: string) => async () => {
-      const mutations = [Mutation.create({ op: Op.PessimisticLock, key: requests.keyOf(key) })]
-      const primaryLock = requests.keyOf(primaryKey)
+      const mutations = [Mutation.create({ op: Op.PessimisticLock, key: requests.encodeKey(key) })]
+      const primaryLock = requests.encodeKey(primaryKey)
       const request = PessimisticLockRequest.create({
         mutations,
         primaryLock,
@@ -130,9 +130,13 @@ export class AbandonedTransactionsWorkload implements Workload {
     const prewrite = (key: string) => async () => {
       const request = PrewriteRequest.create({
         mutations: [
-          Mutation.create({ op: Op.Put, key: requests.keyOf(key), value: new TextEncoder().encode(`${startVersion}`) }),
+          Mutation.create({
+            op: Op.Put,
+            key: requests.encodeKey(key),
+            value: new TextEncoder().encode(`${startVersion}`),
+          }),
         ],
-        primaryLock: requests.keyOf(primary),
+        primaryLock: requests.encodeKey(primary),
         startVersion,
         lockTtl,
         ...(mode === 'pessimistic' && {
@@ -141,7 +145,7 @@ export class AbandonedTransactionsWorkload implements Workload {
         }),
         ...(mode === 'async-commit' && {
           useAsyncCommit: true,
-          secondaries: key === primary ? [requests.keyOf(secondary)] : [],
+          secondaries: key === primary ? [requests.encodeKey(secondary)] : [],
         }),
       })
       if (mode === 'async-commit' && key === secondary && attempt.outcome === 'uncommitted') attempt.outcome = 'unknown'
@@ -161,7 +165,7 @@ export class AbandonedTransactionsWorkload implements Workload {
     const commit = (key: string) => async () => {
       commitVersion ??= await client.timestamp()
       if (attempt.outcome === 'uncommitted') attempt.outcome = 'unknown'
-      const request = CommitRequest.create({ keys: [requests.keyOf(key)], startVersion, commitVersion })
+      const request = CommitRequest.create({ keys: [requests.encodeKey(key)], startVersion, commitVersion })
       const response = await requests.send(key, tikvMethods.kvCommit, request)
       if (response === undefined || response.error !== undefined) return false
       attempt.outcome = 'committed'
@@ -169,7 +173,7 @@ export class AbandonedTransactionsWorkload implements Workload {
     }
     // The orphan lock simulates a lock left by a failed statement: it points to a key that is no longer the
     // transaction's primary.
-    const locks = mode === 'pessimistic' ? [lock(stray, secondary), ...keys.map((key) => lock(key, primary))] : []
+    const locks = mode === 'pessimistic' ? [lock(orphan, secondary), ...keys.map((key) => lock(key, primary))] : []
     return [...locks, ...keys.map(prewrite), ...keys.map(commit)]
   }
 

@@ -6,7 +6,7 @@ import { pick } from '../pick.ts'
 import { clientOptionsOf, simulatedKeyspace } from '../world/region-keys.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 const deleted = Number.POSITIVE_INFINITY
@@ -47,14 +47,14 @@ export class ApiMigrationWorkload implements Workload {
    * If true, transactions on keys that cannot be migrated race with the start of the migration. Otherwise they run only
    * after it has started, and the migration must succeed.
    */
-  readonly #races: boolean
+  readonly #racesWithStart: boolean
   #rollbacksLeft: number
   #txnCount = 0
   #v2!: TikvClient
   #migration!: ApiMigration
 
   constructor(random: SeededRandom) {
-    this.#races = randomBelow(random, 4) === 0
+    this.#racesWithStart = randomBelow(random, 4) === 0
     this.#rollbacksLeft = pick(random, [0, 0, 1])
   }
 
@@ -74,13 +74,13 @@ export class ApiMigrationWorkload implements Workload {
 
   async step(actor: WorkloadClient): Promise<void> {
     try {
-      if (actor.id === 1) await this.#operate()
+      if (actor.id === 1) await this.#advanceMigration()
       else if (actor.id === 2) await this.#transact(actor)
       else await this.#increment(actor)
       this.counts.done++
     } catch (error) {
       if (!(error instanceof MigrationRejectedError)) this.counts[isOutcomeUnknown(error) ? 'unknown' : 'failed']++
-      else if (this.#races && error.message.includes('cannot migrate key')) this.stage = 'rejected'
+      else if (this.#racesWithStart && error.message.includes('cannot migrate key')) this.stage = 'rejected'
     }
   }
 
@@ -89,16 +89,16 @@ export class ApiMigrationWorkload implements Workload {
     for (const counter of this.#counters) await this.#read(client, counter)
     const snapshot = await v1.snapshot()
     for (const key of this.#committedKeys) {
-      const value = await snapshot.get(key).then((found) => found && textOf(found), String)
+      const value = await snapshot.get(key).then((found) => found && decodeUtf8(found), String)
       if (value !== longValue) this.#violations.push(`committed key ${toHex(key)} is unreadable: ${value}`)
     }
     return this.#violations
   }
 
-  async #operate(): Promise<void> {
+  async #advanceMigration(): Promise<void> {
     const migration = this.#migration
     if (this.stage === 'begin') {
-      if (this.#races && this.#txnCount === 0) return
+      if (this.#racesWithStart && this.#txnCount === 0) return
       await migration.begin()
       this.stage = 'copy'
     } else if (this.stage === 'copy') {
@@ -117,9 +117,11 @@ export class ApiMigrationWorkload implements Workload {
 
   async #transact({ client, random }: WorkloadClient): Promise<void> {
     if (randomBelow(random, 2) === 0) return
-    const mayStrand = this.#races || (this.stage !== 'begin' && this.#rollbacksLeft === 0)
+    const mayWriteUnmigratableKeys = this.#racesWithStart || (this.stage !== 'begin' && this.#rollbacksLeft === 0)
     const prefixes =
-      mayStrand && (this.#races || randomBelow(random, 2) === 0) ? [bytes('order/'), bytes('user/')] : [tidbRowPrefix]
+      mayWriteUnmigratableKeys && (this.#racesWithStart || randomBelow(random, 2) === 0)
+        ? [bytes('order/'), bytes('user/')]
+        : [tidbRowPrefix]
     const keys = prefixes.map((prefix) => concatBytes(prefix, bytes(String(this.#txnCount++))))
     await client.txn((txn) => {
       for (const key of keys) txn.put(key, longValue)
@@ -129,8 +131,8 @@ export class ApiMigrationWorkload implements Workload {
 
   async #increment({ client: v1, random }: WorkloadClient): Promise<void> {
     const { stage } = this
-    const isV1Off = stage === 'commit' || stage === 'finished'
-    const client = isV1Off || (stage !== 'rejected' && randomBelow(random, 2) === 0) ? this.#v2 : v1
+    const isV1Disabled = stage === 'commit' || stage === 'finished'
+    const client = isV1Disabled || (stage !== 'rejected' && randomBelow(random, 2) === 0) ? this.#v2 : v1
     const counter = pick(random, this.#counters)
     const seen = await this.#read(client, counter)
     if (seen === deleted) return
@@ -145,7 +147,7 @@ export class ApiMigrationWorkload implements Workload {
   async #read(client: TikvClient, counter: Counter): Promise<number> {
     const { key, acknowledged } = counter
     const value = await client.raw.get(key)
-    const seen = value === undefined ? deleted : Number(textOf(value))
+    const seen = value === undefined ? deleted : Number(decodeUtf8(value))
     if (!(seen >= acknowledged && seen <= counter.attempted)) {
       this.#violations.push(
         `raw key ${toHex(key)} is ${seen}, outside ${acknowledged}..${counter.attempted} (Infinity: deleted)`,

@@ -1,7 +1,7 @@
 import type { BaseTransaction, TikvClient, TransactionMode } from '@stratakv/client'
 import { randomBelow } from '@stratakv/core'
 import { isOutcomeUnknown } from './failure.ts'
-import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, maxLockWaitMs, type Workload, type WorkloadClient } from './workload.ts'
 
 const accountCount = 8
 const startBalance = 100
@@ -67,7 +67,7 @@ export class BankWorkload implements Workload {
     const balances: (Uint8Array | undefined)[] = []
     if (this.#checkCount % 2 === 0) {
       for await (const { key, value } of snapshot.scan({ end: 't/c' })) {
-        if (textOf(key).startsWith(this.#prefix)) balances.push(value)
+        if (decodeUtf8(key).startsWith(this.#prefix)) balances.push(value)
       }
     } else balances.push(...(await snapshot.batchGet(Array.from({ length: accountCount }, (_, at) => this.#keyOf(at)))))
     const sum = balances.reduce((all, balance) => all + balanceOf(balance), 0)
@@ -99,4 +99,4 @@ function transfer(
 }
 
 /** A missing account counts as 0, which shows up in the sum. */
-const balanceOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : Number(textOf(value)))
+const balanceOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : Number(decodeUtf8(value)))

@@ -3,7 +3,7 @@ import { randomBelow, type SeededRandom, sleep } from '@stratakv/core'
 import { ChangeReplay } from '../check/change-replay.ts'
 import { pick } from '../pick.ts'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 export const feedPrefix = 't/feed/'
 /** The first character of each key after the prefix. It spreads the keys over several regions. */
@@ -97,7 +97,8 @@ export class ChangeStreamWorkload implements Workload {
   async #compareSnapshot(client: TikvClient, replay: ChangeReplay): Promise<void> {
     const snapshot = await client.snapshot({ at: replay.checkpoint })
     const stored = new Map<string, string>()
-    for await (const { key, value } of snapshot.scan({ prefix: feedPrefix })) stored.set(textOf(key), textOf(value))
+    for await (const { key, value } of snapshot.scan({ prefix: feedPrefix }))
+      stored.set(decodeUtf8(key), decodeUtf8(value))
     this.#violations.push(...replay.differences(stored))
   }
 

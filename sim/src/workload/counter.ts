@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
 import { randomBelow } from '@stratakv/core'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 3
 
@@ -25,17 +25,17 @@ export class CounterWorkload implements Workload {
 
   async step({ client, random }: WorkloadClient): Promise<void> {
     const at = randomBelow(random, keyCount)
-    const least = this.#acknowledged[at]!
+    const minExpected = this.#acknowledged[at]!
     try {
       const seen = await client.txn(async (txn) => {
-        const value = countOf(await txn.get(keyOf(at)))
+        const value = parseCount(await txn.get(keyOf(at)))
         txn.put(keyOf(at), `${value + 1}`)
         return value
       })
       this.#acknowledged[at]!++
       this.counts.done++
-      if (seen < least)
-        this.#violations.push(`counter ${at} was read as ${seen} after ${least} increments were acknowledged`)
+      if (seen < minExpected)
+        this.#violations.push(`counter ${at} was read as ${seen} after ${minExpected} increments were acknowledged`)
     } catch (error) {
       if (isOutcomeUnknown(error)) {
         this.#unknown[at]!++
@@ -47,14 +47,15 @@ export class CounterWorkload implements Workload {
   async check(client: TikvClient): Promise<string[]> {
     const snapshot = await client.snapshot()
     for (let at = 0; at < keyCount; at++) {
-      const value = countOf(await snapshot.get(keyOf(at)))
-      const [least, most] = [this.#acknowledged[at]!, this.#acknowledged[at]! + this.#unknown[at]!]
-      if (value < least || value > most)
-        this.#violations.push(`counter ${at} is ${value}, which is not in ${least}..${most}`)
+      const value = parseCount(await snapshot.get(keyOf(at)))
+      const [minExpected, maxExpected] = [this.#acknowledged[at]!, this.#acknowledged[at]! + this.#unknown[at]!]
+      if (value < minExpected || value > maxExpected)
+        this.#violations.push(`counter ${at} is ${value}, which is not in ${minExpected}..${maxExpected}`)
     }
     return this.#violations
   }
 }
 
 const keyOf = (at: number): string => `t/counter/${at}`
-const countOf = (value: Uint8Array | undefined): number => (value === undefined ? Number.NaN : Number(textOf(value)))
+const parseCount = (value: Uint8Array | undefined): number =>
+  value === undefined ? Number.NaN : Number(decodeUtf8(value))

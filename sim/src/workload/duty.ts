@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
 import { randomBelow } from '@stratakv/core'
 import { isOutcomeUnknown } from './failure.ts'
-import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, maxLockWaitMs, type Workload, type WorkloadClient } from './workload.ts'
 
 const pairCount = 2
 
@@ -65,4 +65,4 @@ export class DutyWorkload implements Workload {
 }
 
 const keyOf = (at: number): string => `t/duty/${at}`
-const isOn = (value: Uint8Array | undefined): boolean => value !== undefined && textOf(value) === 'on'
+const isOn = (value: Uint8Array | undefined): boolean => value !== undefined && decodeUtf8(value) === 'on'

@@ -1,7 +1,7 @@
 import { composeTimestamp } from '@stratakv/core'
 import { pick } from '../pick.ts'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 /**
  * Client 1 reads at timestamps that PD has not allocated yet. The other clients commit transactions, and must see each
@@ -29,8 +29,8 @@ export class FutureReadsWorkload implements Workload {
         })
         for (const key of keys) {
           const seen = await (await client.snapshot()).get(key)
-          if (seen === undefined || textOf(seen) !== value) {
-            this.#violations.push(`${key} was read as ${seen && textOf(seen)} after ${value} was committed`)
+          if (seen === undefined || decodeUtf8(seen) !== value) {
+            this.#violations.push(`${key} was read as ${seen && decodeUtf8(seen)} after ${value} was committed`)
           }
         }
       }

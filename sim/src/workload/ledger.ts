@@ -1,6 +1,6 @@
 import type { TikvClient } from '@stratakv/client'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 /**
  * Writes each key once with a raw put. At the end, every acknowledged key must exist with its value, and no other key
@@ -40,7 +40,7 @@ export class LedgerWorkload implements Workload {
     const violations: string[] = []
     const found = new Map<string, string>()
     for await (const { key, value } of client.raw.scan({ start: 't/ledger/', end: 't/ledger0' })) {
-      found.set(textOf(key), textOf(value))
+      found.set(decodeUtf8(key), decodeUtf8(value))
     }
     for (const [key, value] of this.#acknowledged) {
       if (found.get(key) !== value)

@@ -2,7 +2,7 @@ import type { TikvClient, Transaction } from '@stratakv/client'
 import { randomBelow } from '@stratakv/core'
 import { type HistoryTxn, snapshotIsolationAnomalies } from '@stratakv/testkit'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 10
 /** Lists grow throughout a run and each read returns the whole list, so their length is capped. */
@@ -40,7 +40,7 @@ export class ListAppendWorkload implements Workload {
     const base = { id, startTs: txn.startTs, reads, appends }
     try {
       for (const key of keys) {
-        const list = listOf(await txn.get(key))
+        const list = parseList(await txn.get(key))
         reads.set(key, list)
         if (!written.includes(key) || list.length >= maxListLength) continue
         txn.put(key, [...list, id].join(','))
@@ -60,7 +60,7 @@ export class ListAppendWorkload implements Workload {
   async check(client: TikvClient): Promise<string[]> {
     const snapshot = await client.snapshot()
     const finalLists = new Map<string, readonly number[]>()
-    for (let at = 0; at < keyCount; at++) finalLists.set(keyOf(at), listOf(await snapshot.get(keyOf(at))))
+    for (let at = 0; at < keyCount; at++) finalLists.set(keyOf(at), parseList(await snapshot.get(keyOf(at))))
     return snapshotIsolationAnomalies({ txns: this.#txns, finalLists }).map(
       ({ type, txns, key, detail }) =>
         `${type} of transactions ${txns.join(', ')}${key === undefined ? '' : ` on ${key}`}: ${detail}`,
@@ -69,5 +69,5 @@ export class ListAppendWorkload implements Workload {
 }
 
 const keyOf = (at: number): string => `t/list/${at}`
-const listOf = (value: Uint8Array | undefined): number[] =>
-  value === undefined || value.length === 0 ? [] : textOf(value).split(',').map(Number)
+const parseList = (value: Uint8Array | undefined): number[] =>
+  value === undefined || value.length === 0 ? [] : decodeUtf8(value).split(',').map(Number)

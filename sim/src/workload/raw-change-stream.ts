@@ -2,7 +2,7 @@ import type { TikvClient } from '@stratakv/client'
 import { composeTimestamp, physicalMs, randomBelow, type Timestamp } from '@stratakv/core'
 import { ChangeReplay } from '../check/change-replay.ts'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 const prefix = 'r/feed/'
 const keysPerWriter = 8
@@ -12,13 +12,13 @@ const keysPerWriter = 8
  */
 const maxPrefetchLagMs = 60_000
 /** Average number of batches after which the consumer restarts from its checkpoint. */
-const batchesPerReader = 40
+const batchesPerRestart = 40
 
 /** An acknowledged write. `timestamp` was allocated after the acknowledgement. */
 interface AcknowledgedWrite {
   readonly key: string
   /** Sequence number of the write. A deletion is always the key's last write, and has the number Infinity. */
-  readonly number: number
+  readonly sequence: number
   readonly timestamp: Timestamp
 }
 
@@ -63,9 +63,9 @@ export class RawChangeStreamWorkload implements Workload {
 
   async step(actor: WorkloadClient): Promise<void> {
     if (actor.id > 1) return this.#write(actor)
-    await this.#follow(actor.client)
+    await this.#consumeBatch(actor.client)
     this.counts.done++
-    if (randomBelow(actor.random, batchesPerReader) === 0) await this.#replay.disconnect()
+    if (randomBelow(actor.random, batchesPerRestart) === 0) await this.#replay.disconnect()
   }
 
   async #write({ id, client, random }: WorkloadClient): Promise<void> {
@@ -73,14 +73,14 @@ export class RawChangeStreamWorkload implements Workload {
     const key = this.#keys.get(slot) ?? `${prefix}${slot}/${++this.#keyCount}`
     this.#keys.set(slot, key)
     const isLast = randomBelow(random, 10) === 0
-    const number = isLast ? Number.POSITIVE_INFINITY : ++this.#writeCount
+    const sequence = isLast ? Number.POSITIVE_INFINITY : ++this.#writeCount
     try {
       if (isLast) {
         this.#keys.delete(slot)
         this.#deleted.add(key)
         await client.raw.delete(key)
-      } else await client.raw.put(key, `${number}`)
-      this.#acknowledged.push({ key, number, timestamp: await client.timestamp() })
+      } else await client.raw.put(key, `${sequence}`)
+      this.#acknowledged.push({ key, sequence, timestamp: await client.timestamp() })
       this.counts.done++
     } catch (error) {
       this.#keys.delete(slot)
@@ -89,7 +89,7 @@ export class RawChangeStreamWorkload implements Workload {
     }
   }
 
-  async #follow(client: TikvClient): Promise<void> {
+  async #consumeBatch(client: TikvClient): Promise<void> {
     await this.#replay.next(client)
     const { checkpoint, values } = this.#replay
     for (const [key, value] of values) {
@@ -98,21 +98,21 @@ export class RawChangeStreamWorkload implements Workload {
       this.#seen.set(key, Number(value))
     }
     const isReached = ({ timestamp }: AcknowledgedWrite) => timestamp <= checkpoint
-    for (const { key, number } of this.#acknowledged.filter(isReached)) {
-      const isGone = this.#deleted.has(key) && !values.has(key)
-      const seen = isGone ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
-      if (seen < number)
-        this.#violations.push(`at ${checkpoint} the changes of ${key} end with write ${seen}, not ${number}`)
+    for (const { key, sequence } of this.#acknowledged.filter(isReached)) {
+      const deleteFlag = this.#deleted.has(key) && !values.has(key)
+      const seen = deleteFlag ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
+      if (seen < sequence)
+        this.#violations.push(`at ${checkpoint} the changes of ${key} end with write ${seen}, not ${sequence}`)
     }
     this.#acknowledged = this.#acknowledged.filter((write) => !isReached(write))
   }
 
   async check(client: TikvClient): Promise<string[]> {
     const now = await client.timestamp()
-    while (this.#replay.checkpoint < now) await this.#follow(client)
+    while (this.#replay.checkpoint < now) await this.#consumeBatch(client)
     await this.#replay.disconnect()
     const stored = new Map<string, string>()
-    for await (const { key, value } of client.raw.scan({ prefix })) stored.set(textOf(key), textOf(value))
+    for await (const { key, value } of client.raw.scan({ prefix })) stored.set(decodeUtf8(key), decodeUtf8(value))
     return [...this.#replay.violations, ...this.#violations, ...this.#replay.differences(stored)]
   }
 }

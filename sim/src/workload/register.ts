@@ -2,7 +2,7 @@ import type { TikvClient } from '@stratakv/client'
 import { randomBelow } from '@stratakv/core'
 import { findLinearizabilityViolation, type RegisterOperation } from '../check/linearizability.ts'
 import { isOutcomeUnknown } from './failure.ts'
-import { textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 const keyCount = 6
 
@@ -32,14 +32,14 @@ export class RegisterWorkload implements Workload {
     }
   }
 
-  async step({ client, random, lane }: WorkloadClient): Promise<void> {
-    const key = keyOf(lane)
+  async step({ client, random, loopIndex }: WorkloadClient): Promise<void> {
+    const key = keyOf(loopIndex)
     const history = this.#histories.get(key)!
     const invokedAt = this.#logicalTime++
     let previous: string
     try {
       const readFrom = invokedAt % 3 === 0 ? 'follower' : 'leader'
-      previous = textOf((await client.raw.get(key, { readFrom }))!)
+      previous = decodeUtf8((await client.raw.get(key, { readFrom }))!)
       history.push({ type: 'read', invokedAt, returnedAt: this.#logicalTime++, value: previous })
       this.counts.done++
     } catch (error) {
@@ -54,7 +54,7 @@ export class RegisterWorkload implements Workload {
       const result = await client.raw.compareAndSwap(key, { previous, value })
       const returnedAt = this.#logicalTime++
       if (result.swapped) history.push({ ...swap, returnedAt })
-      else history.push({ type: 'read', invokedAt: swap.invokedAt, returnedAt, value: textOf(result.previous!) })
+      else history.push({ type: 'read', invokedAt: swap.invokedAt, returnedAt, value: decodeUtf8(result.previous!) })
       this.counts.done++
     } catch (error) {
       if (isOutcomeUnknown(error)) {
@@ -68,10 +68,10 @@ export class RegisterWorkload implements Workload {
     const violations: string[] = []
     for (const [key, history] of this.#histories) {
       const invokedAt = this.#logicalTime++
-      const value = textOf((await client.raw.get(key))!)
+      const value = decodeUtf8((await client.raw.get(key))!)
       history.push({ type: 'read', invokedAt, returnedAt: this.#logicalTime++, value })
-      const verdict = findLinearizabilityViolation('start', history)
-      if (verdict !== undefined) violations.push(`register ${key} is not linearizable: ${verdict}`)
+      const violation = findLinearizabilityViolation('start', history)
+      if (violation !== undefined) violations.push(`register ${key} is not linearizable: ${violation}`)
     }
     return violations
   }

@@ -1,7 +1,7 @@
 import type { TikvClient } from '@stratakv/client'
 import { randomBelow, type Timestamp } from '@stratakv/core'
 import { isOutcomeUnknown } from './failure.ts'
-import { maxLockWaitMs, textOf, type Workload, type WorkloadClient } from './workload.ts'
+import { decodeUtf8, maxLockWaitMs, type Workload, type WorkloadClient } from './workload.ts'
 
 const seriesCount = 2
 
@@ -25,7 +25,7 @@ export class TicketWorkload implements Workload {
 
   async prepare(client: TikvClient): Promise<void> {
     await client.txn((txn) => {
-      for (let series = 0; series < seriesCount; series++) txn.put(counterOf(series), '0')
+      for (let series = 0; series < seriesCount; series++) txn.put(counterKey(series), '0')
     })
   }
 
@@ -35,9 +35,9 @@ export class TicketWorkload implements Workload {
     try {
       await client.txn(
         async (txn) => {
-          const number = numberIn(await txn.getForUpdate(counterOf(series))) + 1
-          last = { startTs: txn.startTs, ticket: ticketOf(series, number) }
-          txn.put(counterOf(series), `${number}`)
+          const number = parseCounter(await txn.getForUpdate(counterKey(series))) + 1
+          last = { startTs: txn.startTs, ticket: ticketKey(series, number) }
+          txn.put(counterKey(series), `${number}`)
           txn.put(last.ticket, `${txn.startTs}`)
         },
         { mode: 'pessimistic', lockWaitTimeoutMs: maxLockWaitMs },
@@ -57,7 +57,7 @@ export class TicketWorkload implements Workload {
     const snapshot = await client.snapshot()
     const found = new Map<string, string>()
     for await (const { key, value } of snapshot.scan({ start: 't/tick/', end: 't/tick0' })) {
-      const [ticket, startTs] = [textOf(key), textOf(value)]
+      const [ticket, startTs] = [decodeUtf8(key), decodeUtf8(value)]
       found.set(ticket, startTs)
       const attempt = this.#attempts.get(BigInt(startTs))
       if (attempt === undefined)
@@ -72,11 +72,11 @@ export class TicketWorkload implements Workload {
     }
     let ticketCount = 0
     for (let series = 0; series < seriesCount; series++) {
-      const last = numberIn(await snapshot.get(counterOf(series)))
+      const last = parseCounter(await snapshot.get(counterKey(series)))
       ticketCount += last
       for (let number = 1; number <= last; number++) {
-        if (!found.has(ticketOf(series, number)))
-          violations.push(`${ticketOf(series, number)} is missing, although the counter is ${last}`)
+        if (!found.has(ticketKey(series, number)))
+          violations.push(`${ticketKey(series, number)} is missing, although the counter is ${last}`)
       }
     }
     if (found.size !== ticketCount)
@@ -85,6 +85,7 @@ export class TicketWorkload implements Workload {
   }
 }
 
-const counterOf = (series: number): string => `t/next/${series}`
-const ticketOf = (series: number, number: number): string => `t/tick/${series}/${`${number}`.padStart(6, '0')}`
-const numberIn = (value: Uint8Array | undefined): number => (value === undefined ? Number.NaN : Number(textOf(value)))
+const counterKey = (series: number): string => `t/next/${series}`
+const ticketKey = (series: number, number: number): string => `t/tick/${series}/${`${number}`.padStart(6, '0')}`
+const parseCounter = (value: Uint8Array | undefined): number =>
+  value === undefined ? Number.NaN : Number(decodeUtf8(value))

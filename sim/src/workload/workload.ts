@@ -12,7 +12,7 @@ export interface WorkloadClient {
   /** Client number within the workload, starting at 1. */
   readonly id: number
   /** Index of this loop among the client's concurrent loops, from 0. */
-  readonly lane: number
+  readonly loopIndex: number
   readonly client: TikvClient
   readonly clock: Clock
   readonly random: SeededRandom
@@ -42,12 +42,12 @@ export interface Workload {
 }
 
 /** Runs operations sequentially until `shouldStop` returns true. */
-export async function runClient(workload: Workload, actor: WorkloadClient, isOver: () => boolean): Promise<void> {
-  while (!isOver()) {
+export async function runClient(workload: Workload, actor: WorkloadClient, shouldStop: () => boolean): Promise<void> {
+  while (!shouldStop()) {
     await workload.step(actor)
     await sleep(actor.clock, (5 + randomBelow(actor.random, 100)) * (workload.concurrency ?? 1))
   }
 }
 
 const decoder = new TextDecoder()
-export const textOf = (bytes: Uint8Array): string => decoder.decode(bytes)
+export const decodeUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes)

@@ -19,7 +19,7 @@ export class DirectRequests {
   }
 
   /** Encodes a key for a request, adding the keyspace prefix in API V2. */
-  keyOf(text: string): Uint8Array {
+  encodeKey(text: string): Uint8Array {
     const key = new TextEncoder().encode(text)
     return this.#cluster.apiVersion === 'V2' ? keyspaceKey('txn', simulatedKeyspace.id, key) : key
   }

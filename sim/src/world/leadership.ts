@@ -14,7 +14,7 @@ export async function transferLeadership(
 ): Promise<boolean> {
   const step = { type: 'transfer-leader', peer: to, peers: [to] } as const
   if (!pd.coordinator.streams.send({ regionId, epoch, targetPeer: from, step })) return false
-  const leaderNow = () => pd.regions.byId(regionId)?.leader
-  for (let waitedMs = 0; waitedMs < maxWaitMs && leaderNow()?.id !== to.id; waitedMs++) await clock.advance(1)
+  const currentLeader = () => pd.regions.byId(regionId)?.leader
+  for (let waitedMs = 0; waitedMs < maxWaitMs && currentLeader()?.id !== to.id; waitedMs++) await clock.advance(1)
   return true
 }

@@ -18,13 +18,13 @@ import {
 import { createMemoryEngine } from '@stratakv/memory'
 import { decodeRecord, type EngineRecord, encodeRecord, recordHeaderBytes } from './engine-record.ts'
 import type { SimulatedCompaction } from './simulated-compaction.ts'
-import { type ReadWait, SlowSnapshot } from './slow-snapshot.ts'
+import { type ReadDelay, SlowSnapshot } from './slow-snapshot.ts'
 
 export interface LoggedEngineDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum
   /** Delays snapshot reads. Default: no delay. */
-  readonly readWait?: ReadWait
+  readonly readWait?: ReadDelay
   /** Stalls writes when compaction is behind. Default: no stalls. */
   readonly backlog?: SimulatedCompaction
 }
@@ -48,7 +48,7 @@ export async function openLoggedEngine(deps: LoggedEngineDeps, directory: string
   const file = await fileSystem.open(newPath, 'create-new')
   try {
     for (const cf of columnFamilies) {
-      const batch = await contentOf(memory, cf)
+      const batch = await dumpColumnFamily(memory, cf)
       if (batch.length > 0) await file.append([encodeRecord({ type: 'write', batch }, deps.checksum)])
     }
     await file.sync('all')
@@ -78,7 +78,7 @@ async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, 
   }
 }
 
-async function contentOf(engine: KvEngine, cf: ColumnFamily): Promise<KeyChange[]> {
+async function dumpColumnFamily(engine: KvEngine, cf: ColumnFamily): Promise<KeyChange[]> {
   const content: KeyChange[] = []
   const cursor = engine.iterate(cf)
   for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
@@ -98,7 +98,7 @@ class LoggedEngine implements KvEngine {
   readonly #memory: KvEngine
   readonly #file: File
   readonly #checksum: Checksum
-  readonly #readWait: ReadWait | undefined
+  readonly #readWait: ReadDelay | undefined
   readonly flowSignals?: SimulatedCompaction
   /** Serializes appends. */
   #tail: Promise<void> = Promise.resolve()

@@ -55,13 +55,13 @@ const syncOperations: ReadonlySet<FileOperation> = new Set(['sync', 'syncDirecto
 
 /** The disk of one machine. Its contents survive process restarts, except for what a simulated power failure loses. */
 export class MachineDisk {
-  readonly #worldClock: Clock
+  readonly #globalClock: Clock
   readonly #random: SeededRandom
   #disk: MemoryDisk
   readonly behavior: DiskBehavior = { ...healthyDisk }
 
-  constructor(worldClock: Clock, random: SeededRandom) {
-    this.#worldClock = worldClock
+  constructor(globalClock: Clock, random: SeededRandom) {
+    this.#globalClock = globalClock
     this.#random = random
     this.#disk = createMemoryDisk({ random: random.fork('disk') })
   }
@@ -70,7 +70,7 @@ export class MachineDisk {
    * Returns the file system for the process that owns `clock`. Calls in flight when the process is killed never return,
    * but may have been executed.
    */
-  openedBy(clock: ProcessClock): FileSystem {
+  createFileSystem(clock: ProcessClock): FileSystem {
     const disk = this.#disk
     return new InterceptedFileSystem(disk, async (call, run) => {
       if (clock.isKilled) return new Promise(() => {})
@@ -79,9 +79,9 @@ export class MachineDisk {
         mutatingOperations.has(call.operation) &&
         randomFraction(this.#random) < this.behavior.errorRate
       if (syncOperations.has(call.operation))
-        await sleep(this.#worldClock, this.behavior.syncMs * (0.5 + randomFraction(this.#random)))
+        await sleep(this.#globalClock, this.behavior.syncMs * (0.5 + randomFraction(this.#random)))
       if (clock.isKilled) return new Promise(() => {})
-      if (isFailing) throw this.#failure(call)
+      if (isFailing) throw this.#createIoError(call)
       const result = await run()
       const isFailingLate =
         this.behavior.lateSyncErrorRate > 0 &&
@@ -102,11 +102,11 @@ export class MachineDisk {
   /**
    * Simulates a power failure: each unsynced write is kept, lost or torn. The process must already have been killed.
    */
-  cutPower(): void {
-    this.#disk = this.#disk.clonePowerCut(this.#random)
+  simulatePowerFailure(): void {
+    this.#disk = this.#disk.cloneAfterPowerFailure(this.#random)
   }
 
-  #failure(call: FileCall): Error {
+  #createIoError(call: FileCall): Error {
     // A full disk fails operations that need space, but not a sync.
     if (!syncOperations.has(call.operation) && randomBelow(this.#random, 3) === 0) return new NoSpaceError(call.path)
     return new FileIoError(call.path, call.operation, 'EIO')

@@ -24,14 +24,14 @@ export interface RpcFaults {
    * If this returns delays, the caller sees a connection reset, but the server still receives a copy of the request
    * after each delay.
    */
-  lateCopies?: ((path: string) => readonly number[] | undefined) | undefined
+  duplicateDelaysMs?: ((path: string) => readonly number[] | undefined) | undefined
 }
 
 /** Decides whether and when each message is delivered, regardless of its content. */
 export class Network {
   readonly clock: Clock
   readonly #random: SeededRandom
-  readonly #cut = new Set<string>()
+  readonly #blockedLinks = new Set<string>()
   readonly behavior: NetworkBehavior = { latencyMs: 0.5, dropRate: 0, duplicateRate: 0, stragglerRate: 0 }
   readonly rpcFaults: RpcFaults = {}
   sentCount = 0
@@ -42,29 +42,29 @@ export class Network {
   }
 
   /** Drops all messages from `from` to `to`, in that direction only. */
-  cut(from: readonly Host[], to: readonly Host[]): void {
-    for (const source of from) for (const target of to) this.#cut.add(`${source}>${target}`)
+  block(from: readonly Host[], to: readonly Host[]): void {
+    for (const source of from) for (const target of to) this.#blockedLinks.add(`${source}>${target}`)
   }
 
   /** Drops all messages between the two sides. */
   partition(side: readonly Host[], other: readonly Host[]): void {
-    this.cut(side, other)
-    this.cut(other, side)
+    this.block(side, other)
+    this.block(other, side)
   }
 
   heal(): void {
-    this.#cut.clear()
+    this.#blockedLinks.clear()
     Object.assign(this.behavior, { latencyMs: 0.5, dropRate: 0, duplicateRate: 0, stragglerRate: 0 })
   }
 
-  isCut(from: Host, to: Host): boolean {
-    return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
+  isBlocked(from: Host, to: Host): boolean {
+    return this.#blockedLinks.size > 0 && this.#blockedLinks.has(`${from}>${to}`)
   }
 
   /** Returns the delivery delays of one message: none if it is dropped, two if it is duplicated, otherwise one. */
-  drawDelays(from: Host, to: Host): number[] {
+  sampleDeliveryDelays(from: Host, to: Host): number[] {
     this.sentCount++
-    if (this.isCut(from, to) || randomFraction(this.#random) < this.behavior.dropRate) return []
+    if (this.isBlocked(from, to) || randomFraction(this.#random) < this.behavior.dropRate) return []
     return randomFraction(this.#random) < this.behavior.duplicateRate
       ? [this.delayMs(), this.delayMs()]
       : [this.delayMs()]

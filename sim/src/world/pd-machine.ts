@@ -13,7 +13,7 @@ import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
 
 export interface PdMachineDeps {
-  readonly worldClock: Clock
+  readonly globalClock: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
   readonly placement: Partial<PlacementConfig>
@@ -44,7 +44,7 @@ export class PdMachine {
   #running: PdProcess | undefined
   #startCount = 0
   #wipeCount = 0
-  #isRetired = false
+  #isDecommissioned = false
   /** The join list for the next start, or `undefined` to start standalone. */
   group: readonly Host[] | undefined
   /** The errors with which the process failed to start or stopped. */
@@ -55,8 +55,8 @@ export class PdMachine {
     this.#deps = deps
     this.#options = options
     this.group = options.group
-    this.disk = new MachineDisk(deps.worldClock, deps.random.fork(`${options.host} disk`))
-    this.#clock = new ProcessClock(deps.worldClock, options.clock)
+    this.disk = new MachineDisk(deps.globalClock, deps.random.fork(`${options.host} disk`))
+    this.#clock = new ProcessClock(deps.globalClock, options.clock)
     this.#clock.kill()
   }
 
@@ -80,9 +80,9 @@ export class PdMachine {
   }
 
   /** Kills the process permanently. */
-  retire(): void {
-    this.end()
-    this.#isRetired = true
+  decommission(): void {
+    this.kill()
+    this.#isDecommissioned = true
   }
 
   /**
@@ -90,51 +90,51 @@ export class PdMachine {
    * recorded in `failures`.
    */
   async start(): Promise<void> {
-    if (!this.#clock.isKilled || this.#isRetired) return
-    const clock = new ProcessClock(this.#deps.worldClock, this.#options.clock)
+    if (!this.#clock.isKilled || this.#isDecommissioned) return
+    const clock = new ProcessClock(this.#deps.globalClock, this.#options.clock)
     this.#clock = clock
     try {
       const running = await (this.group === undefined ? this.#openStandalone(clock) : this.#openMember(clock))
       if (clock.isKilled) running.stopServing()
       else this.#running = running
     } catch (error) {
-      this.#failed(clock, error as Error)
+      this.#onFailure(clock, error as Error)
     }
   }
 
   /** Simulates a power failure on this machine. */
   crash(): void {
     if (this.#clock.isKilled) return
-    this.end()
-    this.disk.cutPower()
+    this.kill()
+    this.disk.simulatePowerFailure()
   }
 
   /** Kills the process. */
-  end(): void {
+  kill(): void {
     this.#clock.kill()
     this.#running?.stopServing()
     this.#running = undefined
   }
 
-  #failed(clock: ProcessClock, error: Error): void {
+  #onFailure(clock: ProcessClock, error: Error): void {
     if (clock !== this.#clock || clock.isKilled) return
     this.failures.push(error)
     this.crash()
   }
 
-  #depsOf(clock: ProcessClock) {
+  #createDeps(clock: ProcessClock) {
     const random = this.#deps.random.fork(`${this.host} ${++this.#startCount}`)
-    return { fs: this.disk.openedBy(clock), clock, random, telemetry: noTelemetry() }
+    return { fs: this.disk.createFileSystem(clock), clock, random, telemetry: noTelemetry() }
   }
 
   async #openStandalone(clock: ProcessClock): Promise<PdProcess> {
-    const deps = this.#depsOf(clock)
+    const deps = this.#createDeps(clock)
     const driver = await openPlacementDriver(deps, this.#driverOptions)
     return { current: () => driver, stopServing: this.#serve(clock, pdServices(driver, deps)) }
   }
 
   async #openMember(clock: ProcessClock): Promise<PdProcess> {
-    const deps = this.#depsOf(clock)
+    const deps = this.#createDeps(clock)
     const rpc = this.#deps.servers.from(this.host, clock)
     const logEngine = await openRaftEngine(
       { fileSystem: deps.fs, clock },
@@ -144,7 +144,7 @@ export class PdMachine {
       { ...deps, rpc, logEngine },
       { ...this.#driverOptions, name: this.host, join: this.group!.map(pdAddressOf) },
     )
-    void member.failed.then((error) => this.#failed(clock, error))
+    void member.failed.then((error) => this.#onFailure(clock, error))
     const stopServing = this.#serve(clock, memberServices(member, { ...deps, rpc }))
     return {
       member,

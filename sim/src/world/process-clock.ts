@@ -13,7 +13,7 @@ export interface ProcessClockOptions {
  * or after `kill`.
  */
 export class ProcessClock implements Clock {
-  readonly #worldClock: Clock
+  readonly #globalClock: Clock
   readonly #rate: number
   readonly #startedAt: Instant
   #wallOffsetMs: number
@@ -21,11 +21,11 @@ export class ProcessClock implements Clock {
   /** Timers that became due during a pause, in order. */
   #due: (() => void)[] = []
 
-  constructor(worldClock: Clock, options: ProcessClockOptions) {
-    this.#worldClock = worldClock
+  constructor(globalClock: Clock, options: ProcessClockOptions) {
+    this.#globalClock = globalClock
     this.#rate = options.rate
     this.#wallOffsetMs = options.wallOffsetMs
-    this.#startedAt = worldClock.now()
+    this.#startedAt = globalClock.now()
   }
 
   get isKilled(): boolean {
@@ -33,11 +33,11 @@ export class ProcessClock implements Clock {
   }
 
   now(): Instant {
-    return (this.#worldClock.now() - this.#startedAt) * this.#rate
+    return (this.#globalClock.now() - this.#startedAt) * this.#rate
   }
 
   unixMs(): number {
-    return this.#worldClock.unixMs() + this.#wallOffsetMs
+    return this.#globalClock.unixMs() + this.#wallOffsetMs
   }
 
   stepWall(ms: number): void {
@@ -51,7 +51,7 @@ export class ProcessClock implements Clock {
       if (this.#state === 'paused') this.#due.push(run)
       else fire()
     }
-    const timer = this.#state === 'killed' ? undefined : this.#worldClock.after(delayMs / this.#rate, run)
+    const timer = this.#state === 'killed' ? undefined : this.#globalClock.after(delayMs / this.#rate, run)
     return {
       cancel() {
         isCancelled = true
@@ -79,7 +79,7 @@ export class ProcessClock implements Clock {
     this.#state = 'running'
     const due = this.#due
     this.#due = []
-    for (const run of due) this.#worldClock.after(0, run)
+    for (const run of due) this.#globalClock.after(0, run)
   }
 
   /** Like SIGKILL: pending timers never fire. */
@@ -89,7 +89,7 @@ export class ProcessClock implements Clock {
   }
 
   /** Resolves once the process is running. Never resolves if the process is killed. */
-  async running(): Promise<void> {
+  async waitUntilRunning(): Promise<void> {
     while (this.#state !== 'running') await sleep(this, 0)
   }
 }

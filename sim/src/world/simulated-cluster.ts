@@ -60,7 +60,7 @@ export class SimulatedCluster {
   readonly network: Network
   readonly servers: SimulatedServers
   readonly links: StoreLinks
-  readonly wire = new RaftMessageChecker(this.checksum)
+  readonly raftChecker = new RaftMessageChecker(this.checksum)
   readonly machines: readonly StoreMachine[]
   readonly clients: ClientProcess[] = []
   readonly pdMachines: PdMachine[]
@@ -81,38 +81,44 @@ export class SimulatedCluster {
     this.apiVersion = options.config['storage.api-version'] === 2 ? 'V2' : 'V1'
     this.network = new Network(this.clock, random.fork('network'))
     this.servers = new SimulatedServers(this.network)
-    this.links = new StoreLinks(this.network, (from, to, message) => this.wire.observe(from, to, message))
-    this.pdMachines = this.#makePdMachines()
+    this.links = new StoreLinks(this.network, (from, to, message) => this.raftChecker.observe(from, to, message))
+    this.pdMachines = this.#createPdMachines()
     this.#pdEndpoints = this.pdMachines.map(({ host }) => pdAddressOf(host))
     const config = { ...completeConfig(options.config), ...options.uncheckedConfig }
-    const deps = { ...this, worldClock: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
+    const deps = { ...this, globalClock: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
     this.machines = Array.from({ length: options.storeCount }, (_, at) => {
-      const own = random.fork(`store ${at + 1}`)
-      return new StoreMachine({ ...deps, random: own, tuning: options }, at + 1, this.#clockOf(own.fork('clock')))
+      const storeRandom = random.fork(`store ${at + 1}`)
+      return new StoreMachine(
+        { ...deps, random: storeRandom, tuning: options },
+        at + 1,
+        this.#randomClockOptions(storeRandom.fork('clock')),
+      )
     })
   }
 
-  #makePdMachines(): PdMachine[] {
+  #createPdMachines(): PdMachine[] {
     const { pdCount, placement } = this.#options
     const random = this.#random
-    const deps = { worldClock: this.clock, random, servers: this.servers, placement }
+    const deps = { globalClock: this.clock, random, servers: this.servers, placement }
     if (pdCount === 1) return [new PdMachine(deps, { host: 'pd', clock: { rate: 1, wallOffsetMs: 0 } })]
     const group = Array.from({ length: pdCount }, (_, at) => `pd-${at + 1}`)
-    return group.map((host) => new PdMachine(deps, { host, group, clock: this.#clockOf(random.fork(`${host} clock`)) }))
+    return group.map(
+      (host) => new PdMachine(deps, { host, group, clock: this.#randomClockOptions(random.fork(`${host} clock`)) }),
+    )
   }
 
   /** Creates a PD machine on this network, without starting it or adding it to the cluster. */
-  newPdMachine(host: Host): PdMachine {
+  createPdMachine(host: Host): PdMachine {
     const random = this.#random.fork(`${host} at ${this.clock.now()}`)
-    const deps = { worldClock: this.clock, random, servers: this.servers, placement: this.#options.placement }
-    return new PdMachine(deps, { host, clock: this.#clockOf(random.fork('clock')) })
+    const deps = { globalClock: this.clock, random, servers: this.servers, placement: this.#options.placement }
+    return new PdMachine(deps, { host, clock: this.#randomClockOptions(random.fork('clock')) })
   }
 
   /** Decommissions a PD machine and starts an empty replacement. Running processes keep their old PD endpoints. */
   replacePdMachine(old: PdMachine, host: Host): void {
     const at = this.pdMachines.indexOf(old)
-    const machine = this.newPdMachine(host)
-    old.retire()
+    const machine = this.createPdMachine(host)
+    old.decommission()
     machine.failures.push(...old.failures)
     this.pdMachines[at] = machine
     this.#pdEndpoints[at] = pdAddressOf(host)
@@ -122,12 +128,12 @@ export class SimulatedCluster {
 
   /** The PD leader, or the last leader while there is none. PD is always started first. */
   get pd(): EmbeddedPlacementDriver {
-    this.#lastPd = this.leadingPd?.current ?? this.#lastPd
+    this.#lastPd = this.pdLeaderMachine?.current ?? this.#lastPd
     return this.#lastPd!
   }
 
   /** The machine of the current PD leader. */
-  get leadingPd(): PdMachine | undefined {
+  get pdLeaderMachine(): PdMachine | undefined {
     return this.pdMachines.find(({ current }) => current !== undefined)
   }
 
@@ -146,7 +152,7 @@ export class SimulatedCluster {
   /** Resolves when PD has a leader. */
   async startPd(): Promise<void> {
     await this.clock.settle(Promise.all(this.pdMachines.map((machine) => machine.start())), 60_000)
-    for (let waitedMs = 0; this.leadingPd === undefined; waitedMs += 100) {
+    for (let waitedMs = 0; this.pdLeaderMachine === undefined; waitedMs += 100) {
       if (waitedMs > 60_000) throw new Error('PD did not elect a leader')
       await this.clock.advance(100)
     }
@@ -162,7 +168,7 @@ export class SimulatedCluster {
   addClient(): ClientProcess {
     const host = `client-${this.clients.length + 1}`
     const random = this.#random.fork(host)
-    const clock = new ProcessClock(this.clock, this.#clockOf(random.fork('clock')))
+    const clock = new ProcessClock(this.clock, this.#randomClockOptions(random.fork('clock')))
     const rpc = this.servers.from(host, clock)
     const deps = { rpc, clock, random, telemetry: noTelemetry() }
     const placementDriver = this.timestamps.client(deps, { endpoints: this.#pdEndpoints })
@@ -182,7 +188,7 @@ export class SimulatedCluster {
     return this.machines.find((machine) => machine.storeId === storeId)
   }
 
-  #clockOf(random: SeededRandom): { rate: number; wallOffsetMs: number } {
+  #randomClockOptions(random: SeededRandom): { rate: number; wallOffsetMs: number } {
     const spread = () => randomFraction(random) * 2 - 1
     return {
       rate: 1 + spread() * this.#options.maxDrift,
@@ -191,9 +197,9 @@ export class SimulatedCluster {
   }
 
   /** Kills all processes. */
-  end(): void {
+  shutdown(): void {
     for (const machine of this.machines) machine.crash()
     for (const { clock } of this.clients) clock.kill()
-    for (const machine of this.pdMachines) machine.end()
+    for (const machine of this.pdMachines) machine.kill()
   }
 }

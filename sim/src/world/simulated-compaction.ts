@@ -1,11 +1,11 @@
 import { type CompactionBacklog, type FlowSignals, type KeyChange, KiB, sleep } from '@stratakv/core'
-import { CompactingTree } from '@stratakv/testkit'
+import { SimulatedLsmTree } from '@stratakv/testkit'
 import type { MachineDisk } from './machine-disk.ts'
 import type { ProcessClock } from './process-clock.ts'
 
 /** Memtable size. It is small because the simulator's clients write little data. */
 const memtableBytes = KiB(16)
-const waitMs = 5
+const stallPollIntervalMs = 5
 
 /**
  * The compaction backlog of a simulated engine. It compacts as fast as the machine's disk allows, and stalls writes
@@ -14,17 +14,17 @@ const waitMs = 5
 export class SimulatedCompaction implements FlowSignals {
   readonly #disk: MachineDisk
   readonly #clock: ProcessClock
-  readonly #tree: CompactingTree
+  readonly #tree: SimulatedLsmTree
   #advancedAt: number
 
   constructor(disk: MachineDisk, clock: ProcessClock) {
     this.#disk = disk
     this.#clock = clock
-    this.#tree = new CompactingTree({ memtableBytes, bytesPerSecond: disk.behavior.compactionBytesPerSecond })
+    this.#tree = new SimulatedLsmTree({ memtableBytes, bytesPerSecond: disk.behavior.compactionBytesPerSecond })
     this.#advancedAt = clock.now()
   }
 
-  get stallThresholds(): CompactingTree['stallThresholds'] {
+  get stallThresholds(): SimulatedLsmTree['stallThresholds'] {
     return this.#tree.stallThresholds
   }
 
@@ -45,7 +45,7 @@ export class SimulatedCompaction implements FlowSignals {
     )
     this.#compact()
     while (!this.#tree.write(bytes)) {
-      await sleep(this.#clock, waitMs)
+      await sleep(this.#clock, stallPollIntervalMs)
       this.#compact()
     }
   }

@@ -15,7 +15,7 @@ import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 
 /** Time after which a caller treats an unresponsive connection as broken, unless the call's deadline is earlier. */
-const silenceMs = 1000
+const connectionTimeoutMs = 1000
 
 /** A process that serves calls. */
 interface ServerProcess {
@@ -27,21 +27,21 @@ interface ServerProcess {
 export class SimulatedServers {
   readonly #network: Network
   readonly #servers = new InProcessServers()
-  readonly #served = new Map<string, ServerProcess>()
+  readonly #processes = new Map<string, ServerProcess>()
 
   constructor(network: Network) {
     this.#network = network
   }
 
   /** Serves `methods` at the address while the process is running. Returns a function that stops serving. */
-  serve(address: string, served: ServerProcess, methods: readonly MethodBinding[]): () => void {
+  serve(address: string, serverProcess: ServerProcess, methods: readonly MethodBinding[]): () => void {
     const server = this.#servers.serve(
       address,
-      methods.map((method) => whileRunning(method, served.process)),
+      methods.map((method) => bindToProcess(method, serverProcess.process)),
     )
-    this.#served.set(address, served)
+    this.#processes.set(address, serverProcess)
     return () => {
-      if (this.#served.get(address) === served) this.#served.delete(address)
+      if (this.#processes.get(address) === serverProcess) this.#processes.delete(address)
       server.close()
     }
   }
@@ -54,20 +54,20 @@ export class SimulatedServers {
       process,
       network: this.#network,
       inner,
-      at: (address) => this.#served.get(address),
+      at: (address) => this.#processes.get(address),
     })
   }
 }
 
-function whileRunning(binding: MethodBinding, process: ProcessClock): MethodBinding {
+function bindToProcess(binding: MethodBinding, process: ProcessClock): MethodBinding {
   if (binding.style === 'stream') return binding
   const { handle } = binding
   return {
     ...binding,
     async handle(request, call) {
-      await process.running()
+      await process.waitUntilRunning()
       const response = await handle(request, call)
-      await process.running()
+      await process.waitUntilRunning()
       return response
     },
   }
@@ -131,16 +131,16 @@ class SimulatedRpc implements Rpc {
       throw unavailable(`connection refused: ${address}`)
     }
     await this.#transmit(host, target.host)
-    const lateCopies = network.rpcFaults.lateCopies?.(method.path)
-    if (lateCopies !== undefined) {
-      for (const lateMs of lateCopies) {
+    const duplicateDelaysMs = network.rpcFaults.duplicateDelaysMs?.(method.path)
+    if (duplicateDelaysMs !== undefined) {
+      for (const lateMs of duplicateDelaysMs) {
         // The caller may reuse the request for its retry.
         const copy = structuredClone(request)
         void sleep(network.clock, lateMs)
           .then(() => inner.unary(address, method, copy))
           .catch(() => {})
       }
-      await process.running()
+      await process.waitUntilRunning()
       throw unavailable(`the connection to ${address} was reset`)
     }
     const delayMs = network.rpcFaults.requestDelayMs?.(method.path) ?? 0
@@ -149,20 +149,20 @@ class SimulatedRpc implements Rpc {
     const response = await Promise.resolve(inner.unary(address, method, request, options)).catch(
       async (error: unknown) => {
         await sleep(network.clock, network.delayMs())
-        await process.running()
+        await process.waitUntilRunning()
         throw error
       },
     )
     await this.#transmit(target.host, host)
-    await process.running()
+    await process.waitUntilRunning()
     return response
   }
 
   async #transmit(from: Host, to: Host): Promise<void> {
     const { network, process } = this.#deps
-    const [delayMs] = network.drawDelays(from, to)
+    const [delayMs] = network.sampleDeliveryDelays(from, to)
     if (delayMs !== undefined) return sleep(network.clock, delayMs)
-    await sleep(process, silenceMs)
+    await sleep(process, connectionTimeoutMs)
     throw unavailable(`the connection between ${from} and ${to} timed out`)
   }
 
@@ -198,8 +198,8 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inFlight: Record<'near' | 'far', (() => void)[]> = { near: [], far: [] }
   /** Whether a message was lost in each direction. No later message is delivered in that direction. */
   readonly #hasLost = { near: false, far: false }
-  #isOver = false
-  #ended: ((error: RpcStatusError | undefined) => void) | undefined
+  #isEnded = false
+  #onEnd: ((error: RpcStatusError | undefined) => void) | undefined
 
   constructor(inner: RpcCallStream<Req, Res>, near: SimulatedRpcDeps, far: ServerProcess, path: string) {
     this.#path = path
@@ -220,7 +220,7 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
-    this.#ended = notify
+    this.#onEnd = notify
     this.#inner.onEnd((error) => this.#transmit('near', () => this.#end(error)))
   }
 
@@ -241,15 +241,15 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   #transmit(to: 'near' | 'far', deliver: () => void): void {
-    if (this.#isOver || this.#hasLost[to]) return
+    if (this.#isEnded || this.#hasLost[to]) return
     const { network, host } = this.#near
     const [source, target] = to === 'far' ? [host, this.#far.host] : [this.#far.host, host]
     const process = to === 'far' ? this.#far.process : this.#near.process
-    const [delayMs] = network.drawDelays(source, target)
+    const [delayMs] = network.sampleDeliveryDelays(source, target)
     const now = network.clock.now()
     if (delayMs === undefined) {
       this.#hasLost[to] = true
-      this.#near.process.after(silenceMs, () => this.#break())
+      this.#near.process.after(connectionTimeoutMs, () => this.#abort())
       return
     }
     const extraMs = to === 'near' ? (network.rpcFaults.streamDelayMs?.(this.#path, source, target) ?? 0) : 0
@@ -258,20 +258,20 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
     this.#inFlight[to].push(deliver)
     network.clock.after(arrival - now, () =>
       process.deliver(() => {
-        if (!this.#isOver) this.#inFlight[to].shift()!()
+        if (!this.#isEnded) this.#inFlight[to].shift()!()
       }),
     )
   }
 
-  #break(): void {
-    if (this.#isOver) return
+  #abort(): void {
+    if (this.#isEnded) return
     this.#end(unavailable('the stream broke'))
     this.#inner.cancel()
   }
 
   #end(error: RpcStatusError | undefined): void {
-    this.#isOver = true
-    this.#ended?.(error)
+    this.#isEnded = true
+    this.#onEnd?.(error)
   }
 }
 

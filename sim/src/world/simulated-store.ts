@@ -30,15 +30,15 @@ import type { SimulatedServers } from './simulated-rpc.ts'
 import type { StoreLinks } from './store-link.ts'
 
 /** Possible delays between the failure of a store and the exit of its process. */
-const lingeringMs = [50, 3000]
+const exitDelaysMs = [50, 3000]
 /** Delay between the exit and the restart by its supervisor. */
 const restartDelayMs = 3000
 
 /**
  * Shutdown may exceed `server.graceful-shutdown-timeout` by this much, plus the time of `shutdownSyncCount` disk syncs.
  */
-const closingSpareMs = 1000
-const closingSyncCount = 20
+const shutdownSlackMs = 1000
+const shutdownSyncCount = 20
 
 export interface StoreTuning {
   readonly logEngine?: Partial<RaftEngineOptions>
@@ -51,7 +51,7 @@ export interface StoreTuning {
 
 export interface StoreMachineDeps {
   readonly tuning: StoreTuning
-  readonly worldClock: Clock
+  readonly globalClock: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
   readonly links: StoreLinks
@@ -81,8 +81,8 @@ export class StoreMachine {
   #clusterId: ClusterId | undefined
   #isClosing = false
   /** Terminates the process if its store has failed but it has not exited yet. */
-  #exitFailed = () => {}
-  #unlink: (() => void)[] = []
+  #exitIfFailed = () => {}
+  #cleanups: (() => void)[] = []
   storeId: StoreId | undefined
   /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []
@@ -91,8 +91,8 @@ export class StoreMachine {
     this.host = `store-${at}`
     this.#deps = deps
     this.#clockOptions = clockOptions
-    this.disk = new MachineDisk(deps.worldClock, deps.random.fork('disk'))
-    this.#clock = new ProcessClock(deps.worldClock, clockOptions)
+    this.disk = new MachineDisk(deps.globalClock, deps.random.fork('disk'))
+    this.#clock = new ProcessClock(deps.globalClock, clockOptions)
     this.#clock.kill()
   }
 
@@ -106,25 +106,25 @@ export class StoreMachine {
 
   /** Starts the process. Does not wait for startup to finish, because PD or other stores may be down. */
   start(): void {
-    this.#exitFailed()
+    this.#exitIfFailed()
     if (!this.#clock.isKilled) return
-    const clock = new ProcessClock(this.#deps.worldClock, this.#clockOptions)
+    const clock = new ProcessClock(this.#deps.globalClock, this.#clockOptions)
     this.#clock = clock
-    this.#open(clock).catch((error: unknown) => this.#stopped(clock, error as Error))
+    this.#open(clock).catch((error: unknown) => this.#onFailure(clock, error as Error))
   }
 
   async #open(clock: ProcessClock): Promise<void> {
     const { servers, logger } = this.#deps
     const random = this.#deps.random.fork(`start ${++this.#startCount}`)
     const rpc = servers.from(this.host, clock)
-    this.#unlink.push(() => void rpc.close())
+    this.#cleanups.push(() => void rpc.close())
     const deps = { rpc, clock, random, logger }
     const endpoints = [...this.#deps.pdEndpoints]
     try {
       this.#clusterId = await awaitPlacementDriver(deps, endpoints, undefined, this.#clusterId)
       const connection = new PdConnection(deps, { endpoints, clusterId: this.#clusterId })
-      this.#unlink.push(() => connection.client.close())
-      await connection.duringStartup(() => this.#compose(clock, random, rpc, connection.client))
+      this.#cleanups.push(() => connection.client.close())
+      await connection.withStartupRetries(() => this.#compose(clock, random, rpc, connection.client))
     } catch (error) {
       // Omit the cause, so that this does not count as an injected fault.
       throw error instanceof PdUnavailableError ? new Error(`a store timed out waiting for PD: ${error}`) : error
@@ -133,7 +133,7 @@ export class StoreMachine {
 
   async #compose(clock: ProcessClock, random: SeededRandom, rpc: Rpc, placementDriver: PdClient): Promise<void> {
     const { servers, links, checksum, logger, config } = this.#deps
-    const fileSystem = this.disk.openedBy(clock)
+    const fileSystem = this.disk.createFileSystem(clock)
     const engine = await openLoggedEngine(
       {
         fileSystem,
@@ -168,7 +168,7 @@ export class StoreMachine {
         transport: ({ storeId }) => {
           this.storeId = storeId
           const transport = links.connect(storeId, this.host, clock)
-          this.#unlink.push(() => void transport.close())
+          this.#cleanups.push(() => void transport.close())
           return transport
         },
         rpc,
@@ -185,17 +185,17 @@ export class StoreMachine {
     if (clock.isKilled) return
     void node.failed.then(async (error) => {
       // A failed store keeps responding until it exits, and those responses must be correct.
-      if (!clock.isKilled) this.#exitFailed = () => this.#stopped(clock, error)
-      await sleep(clock, pick(this.#deps.random, lingeringMs))
-      this.#stopped(clock, error)
+      if (!clock.isKilled) this.#exitIfFailed = () => this.#onFailure(clock, error)
+      await sleep(clock, pick(this.#deps.random, exitDelaysMs))
+      this.#onFailure(clock, error)
     })
     const onUnexpectedError = (path: string, error: unknown) => {
       this.failures.push(new Error(`${path} failed unexpectedly`, { cause: error }))
     }
     const served = { host: this.host, process: clock }
     const stopServing = servers.serve(this.address, served, storeMethods(node, onUnexpectedError))
-    this.#unlink.push(stopServing)
-    await node.announce({ address: this.address, statusAddress: '' })
+    this.#cleanups.push(stopServing)
+    await node.registerStore({ address: this.address, statusAddress: '' })
     if (clock.isKilled) return
     this.#running = { node, engine, stopServing }
   }
@@ -205,11 +205,11 @@ export class StoreMachine {
   }
 
   /** Handles a process failure as a supervisor would: records it, and restarts the process after a delay. */
-  #stopped(clock: ProcessClock, error: Error): void {
+  #onFailure(clock: ProcessClock, error: Error): void {
     if (clock !== this.#clock || clock.isKilled) return
     this.failures.push(error)
     this.crash()
-    this.#deps.worldClock.after(restartDelayMs, () => this.start())
+    this.#deps.globalClock.after(restartDelayMs, () => this.start())
   }
 
   /**
@@ -221,7 +221,7 @@ export class StoreMachine {
     const running = this.#running
     if (clock.isKilled || running === undefined || this.#isClosing) return
     this.#isClosing = true
-    void this.#watchClosing(clock)
+    void this.#checkShutdownDeadline(clock)
     try {
       await running.node.drain()
       running.stopServing()
@@ -229,14 +229,14 @@ export class StoreMachine {
     } catch (error) {
       this.failures.push(error as Error)
     }
-    if (clock === this.#clock) this.#end()
+    if (clock === this.#clock) this.#kill()
   }
 
-  async #watchClosing(clock: ProcessClock): Promise<void> {
+  async #checkShutdownDeadline(clock: ProcessClock): Promise<void> {
     const timeoutMs = this.#deps.config['server.graceful-shutdown-timeout']
     let waitedMs = 0
     // Wait in steps: a paused process must not count as slow, and the disk can become slow at any time.
-    while (waitedMs < timeoutMs + closingSpareMs + closingSyncCount * this.disk.behavior.syncMs) {
+    while (waitedMs < timeoutMs + shutdownSlackMs + shutdownSyncCount * this.disk.behavior.syncMs) {
       await sleep(clock, 100)
       waitedMs += 100
     }
@@ -246,14 +246,14 @@ export class StoreMachine {
   /** Simulates a power failure on this machine. */
   crash(): void {
     if (this.#clock.isKilled) return
-    this.#end()
-    this.disk.cutPower()
+    this.#kill()
+    this.disk.simulatePowerFailure()
   }
 
-  #end(): void {
+  #kill(): void {
     this.#clock.kill()
     this.#running = undefined
     this.#isClosing = false
-    for (const unlink of this.#unlink.splice(0)) unlink()
+    for (const cleanup of this.#cleanups.splice(0)) cleanup()
   }
 }

@@ -1,7 +1,7 @@
 import type { ColumnFamily, EngineIterator, EngineSnapshot, IterateOptions, MaybePromise } from '@stratakv/core'
 
 /** Returns the delay of one read; `undefined` if there is none. */
-export type ReadWait = () => Promise<void> | undefined
+export type ReadDelay = () => Promise<void> | undefined
 
 /**
  * A snapshot whose reads are delayed. On a memory engine, no simulated time passes between a command's reads and its
@@ -9,19 +9,19 @@ export type ReadWait = () => Promise<void> | undefined
  */
 export class SlowSnapshot implements EngineSnapshot {
   readonly #inner: EngineSnapshot
-  readonly #wait: ReadWait
+  readonly #wait: ReadDelay
 
-  constructor(inner: EngineSnapshot, wait: ReadWait) {
+  constructor(inner: EngineSnapshot, wait: ReadDelay) {
     this.#inner = inner
     this.#wait = wait
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    return delayed(this.#inner.get(cf, key), this.#wait)
+    return withDelay(this.#inner.get(cf, key), this.#wait)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    return delayed(this.#inner.getMany(cf, keys), this.#wait)
+    return withDelay(this.#inner.getMany(cf, keys), this.#wait)
   }
 
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator {
@@ -36,9 +36,9 @@ export class SlowSnapshot implements EngineSnapshot {
 /** Delays seeks, but not `next` and `prev`, to simulate readahead. */
 class SlowIterator implements EngineIterator {
   readonly #inner: EngineIterator
-  readonly #wait: ReadWait
+  readonly #wait: ReadDelay
 
-  constructor(inner: EngineIterator, wait: ReadWait) {
+  constructor(inner: EngineIterator, wait: ReadDelay) {
     this.#inner = inner
     this.#wait = wait
   }
@@ -56,19 +56,19 @@ class SlowIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    return delayed(this.#inner.seek(key), this.#wait)
+    return withDelay(this.#inner.seek(key), this.#wait)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    return delayed(this.#inner.seekForPrev(key), this.#wait)
+    return withDelay(this.#inner.seekForPrev(key), this.#wait)
   }
 
   seekToFirst(): MaybePromise<boolean> {
-    return delayed(this.#inner.seekToFirst(), this.#wait)
+    return withDelay(this.#inner.seekToFirst(), this.#wait)
   }
 
   seekToLast(): MaybePromise<boolean> {
-    return delayed(this.#inner.seekToLast(), this.#wait)
+    return withDelay(this.#inner.seekToLast(), this.#wait)
   }
 
   next(): MaybePromise<boolean> {
@@ -84,7 +84,7 @@ class SlowIterator implements EngineIterator {
   }
 }
 
-function delayed<T>(result: MaybePromise<T>, wait: ReadWait): MaybePromise<T> {
+function withDelay<T>(result: MaybePromise<T>, wait: ReadDelay): MaybePromise<T> {
   const waiting = wait()
   if (waiting === undefined) return result
   return waiting.then(() => result)

@@ -14,7 +14,7 @@ import type { Host, Network } from './network.ts'
 import type { ProcessClock } from './process-clock.ts'
 
 /** Maximum number of snapshots that a store sends concurrently. */
-const maxSnapshotCount = 8
+const maxConcurrentSnapshots = 8
 
 /** Observes every message that a store sends to another. */
 export type MessageListener = (from: StoreId, to: StoreId, message: Uint8Array) => void
@@ -23,12 +23,12 @@ export type MessageListener = (from: StoreId, to: StoreId, message: Uint8Array) 
 export class StoreLinks {
   readonly #network: Network
   readonly #links = new Map<StoreId, StoreLink>()
-  readonly #watch: MessageListener
+  readonly #listener: MessageListener
   snapshotCount = 0
 
-  constructor(network: Network, watch: MessageListener = () => {}) {
+  constructor(network: Network, listener: MessageListener = () => {}) {
     this.#network = network
-    this.#watch = watch
+    this.#listener = listener
   }
 
   /** Creates a store's transport, which works until it is closed or its process is killed. */
@@ -40,7 +40,7 @@ export class StoreLinks {
       network: this.#network,
       peers: this.#links,
       owner: this,
-      watch: this.#watch,
+      listener: this.#listener,
     })
   }
 }
@@ -52,7 +52,7 @@ interface StoreLinkDeps {
   readonly network: Network
   readonly peers: Map<StoreId, StoreLink>
   readonly owner: StoreLinks
-  readonly watch: MessageListener
+  readonly listener: MessageListener
 }
 
 class StoreLink implements Transport {
@@ -62,7 +62,7 @@ class StoreLink implements Transport {
   #isClosed = false
   #sendingCount = 0
   readonly #unreachableAt = new Map<StoreId, number>()
-  readonly #cuts = new Set<() => void>()
+  readonly #snapshotAborts = new Set<() => void>()
   #counts: TransportCounts = { sentCount: 0, droppedCount: 0 }
 
   constructor(deps: StoreLinkDeps) {
@@ -82,9 +82,9 @@ class StoreLink implements Transport {
 
   send(to: StoreId, _regionId: number, message: Uint8Array): boolean {
     if (!this.#isUp) return false
-    const { network, process, peers, host, watch } = this.#deps
+    const { network, process, peers, host, listener } = this.#deps
     const target = peers.get(to)
-    watch(this.storeId, to, message)
+    listener(this.storeId, to, message)
     // The sender is notified if there is no connection, but not if the network drops the message.
     if (target === undefined || !target.#isUp) {
       this.#counts = { ...this.#counts, droppedCount: this.#counts.droppedCount + 1 }
@@ -92,7 +92,7 @@ class StoreLink implements Transport {
       return true
     }
     this.#counts = { ...this.#counts, sentCount: this.#counts.sentCount + 1 }
-    for (const delayMs of network.drawDelays(host, target.#deps.host)) {
+    for (const delayMs of network.sampleDeliveryDelays(host, target.#deps.host)) {
       // Copy, as a real network would, so that the receiver cannot modify the sender's bytes.
       const bytes = message.slice()
       network.clock.after(delayMs, () => target.#deps.process.deliver(() => target.#receive(this.storeId, bytes)))
@@ -109,12 +109,12 @@ class StoreLink implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (!this.#isUp) return 'closed'
-    if (this.#sendingCount >= maxSnapshotCount) return 'busy'
+    if (this.#sendingCount >= maxConcurrentSnapshots) return 'busy'
     this.#sendingCount++
     try {
       await sleep(this.#deps.process, this.#deps.network.delayMs())
       const target = this.#deps.peers.get(to)
-      if (target === undefined || !target.#isUp || this.#deps.network.isCut(this.#deps.host, target.#deps.host)) {
+      if (target === undefined || !target.#isUp || this.#deps.network.isBlocked(this.#deps.host, target.#deps.host)) {
         this.#reportUnreachable(to)
         return 'unreachable'
       }
@@ -128,7 +128,7 @@ class StoreLink implements Transport {
   async #transferSnapshot(target: StoreLink, header: Uint8Array, content: SnapshotChunks): Promise<SnapshotOutcome> {
     const { network, host, process } = this.#deps
     let hasSourceFailed = false
-    const isBroken = () => !this.#isUp || !target.#isUp || network.isCut(host, target.#deps.host)
+    const isBroken = () => !this.#isUp || !target.#isUp || network.isBlocked(host, target.#deps.host)
     const self = this
     async function* chunks(): AsyncGenerator<Uint8Array> {
       try {
@@ -143,13 +143,13 @@ class StoreLink implements Transport {
         throw new SnapshotInterruptedError(self.storeId, { cause })
       }
     }
-    let cut: () => void = () => {}
-    const isCut = new Promise<SnapshotOutcome>((resolve) => {
-      cut = () => resolve(this.#isClosed ? 'closed' : 'unreachable')
+    let abort: () => void = () => {}
+    const aborted = new Promise<SnapshotOutcome>((resolve) => {
+      abort = () => resolve(this.#isClosed ? 'closed' : 'unreachable')
     })
-    for (const side of [this, target]) side.#cuts.add(cut)
+    for (const side of [this, target]) side.#snapshotAborts.add(abort)
     try {
-      await target.#deps.process.running()
+      await target.#deps.process.waitUntilRunning()
       const receiving = target.#receiver!.onSnapshot(this.storeId, header.slice(), chunks()).then(
         (): SnapshotOutcome => 'accepted',
         (error: unknown): SnapshotOutcome => {
@@ -157,11 +157,11 @@ class StoreLink implements Transport {
           return error instanceof SnapshotInterruptedError ? 'unreachable' : 'rejected'
         },
       )
-      const outcome = await Promise.race([receiving, isCut])
-      await process.running()
+      const outcome = await Promise.race([receiving, aborted])
+      await process.waitUntilRunning()
       return outcome
     } finally {
-      for (const side of [this, target]) side.#cuts.delete(cut)
+      for (const side of [this, target]) side.#snapshotAborts.delete(abort)
     }
   }
 
@@ -172,7 +172,7 @@ class StoreLink implements Transport {
   async close(): Promise<void> {
     this.#isClosed = true
     if (this.#deps.peers.get(this.storeId) === this) this.#deps.peers.delete(this.storeId)
-    for (const cut of this.#cuts) cut()
+    for (const abort of this.#snapshotAborts) abort()
   }
 
   #receive(from: StoreId, bytes: Uint8Array): void {

@@ -2,15 +2,18 @@
 // its lock behind. The page lists all of them, and links to the locked key and to the profile of the deadlock.
 import { startProgram } from '../client-program.mjs'
 
-/** A client crashes while it commits. Returns the key that stays locked. */
+const changeFaults = (cluster, options) =>
+  Promise.all(cluster.stores.map(({ status }) => fetch(`http://${status}/faults`, options)))
+
+/** A client crashes while it commits. Returns the key, which stays locked until the faults are removed. */
 async function abandonLock(page, cluster) {
-  const change = (options) => Promise.all(cluster.stores.map(({ status }) => fetch(`http://${status}/faults`, options)))
-  await change({ method: 'POST', body: '"KvCommit: ServerIsBusy"' })
+  await changeFaults(cluster, { method: 'POST', body: '"KvCommit: ServerIsBusy"' })
+  // Otherwise the store resolves the lock as soon as it expires.
+  await changeFaults(cluster, { method: 'POST', body: '"KvCheckTxnStatus: ServerIsBusy"' })
   const client = await startProgram('abandoned-lock.mjs', cluster.pd)
   const { key } = client.output
   await page.getByRole('region', { name: 'Locked keys' }).getByRole('link', { name: key }).first().waitFor()
   await client.end()
-  await change({ method: 'DELETE' })
   return key
 }
 
@@ -38,6 +41,8 @@ export default async function visitTransactions({ open, page, cluster, fail, scr
       fail('a living transaction counts as dead')
     await screenshot('waits')
     await checkAccessibility()
+    await changeFaults(cluster, { method: 'DELETE' })
+    await abandoned.waitFor({ state: 'detached' })
 
     // By keyboard to the locked key, whose name is text and not HTML.
     await blocker.getByRole('link', { name: key }).focus()
@@ -45,6 +50,7 @@ export default async function visitTransactions({ open, page, cluster, fail, scr
     await page.getByText(`by transaction ${firstTs}`).waitFor()
     await screenshot('locked-key')
   } finally {
+    await changeFaults(cluster, { method: 'DELETE' })
     await program.end()
   }
 }

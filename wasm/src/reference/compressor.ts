@@ -1,7 +1,7 @@
 import {
   assert,
   CompressedBlockError,
-  type CompressedBlockFault,
+  type CompressedBlockErrorReason,
   type Compressor,
   checkArgument,
   checkBytes,
@@ -29,19 +29,19 @@ export function createReferenceCompressor(): Compressor {
   const table = new Int32Array(1 << tableBits)
   // Virtual position of the next call's first input byte. Positions keep increasing across calls, so that the table
   // need not be cleared; see assembly/lz4.ts.
-  let clock = maxLz4Distance + 1
+  let basePosition = maxLz4Distance + 1
 
   const compressInto = (data: Uint8Array, target: Uint8Array, offset: number, acceleration: number): number => {
     const end = data.length
     let to = offset
     let anchor = 0
     if (end > lz4LastMatchStart) {
-      if (clock > 0x7fffffff - end - maxLz4Distance) {
+      if (basePosition > 0x7fffffff - end - maxLz4Distance) {
         table.fill(0)
-        clock = maxLz4Distance + 1
+        basePosition = maxLz4Distance + 1
       }
-      const bias = clock
-      clock += end + maxLz4Distance
+      const bias = basePosition
+      basePosition += end + maxLz4Distance
       const searchEnd = end - lz4LastMatchStart
       const matchEnd = end - lz4LastLiterals
       table[hashOf(wordAt(data, 0))] = bias
@@ -129,13 +129,13 @@ function writeLiterals(data: Uint8Array, from: number, count: number, target: Ui
 function decompress(block: Uint8Array, rawLength: number): Uint8Array {
   const end = block.length
   checkPlausibleLength(end, rawLength)
-  const blockError = (reason: CompressedBlockFault, offset = end) =>
+  const blockError = (reason: CompressedBlockErrorReason, offset = end) =>
     new CompressedBlockError(reason, offset, end, rawLength)
   const target = new Uint8Array(rawLength)
   let at = 0
   let to = 0
   /** Reads the extra bytes of a length that did not fit into its 4-bit token field. */
-  const restOfLength = (): number => {
+  const readExtraLength = (): number => {
     let rest = 0
     for (let more = 255; more === 255; rest += more) {
       if (at >= end) throw blockError('truncated')
@@ -148,7 +148,7 @@ function decompress(block: Uint8Array, rawLength: number): Uint8Array {
     const sequence = at
     const token = block[at++]!
     let literals = token >>> 4
-    if (literals === lz4LengthMask) literals += restOfLength()
+    if (literals === lz4LengthMask) literals += readExtraLength()
     if (literals > end - at) throw blockError('truncated')
     if (literals > rawLength - to) throw blockError('overlong', sequence)
     if (literals > 64) target.set(block.subarray(at, at + literals), to)
@@ -165,7 +165,7 @@ function decompress(block: Uint8Array, rawLength: number): Uint8Array {
     if (distance === 0 || distance > to) throw blockError('distance', at)
     at += 2
     let matched = (token & lz4LengthMask) + minLz4MatchBytes
-    if (matched === lz4LengthMask + minLz4MatchBytes) matched += restOfLength()
+    if (matched === lz4LengthMask + minLz4MatchBytes) matched += readExtraLength()
     if (matched > rawLength - to) throw blockError('overlong', sequence)
     if (distance >= matched && matched > 64) target.copyWithin(to, to - distance, to - distance + matched)
     // Copy byte by byte, because a match may overlap the bytes that it writes.

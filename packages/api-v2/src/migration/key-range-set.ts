@@ -58,11 +58,11 @@ export class KeyRangeSet {
 }
 
 /** Returns the intersection of two ranges, which may be empty (see {@link isEmpty}). */
-export function intersection(one: KeyRange, other: KeyRange): KeyRange {
-  checkArgument('left', one, keyRangeCheck)
-  checkArgument('right', other, keyRangeCheck)
-  const start = compareBytes(one.start, other.start) > 0 ? one.start : other.start
-  const end = compareEnds(one.end, other.end) < 0 ? one.end : other.end
+export function intersection(left: KeyRange, right: KeyRange): KeyRange {
+  checkArgument('left', left, keyRangeCheck)
+  checkArgument('right', right, keyRangeCheck)
+  const start = compareBytes(left.start, right.start) > 0 ? left.start : right.start
+  const end = compareEnds(left.end, right.end) < 0 ? left.end : right.end
   return { start, end }
 }
 
@@ -89,7 +89,7 @@ function endsBefore({ end }: KeyRange, key: Uint8Array): boolean {
   return end.length > 0 && compareBytes(end, key) < 0
 }
 
-function compareEnds(one: Uint8Array, other: Uint8Array): number {
-  if (one.length === 0 || other.length === 0) return other.length - one.length === 0 ? 0 : one.length === 0 ? 1 : -1
-  return compareBytes(one, other)
+function compareEnds(left: Uint8Array, right: Uint8Array): number {
+  if (left.length === 0 || right.length === 0) return right.length - left.length === 0 ? 0 : left.length === 0 ? 1 : -1
+  return compareBytes(left, right)
 }

@@ -103,7 +103,7 @@ export function storeReportName(storeId: number): string {
 }
 
 /** Returns the store ID in a report's record name, or `undefined` if the record is not a report. */
-export function reportingStore(recordName: string): number | undefined {
+export function storeIdOfReport(recordName: string): number | undefined {
   checkArgument('recordName', recordName, is.string)
   return recordName.startsWith(reportPrefix) ? Number(recordName.slice(reportPrefix.length)) : undefined
 }

@@ -64,8 +64,8 @@ describe('a commit', () => {
   const copying: MigrationState = { phase: 'copying', step: 2, move: 1 }
 
   it('is possible when all keys are copied and no V1 client has called lately', () => {
-    const silent = { v1Callers: [{ address: '10.0.0.7:5511', silentSeconds: 10 }] }
-    expect(commitBlockers(viewOf(copying, { 1: silent }))).toEqual([])
+    const idleCaller = { v1Callers: [{ address: '10.0.0.7:5511', silentSeconds: 10 }] }
+    expect(commitBlockers(viewOf(copying, { 1: idleCaller }))).toEqual([])
   })
 
   it('reports the addresses of V1 clients and all other blockers', () => {

@@ -66,7 +66,7 @@ export class CapturedStore {
         },
         leaderOf: () => undefined,
         resolvedTs: () => this.resolvedTs,
-        onWaiting: () => {
+        requestResolvedTs: () => {
           this.waitingCount++
         },
         observe: (observer) => {
@@ -121,7 +121,7 @@ export class TestStream {
   readonly queue: ChangeQueue
 
   constructor({ memory }: CapturedStore) {
-    this.queue = new ChangeQueue({ total: memory, maxStreamBytes: memory.limitBytes / 2, onEvent: () => {} })
+    this.queue = new ChangeQueue({ sharedQuota: memory, maxStreamBytes: memory.limitBytes / 2, onEvent: () => {} })
   }
 
   /** All events that are waiting. */

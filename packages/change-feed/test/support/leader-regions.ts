@@ -1,7 +1,7 @@
 import { emptyBytes, type KvSnapshot, type Region, type RegionId, type Term, type Timestamp } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import { LocalRegions, simulatedClock } from '@stratakv/testkit'
-import { type LeaderView, type ResolvedRegion, ResolvedTimestamps, type WritesInFlight } from '../../src/index.ts'
+import { type InFlightWrites, type LeaderView, type ResolvedRegion, ResolvedTimestamps } from '../../src/index.ts'
 
 const wholeRegion: Region = {
   id: 1,
@@ -13,7 +13,7 @@ const wholeRegion: Region = {
 
 export interface LeaderRegionsOptions {
   readonly maxLockBytes?: number
-  readonly writes?: WritesInFlight
+  readonly writes?: InFlightWrites
   /** Default: resolves immediately. `LocalRegions` acknowledges a write after notifying the observers. */
   readonly awaitApplied?: () => Promise<void>
   /** Delays each write before it reaches the engine. */
@@ -75,9 +75,9 @@ export class LeaderRegions {
     return this.regions.regions.find((region) => region.id === id)
   }
 
-  #view(id: RegionId, isLeadershipCertain: boolean): LeaderView | undefined {
+  #view(id: RegionId, isLeadershipConfirmed: boolean): LeaderView | undefined {
     const term = this.#leaderTerms.get(id)
-    return term === undefined ? undefined : { region: this.region(id)!, term, appliedIndex: 0, isLeadershipCertain }
+    return term === undefined ? undefined : { region: this.region(id)!, term, appliedIndex: 0, isLeadershipConfirmed }
   }
 
   #snapshot(id: RegionId): KvSnapshot | undefined {

@@ -22,7 +22,7 @@ export interface TestMutation {
   readonly value?: string
 }
 
-const noReaders: CommitTimestamps = { maxTs: () => 0n, updateMaxTs() {}, guard() {} }
+const noReaders: CommitTimestamps = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
 
 /** Transactions on keys of one region at a time, with the records that a store writes for them. */
 export class TestTransactions {

@@ -16,17 +16,17 @@ import { CallRejectedError, RetryableRegionError, RouteUnknownError } from '../e
 import type { StoreCache } from '../store-cache.ts'
 import { SnapshotTooOldError } from '../txn/errors.ts'
 import type { SafePointCache } from '../txn/safe-point-cache.ts'
-import { AbandonedLocks, type ResolveLocks } from './abandoned-locks.ts'
+import { AbandonedLockResolver, type ResolveLocks } from './abandoned-lock-resolver.ts'
 import type { ChangeBatch, ChangeRetention } from './change.ts'
 import type { ChangeSource } from './change-source.ts'
 import { ConsumerSafePoint } from './consumer-safe-point.ts'
 import { ChangesExpiredError } from './errors.ts'
 import { EventStream } from './event-stream.ts'
-import { classifyFeedError, isFatal, type Retry, routeMiss } from './feed-error.ts'
+import { classifyFeedError, isFatal, type Retry, regionMissRetry } from './feed-error.ts'
 import { MergedChanges } from './merged-changes.ts'
 import { RegionSubscription, type SubscriptionHost } from './region-subscription.ts'
 import type { RowReaderDeps } from './row-reader.ts'
-import { divideKeys, isWithinRegion, joinSpans, type Span } from './span.ts'
+import { isWithinRegion, joinSpans, type Span, splitRangeByRegion } from './span.ts'
 
 export interface ChangeFeedDeps {
   readonly rpc: Rpc
@@ -86,9 +86,9 @@ export class ChangeFeed implements SubscriptionHost {
   /** Timestamp of the blocked change for which newer resolved timestamps were last requested. */
   #resolvedTsRequestedFor: Timestamp | undefined
   #safePoint: ConsumerSafePoint | undefined
-  readonly #abandoned: AbandonedLocks
-  #waiting: { resolve(batch: ChangeBatch): void; reject(error: unknown): void } | undefined
-  #end: { readonly error: unknown } | undefined
+  readonly #lockResolver: AbandonedLockResolver
+  #pendingNext: { resolve(batch: ChangeBatch): void; reject(error: unknown): void } | undefined
+  #closedWith: { readonly error: unknown } | undefined
   /** Called once, when the feed has ended. */
   onClosed: () => void = () => {}
 
@@ -102,49 +102,49 @@ export class ChangeFeed implements SubscriptionHost {
       return { source, keys: source.boundaries, resolved: from, scope: undefined }
     })
     this.merged.replace([], spans)
-    this.#abandoned = new AbandonedLocks({
+    this.#lockResolver = new AbandonedLockResolver({
       clock: deps.clock,
       resolveLocks: deps.resolveLocks,
       signal: this.#abort.signal,
-      slowest: () => this.#slowest(),
+      slowestSpans: () => this.#slowestSpans(),
       onFailed: (error) => this.close(error),
     })
-    void this.#begin(spans)
+    void this.#start(spans)
   }
 
   /**
    * Waits for the next batch. Calls must not run concurrently. Rejects with the error that the feed was closed with.
    */
   next(): Promise<ChangeBatch> {
-    if (this.#end !== undefined) return Promise.reject(this.#end.error)
+    if (this.#closedWith !== undefined) return Promise.reject(this.#closedWith.error)
     // The caller has requested the next batch, so it has finished processing the previous one.
     if (this.#lastCheckpoint !== undefined) this.#safePoint?.advance(this.#lastCheckpoint)
-    const batch = this.#take()
+    const batch = this.#takeBatch()
     if (batch !== undefined) return Promise.resolve(batch)
     return new Promise((resolve, reject) => {
-      this.#waiting = { resolve, reject }
+      this.#pendingNext = { resolve, reject }
       this.#pauseOrResume()
     })
   }
 
   /** Closes all streams. From then on, `next` rejects with `error`. Only the first call has an effect. */
   close(error: unknown = new ClosedError('change feed')): void {
-    if (this.#end !== undefined) return
-    this.#end = { error }
+    if (this.#closedWith !== undefined) return
+    this.#closedWith = { error }
     this.#safePoint?.close()
-    this.#abandoned.close()
+    this.#lockResolver.close()
     this.#abort.abort()
     for (const subscription of this.#subscriptions.values()) subscription.end()
     this.#subscriptions.clear()
     for (const stream of this.#streams.values()) stream.close()
     this.#streams.clear()
-    const waiting = this.#waiting
-    this.#waiting = undefined
-    waiting?.reject(error)
+    const pendingNext = this.#pendingNext
+    this.#pendingNext = undefined
+    pendingNext?.reject(error)
     this.onClosed()
   }
 
-  checkHistory(timestamp: Timestamp): MaybePromise<void> {
+  checkSafePoint(timestamp: Timestamp): MaybePromise<void> {
     const rethrowAsExpired = (error: unknown): never => {
       if (error instanceof SnapshotTooOldError) throw new ChangesExpiredError(timestamp, error.safePoint)
       throw error
@@ -160,17 +160,17 @@ export class ChangeFeed implements SubscriptionHost {
   onRejected(subscription: RegionSubscription, error: FeedError): void {
     try {
       const { route, stream } = subscription
-      this.#resubscribe(subscription, classifyFeedError(error, route, targetOf(route).storeId))
+      this.#resubscribe(subscription, classifyFeedError(error, route, pickTargetPeer(route).storeId))
       // The store still has an earlier subscription to the region, because it does not support deregistration (e.g.
       // TiKV 6.1).
       if (error.duplicateRequest !== undefined) stream?.restart()
-    } catch (final) {
-      this.close(final)
+    } catch (fatalError) {
+      this.close(fatalError)
     }
   }
 
   onDisconnected(subscription: RegionSubscription, error: RpcStatusError | undefined): void {
-    const store = this.#deps.stores.entry(targetOf(subscription.route).storeId)
+    const store = this.#deps.stores.entry(pickTargetPeer(subscription.route).storeId)
     if (error !== undefined && isFatal(error)) {
       this.close(new CallRejectedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, error))
       return
@@ -187,7 +187,7 @@ export class ChangeFeed implements SubscriptionHost {
     this.#resubscribe(subscription, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [route] })
   }
 
-  onCeiling(subscription: RegionSubscription): void {
+  onCeilingReached(subscription: RegionSubscription): void {
     this.#unsubscribe(subscription)
     this.#parked.push(...subscription.spans)
   }
@@ -207,7 +207,7 @@ export class ChangeFeed implements SubscriptionHost {
     subscription.stream?.deregister(subscription)
   }
 
-  async #begin(spans: readonly Span[]): Promise<void> {
+  async #start(spans: readonly Span[]): Promise<void> {
     const { placementDriver, clock } = this.#deps
     const { retention, from } = this.#options
     try {
@@ -219,7 +219,7 @@ export class ChangeFeed implements SubscriptionHost {
           from,
         )
         this.#safePoint = safePoint
-        if (this.#end !== undefined) safePoint.close()
+        if (this.#closedWith !== undefined) safePoint.close()
       }
       for (const span of spans) void this.#locateAndSubscribe(span)
     } catch (error) {
@@ -240,14 +240,14 @@ export class ChangeFeed implements SubscriptionHost {
         return
       }
       const known = retry?.routes ?? []
-      const routes = known.length > 0 ? known : await this.#routesOf(span)
-      if (this.#end === undefined) this.#subscribe(span, routes)
+      const routes = known.length > 0 ? known : await this.#loadRoutes(span)
+      if (this.#closedWith === undefined) this.#subscribe(span, routes)
     } catch (error) {
       this.close(error)
     }
   }
 
-  #routesOf(span: Span): Promise<readonly RegionWithLeader[]> {
+  #loadRoutes(span: Span): Promise<readonly RegionWithLeader[]> {
     const { start, end } = span.keys
     const wrapError = (cause: unknown) => new RouteUnknownError('regions of the subscribed range', { cause })
     span.scope ??= this.#openScope()
@@ -259,20 +259,20 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   #subscribe(span: Span, routes: readonly RegionWithLeader[]): void {
-    const { parts, rest } = divideKeys(span.keys, routes)
+    const { parts, rest } = splitRangeByRegion(span.keys, routes)
     const spans = parts.map(({ keys }): Span => ({ ...span, keys, scope: span.scope?.fork() }))
     const others = rest === undefined ? [] : [{ ...span, keys: rest }]
     this.merged.replace([span], [...spans, ...others])
-    for (const [index, { route }] of parts.entries()) this.#join(spans[index]!, route)
+    for (const [index, { route }] of parts.entries()) this.#subscribeToRegion(spans[index]!, route)
     // If some regions were found, the remainder is just the next page. Otherwise the region is temporarily unknown.
-    for (const other of others) void this.#locateAndSubscribe(other, parts.length > 0 ? undefined : routeMiss())
+    for (const other of others) void this.#locateAndSubscribe(other, parts.length > 0 ? undefined : regionMissRetry())
   }
 
   /**
    * Subscribes to `span` in one region. After a merge, the region may already have a subscription for its previous
    * range; it is replaced by one subscription that covers both.
    */
-  #join(span: Span, route: RegionWithLeader): void {
+  #subscribeToRegion(span: Span, route: RegionWithLeader): void {
     const earlier = this.#subscriptions.get(subscriptionKey(span, route))
     if (earlier !== undefined) this.#unsubscribe(earlier)
     const old = [span]
@@ -280,7 +280,7 @@ export class ChangeFeed implements SubscriptionHost {
       // The region's range may also have shrunk since then. A store silently clips a subscription to its region, so
       // keys outside the region must be located again.
       if (isWithinRegion(other.keys, route)) old.push(other)
-      else void this.#locateAndSubscribe(other, routeMiss())
+      else void this.#locateAndSubscribe(other, regionMissRetry())
     }
     const spans = joinSpans(old)
     this.merged.replace(old, spans)
@@ -292,14 +292,14 @@ export class ChangeFeed implements SubscriptionHost {
 
   async #send(subscription: RegionSubscription): Promise<void> {
     try {
-      const store = this.#deps.stores.entry(targetOf(subscription.route).storeId)
+      const store = this.#deps.stores.entry(pickTargetPeer(subscription.route).storeId)
       const address = store.address ?? (await this.#deps.stores.load(this.#openScope(), store))
       if (subscription.isEnded) return
       if (address === undefined) {
         const cause = new RouteUnknownError(`address of store ${store.id}`)
         this.#resubscribe(subscription, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] })
       } else {
-        subscription.stream = this.#stream(subscription, address)
+        subscription.stream = this.#getStream(subscription, address)
         subscription.stream.register(subscription)
       }
     } catch (error) {
@@ -307,7 +307,7 @@ export class ChangeFeed implements SubscriptionHost {
     }
   }
 
-  #stream(subscription: RegionSubscription, address: string): EventStream {
+  #getStream(subscription: RegionSubscription, address: string): EventStream {
     const name = `${subscription.spans[0]!.source.kind} ${address}`
     const known = this.#streams.get(name)
     if (known !== undefined) return known
@@ -330,14 +330,14 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   #onStreamMessage(from: EventStream): void {
-    if (this.#end !== undefined) return
+    if (this.#closedWith !== undefined) return
     this.#limitMemory()
-    const waiting = this.#waiting
-    const batch = waiting && this.#take()
+    const pendingNext = this.#pendingNext
+    const batch = pendingNext && this.#takeBatch()
     if (batch !== undefined) {
-      this.#waiting = undefined
-      waiting?.resolve(batch)
-    } else if (waiting !== undefined) this.#requestResolvedTsFromOthers(from)
+      this.#pendingNext = undefined
+      pendingNext?.resolve(batch)
+    } else if (pendingNext !== undefined) this.#requestResolvedTsFromOthers(from)
     this.#pauseOrResume()
   }
 
@@ -347,19 +347,19 @@ export class ChangeFeed implements SubscriptionHost {
    * anyway.
    */
   #requestResolvedTsFromOthers(from: EventStream): void {
-    const { blocked } = this.merged
-    if (blocked === undefined || blocked === this.#resolvedTsRequestedFor) return
-    this.#resolvedTsRequestedFor = blocked
+    const { blockedTs } = this.merged
+    if (blockedTs === undefined || blockedTs === this.#resolvedTsRequestedFor) return
+    this.#resolvedTsRequestedFor = blockedTs
     if (this.#streams.size < 2) return
     const lagging = new Set<EventStream>()
     for (const { stream, spans } of this.#subscriptions.values()) {
-      if (stream !== undefined && stream !== from && spans.some(({ resolved }) => resolved < blocked))
+      if (stream !== undefined && stream !== from && spans.some(({ resolved }) => resolved < blockedTs))
         lagging.add(stream)
     }
     for (const stream of lagging) stream.requestResolvedTs()
   }
 
-  #take(): ChangeBatch | undefined {
+  #takeBatch(): ChangeBatch | undefined {
     const batch = this.merged.take()
     if (batch === undefined) return undefined
     if (this.merged.liftCeiling()) this.#unpark()
@@ -371,14 +371,14 @@ export class ChangeFeed implements SubscriptionHost {
     return batch
   }
 
-  #slowest(): readonly Span[] {
+  #slowestSpans(): readonly Span[] {
     const { frontier } = this.merged
     const spans = [...this.#subscriptions.values()].flatMap((subscription) => subscription.spans)
     return spans.filter(({ source, resolved }) => source.kind === 'txn' && resolved === frontier)
   }
 
   #limitMemory(): void {
-    if (this.merged.shrink()) for (const subscription of this.#subscriptions.values()) subscription.onShrunk()
+    if (this.merged.shrink()) for (const subscription of this.#subscriptions.values()) subscription.onChangesDropped()
     if (this.rows.memory.bytes <= this.#options.maxBufferBytes) return
     for (const subscription of this.#subscriptions.values()) subscription.dropPrewrites()
   }
@@ -386,14 +386,14 @@ export class ChangeFeed implements SubscriptionHost {
   /** Resubscribes all spans that were parked at the ceiling. */
   #unpark(): void {
     for (const subscription of [...this.#subscriptions.values()])
-      if (subscription.hasDroppedChanges) this.onCeiling(subscription)
+      if (subscription.hasDroppedChanges) this.onCeilingReached(subscription)
     const spans = this.#parked
     this.#parked = []
     for (const span of spans) void this.#locateAndSubscribe(span)
   }
 
   #pauseOrResume(): void {
-    const shouldPause = this.#waiting === undefined && this.merged.isFull
+    const shouldPause = this.#pendingNext === undefined && this.merged.isFull
     if (shouldPause === this.#isPaused) return
     this.#isPaused = shouldPause
     for (const stream of this.#streams.values()) {
@@ -407,7 +407,7 @@ export class ChangeFeed implements SubscriptionHost {
  * Picks the peer to subscribe to. If that peer is not the leader, it responds with a NotLeader error that names the
  * leader.
  */
-function targetOf({ region, leader }: RegionWithLeader): RegionWithLeader['region']['peers'][number] {
+function pickTargetPeer({ region, leader }: RegionWithLeader): RegionWithLeader['region']['peers'][number] {
   return leader ?? region.peers.find((peer) => peer.role !== 'learner') ?? region.peers[0]!
 }
 

@@ -13,7 +13,7 @@ export function iterateBatches(
 ): AsyncIterableIterator<ChangeBatch, void> {
   const stop = new AbortController()
   let isReturned = false
-  const steps = run()
+  const generator = run()
 
   async function* run(): AsyncGenerator<ChangeBatch, void, undefined> {
     const abort = () => stop.abort(signal?.reason)
@@ -36,11 +36,11 @@ export function iterateBatches(
   }
 
   return {
-    next: () => steps.next(),
+    next: () => generator.next(),
     return() {
       isReturned = true
       stop.abort()
-      return steps.return()
+      return generator.return()
     },
     [Symbol.asyncIterator]() {
       return this
@@ -50,18 +50,18 @@ export function iterateBatches(
 
 /** Flattens batches into individual changes. */
 export function iterateChanges(batches: AsyncIterableIterator<ChangeBatch, void>): AsyncIterableIterator<Change, void> {
-  const steps = run()
+  const generator = run()
 
   async function* run(): AsyncGenerator<Change, void, undefined> {
     for await (const { changes } of batches) for (const change of changes) yield change
   }
 
   return {
-    next: () => steps.next(),
+    next: () => generator.next(),
     async return() {
       // Ending the batches also ends a pending `next`, if any.
       await batches.return?.()
-      return steps.return()
+      return generator.return()
     },
     [Symbol.asyncIterator]() {
       return this

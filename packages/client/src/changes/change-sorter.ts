@@ -17,7 +17,7 @@ export class ChangeSorter {
   /** Length of the sorted prefix. */
   #sortedCount = 0
   #bytes = 0
-  #first: Timestamp = maxTimestamp
+  #firstTimestamp: Timestamp = maxTimestamp
 
   get bytes(): number {
     return this.#bytes
@@ -25,7 +25,7 @@ export class ChangeSorter {
 
   /** The lowest buffered timestamp, or `maxTimestamp` if the buffer is empty. */
   get firstTimestamp(): Timestamp {
-    return this.#first
+    return this.#firstTimestamp
   }
 
   add(change: Change): void {
@@ -36,7 +36,7 @@ export class ChangeSorter {
     }
     changes.push(change)
     this.#bytes += sizeOf(change)
-    if (change.timestamp < this.#first) this.#first = change.timestamp
+    if (change.timestamp < this.#firstTimestamp) this.#firstTimestamp = change.timestamp
   }
 
   /**
@@ -44,7 +44,7 @@ export class ChangeSorter {
    * never between two changes with the same timestamp.
    */
   take(timestamp: Timestamp, maxCount: number): Change[] {
-    if (this.#first > timestamp) return []
+    if (this.#firstTimestamp > timestamp) return []
     this.#sort()
     const changes = this.#changes
     const taken: Change[] = []
@@ -57,7 +57,7 @@ export class ChangeSorter {
       this.#bytes -= sizeOf(change)
       if (last === undefined || compareChanges(last, change) !== 0) taken.push(change)
     }
-    this.#keep(changes.slice(at))
+    this.#setChanges(changes.slice(at))
     return taken
   }
 
@@ -80,7 +80,7 @@ export class ChangeSorter {
     }
     if (keptCount === changes.length) return undefined
     this.#bytes = keptBytes
-    this.#keep(changes.slice(0, keptCount))
+    this.#setChanges(changes.slice(0, keptCount))
     return this.#changes[keptCount - 1]!.timestamp
   }
 
@@ -90,10 +90,10 @@ export class ChangeSorter {
     this.#sortedCount = this.#changes.length
   }
 
-  #keep(changes: Change[]): void {
+  #setChanges(changes: Change[]): void {
     this.#changes = changes
     this.#sortedCount = changes.length
-    this.#first = changes[0]?.timestamp ?? maxTimestamp
+    this.#firstTimestamp = changes[0]?.timestamp ?? maxTimestamp
   }
 }
 

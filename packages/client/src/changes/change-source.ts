@@ -39,7 +39,7 @@ export function changeSources(
       kind: 'txn',
       api: KvApi.TiDB,
       boundaries: boundaryRange(range),
-      userKey: (key) => within(key, range),
+      userKey: (key) => keyIfInRange(key, range),
       userRange: ({ start, end }) => ({ start: firstKeyFrom(start), end: firstKeyFrom(end) }),
     },
   ]
@@ -56,7 +56,7 @@ function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: Ke
     kind,
     api: kind === 'raw' ? KvApi.RawKV : KvApi.TxnKV,
     boundaries: boundaryRange(stored),
-    userKey: (key) => within(key, stored)?.subarray(keyspacePrefixBytes),
+    userKey: (key) => keyIfInRange(key, stored)?.subarray(keyspacePrefixBytes),
     userRange(boundaries) {
       const last = firstKeyFrom(boundaries.end)
       return {
@@ -69,6 +69,6 @@ function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: Ke
   }
 }
 
-function within(key: Uint8Array, { start, end }: KeyRange): Uint8Array | undefined {
+function keyIfInRange(key: Uint8Array, { start, end }: KeyRange): Uint8Array | undefined {
   return keyInRange(key, start, end) ? key : undefined
 }

@@ -1,7 +1,7 @@
 import {
   type Clock,
   ClosedError,
-  checkNoSurplus,
+  checkNoExtraArguments,
   compareBytes,
   type PlacementDriver,
   type Rpc,
@@ -12,7 +12,7 @@ import { type CallScopes, retryPdRequest } from '../call-scope.ts'
 import { InvalidArgumentError, RouteUnknownError } from '../errors.ts'
 import { StoreCache } from '../store-cache.ts'
 import { SafePointCache } from '../txn/safe-point-cache.ts'
-import type { ResolveLocks } from './abandoned-locks.ts'
+import type { ResolveLocks } from './abandoned-lock-resolver.ts'
 import {
   type Changes,
   type ChangesOptions,
@@ -61,12 +61,12 @@ export class ChangesClient {
       throw new InvalidArgumentError('options.start', 'must be less than options.end: an empty range has no changes')
     }
     // Copy the options, because iterations start later and the caller may modify the object before then.
-    const given = { ...options, retention: options.retention && { ...options.retention } }
-    const sources = changeSources(range, given.kind, this.#deps.keyspaceId)
-    const batches = () => iterateBatches((signal) => this.#open(sources, given, signal), given.signal)
+    const copied = { ...options, retention: options.retention && { ...options.retention } }
+    const sources = changeSources(range, copied.kind, this.#deps.keyspaceId)
+    const batches = () => iterateBatches((signal) => this.#open(sources, copied, signal), copied.signal)
     return {
-      batches(...surplus) {
-        checkNoSurplus(0, surplus)
+      batches(...extraArgs) {
+        checkNoExtraArguments(0, extraArgs)
         return { [Symbol.asyncIterator]: batches }
       },
       [Symbol.asyncIterator]: () => iterateChanges(batches()),

@@ -5,7 +5,7 @@ import type { ChangeRetention } from './change.ts'
 import { ChangesExpiredError } from './errors.ts'
 
 /** Number of times the safe point is renewed per TTL period. */
-const renewalCount = 3
+const renewalsPerTtl = 3
 /** Maximum renewal interval. An up-to-date consumer holds back GC by about this long, regardless of its TTL. */
 const maxRenewalSeconds = 60
 /** Prefix of the service IDs, so that consumer names cannot collide with the IDs of other services. */
@@ -64,7 +64,7 @@ export class ConsumerSafePoint {
     const { name, ttlSeconds: seconds } = this.#consumer
     const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
     const from = this.#from
-    const renewalSeconds = Math.min(seconds / renewalCount, maxRenewalSeconds)
+    const renewalSeconds = Math.min(seconds / renewalsPerTtl, maxRenewalSeconds)
     // Extend the TTL by one renewal interval, because the consumer may stop just before the next renewal, and by one
     // second, because PD rounds its clock down to whole seconds.
     const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1

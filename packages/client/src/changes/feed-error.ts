@@ -24,7 +24,7 @@ export function isFatal({ status }: RpcStatusError): boolean {
 }
 
 /** Returns a {@link Retry} that backs off and then reloads the routes from PD. */
-export function routeMiss(): Retry {
+export function regionMissRetry(): Retry {
   const cause = new RouteUnknownError('region of the subscribed range')
   return { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] }
 }
@@ -60,10 +60,10 @@ export function classifyFeedError(error: FeedError, route: RegionWithLeader, sto
     return { backoff, cause, retryAfterMs: cause.retryAfterMs, routes }
   }
   switch (action) {
-    case 'again':
+    case 'retry':
       return retry([route])
     case 'follow-leader':
-      return retry(toLeader(route, notLeader?.leader?.id))
+      return retry(routeToLeader(route, notLeader?.leader?.id))
     case 'update-cache':
       return retry(currentRoutes(epochNotMatch?.currentRegions.map(regionFromMessage) ?? [], route, storeId))
     default:
@@ -71,7 +71,7 @@ export function classifyFeedError(error: FeedError, route: RegionWithLeader, sto
   }
 }
 
-function toLeader({ region }: RegionWithLeader, peerId: number | undefined): readonly RegionWithLeader[] {
+function routeToLeader({ region }: RegionWithLeader, peerId: number | undefined): readonly RegionWithLeader[] {
   const leader = region.peers.find((peer) => peer.id === peerId)
   return leader === undefined ? [] : [{ region, leader }]
 }

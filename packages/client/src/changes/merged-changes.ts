@@ -26,7 +26,7 @@ export interface MergedChangesOptions {
 export class MergedChanges {
   readonly #options: MergedChangesOptions
   readonly #parts = new Set<Progress>()
-  readonly #order = new ChangeSorter()
+  readonly #sorter = new ChangeSorter()
   #checkpoint: Timestamp
   #ceiling: Timestamp = maxTimestamp
   /**
@@ -51,12 +51,12 @@ export class MergedChanges {
   }
 
   get bytes(): number {
-    return this.#order.bytes
+    return this.#sorter.bytes
   }
 
   /** Timestamp of the earliest change that is blocked by a lagging region, if any. */
-  get blocked(): Timestamp | undefined {
-    const { firstTimestamp } = this.#order
+  get blockedTs(): Timestamp | undefined {
+    const { firstTimestamp } = this.#sorter
     return firstTimestamp < maxTimestamp && firstTimestamp > this.frontier ? firstTimestamp : undefined
   }
 
@@ -72,7 +72,7 @@ export class MergedChanges {
 
   /** True if the streams should be paused: the buffer is more than half full and has changes ready for the consumer. */
   get isFull(): boolean {
-    return this.#order.bytes > this.#options.maxBytes / 2 && this.#order.firstTimestamp <= this.frontier
+    return this.#sorter.bytes > this.#options.maxBytes / 2 && this.#sorter.firstTimestamp <= this.frontier
   }
 
   /** Replaces the parts in `old` with `parts`, which cover the same keys. */
@@ -93,7 +93,7 @@ export class MergedChanges {
   add(change: Change): boolean {
     if (change.timestamp > this.#ceiling) return false
     // A resubscribed region may repeat changes that the consumer already has.
-    if (change.timestamp > this.#checkpoint) this.#order.add(change)
+    if (change.timestamp > this.#checkpoint) this.#sorter.add(change)
     return true
   }
 
@@ -103,8 +103,8 @@ export class MergedChanges {
    */
   shrink(): boolean {
     const { maxBytes } = this.#options
-    if (this.#order.bytes <= maxBytes) return false
-    const ceiling = this.#order.dropNewest(maxBytes / 2)
+    if (this.#sorter.bytes <= maxBytes) return false
+    const ceiling = this.#sorter.dropNewest(maxBytes / 2)
     if (ceiling === undefined) return false
     this.#ceiling = ceiling
     this.#frontier = undefined
@@ -122,9 +122,9 @@ export class MergedChanges {
   /** Returns the next changes in commit order, or `undefined` if there are none and the checkpoint has not advanced. */
   take(): ChangeBatch | undefined {
     const { frontier } = this
-    const changes = this.#order.take(frontier, this.#options.maxBatchSize)
-    const isAll = changes.length === 0 || this.#order.firstTimestamp > frontier
-    const checkpoint = isAll ? frontier : changes[changes.length - 1]!.timestamp
+    const changes = this.#sorter.take(frontier, this.#options.maxBatchSize)
+    const isDrained = changes.length === 0 || this.#sorter.firstTimestamp > frontier
+    const checkpoint = isDrained ? frontier : changes[changes.length - 1]!.timestamp
     if (checkpoint <= this.#checkpoint) return undefined
     this.#checkpoint = checkpoint
     return { changes, checkpoint }

@@ -16,7 +16,7 @@ export interface SubscriptionHost {
   readonly merged: MergedChanges
   readonly rows: RowReaderDeps
   /** Throws if changes after `timestamp` may have been garbage collected. */
-  checkHistory(timestamp: Timestamp): MaybePromise<void>
+  checkSafePoint(timestamp: Timestamp): MaybePromise<void>
   /** The store has ended the subscription. */
   onRejected(subscription: RegionSubscription, error: FeedError): void
   onDisconnected(subscription: RegionSubscription, error: RpcStatusError | undefined): void
@@ -25,7 +25,7 @@ export interface SubscriptionHost {
   /**
    * The subscription has reached the ceiling (see {@link MergedChanges}), so its further changes would be discarded.
    */
-  onCeiling(subscription: RegionSubscription): void
+  onCeilingReached(subscription: RegionSubscription): void
   /** A non-retryable error occurred. */
   onFailed(error: unknown): void
 }
@@ -55,7 +55,7 @@ export class RegionSubscription implements Subscription {
    * Highest timestamp of the changes delivered so far, including by earlier subscriptions to these spans. The store
    * does not resend them on this subscription.
    */
-  #newest: Timestamp
+  #maxDeliveredTs: Timestamp
   /** True if changes above the ceiling arrived and were discarded. */
   #hasDroppedChanges = false
 
@@ -66,7 +66,7 @@ export class RegionSubscription implements Subscription {
     this.route = route
     this.spans = spans
     this.#host = host
-    this.#newest = resolved
+    this.#maxDeliveredTs = resolved
     this.#rows = new RowReader(source, host.rows)
     this.request = ChangeDataRequest.create({
       header: { clusterId, ticdcVersion: protocolVersion },
@@ -107,10 +107,10 @@ export class RegionSubscription implements Subscription {
     const { merged } = this.#host
     const isComplete = this.#rows.read(rows, (change) => {
       if (!merged.add(change)) this.#hasDroppedChanges = true
-      if (change.timestamp > this.#newest) this.#newest = change.timestamp
+      if (change.timestamp > this.#maxDeliveredTs) this.#maxDeliveredTs = change.timestamp
     })
     if (!isComplete) this.#host.onValueMissing(this)
-    else if (this.#rows.isInitialized && this.#state === 'scanning') this.#check()
+    else if (this.#rows.isInitialized && this.#state === 'scanning') this.#checkSafePointAndGoLive()
   }
 
   onResolved(timestamp: Timestamp): void {
@@ -128,15 +128,15 @@ export class RegionSubscription implements Subscription {
   }
 
   /** Called after the feed has dropped its newest buffered changes to free memory. */
-  onShrunk(): void {
-    if (this.#newest > this.#host.merged.ceiling) this.#hasDroppedChanges = true
+  onChangesDropped(): void {
+    if (this.#maxDeliveredTs > this.#host.merged.ceiling) this.#hasDroppedChanges = true
   }
 
   /**
    * Checks the GC safe point. This is done after the incremental scan, so that it also detects GC that ran during the
    * scan.
    */
-  #check(): void {
+  #checkSafePointAndGoLive(): void {
     this.#state = 'checking'
     const goLive = () => {
       if (this.#state !== 'checking') return
@@ -145,7 +145,7 @@ export class RegionSubscription implements Subscription {
       this.#advance()
     }
     try {
-      const checked = this.#host.checkHistory(this.request.checkpointTs)
+      const checked = this.#host.checkSafePoint(this.request.checkpointTs)
       if (isPromise(checked)) checked.then(goLive, (error: unknown) => this.#host.onFailed(error))
       else goLive()
     } catch (error) {
@@ -158,6 +158,6 @@ export class RegionSubscription implements Subscription {
     const { ceiling } = merged
     const reached = this.#hasDroppedChanges && this.#resolvedTs > ceiling ? ceiling : this.#resolvedTs
     for (const span of this.spans) merged.advance(span, reached)
-    if (this.#hasDroppedChanges && reached >= ceiling) this.#host.onCeiling(this)
+    if (this.#hasDroppedChanges && reached >= ceiling) this.#host.onCeilingReached(this)
   }
 }

@@ -1,5 +1,5 @@
 import { type Event_Row, Event_LogType as LogType, Event_Row_OpType as OpType } from '@stratakv/proto/cdcpb'
-import { keyName } from '../txn/key-name.ts'
+import { keyToString } from '../txn/key-to-string.ts'
 import type { Change } from './change.ts'
 import type { ChangeSource } from './change-source.ts'
 
@@ -36,7 +36,7 @@ export class RowReader {
    * Commits and rollbacks that arrived before their prewrite. During the incremental scan, live rows may overtake
    * scanned ones.
    */
-  #early: Event_Row[] = []
+  #unmatchedRows: Event_Row[] = []
 
   constructor(source: ChangeSource, { memory, toOwned }: RowReaderDeps) {
     this.#source = source
@@ -58,22 +58,22 @@ export class RowReader {
         case LogType.COMMIT:
           if (!this.#commit(row, emit)) {
             if (this.isInitialized) isComplete = false
-            else this.#early.push(row)
+            else this.#unmatchedRows.push(row)
           }
           break
         case LogType.ROLLBACK:
-          if (!this.#removePrewrite(row) && !this.isInitialized) this.#early.push(row)
+          if (!this.#removePrewrite(row) && !this.isInitialized) this.#unmatchedRows.push(row)
           break
         case LogType.COMMITTED:
           this.#emit(row, row, emit)
           break
         case LogType.INITIALIZED:
           this.isInitialized = true
-          for (const early of this.#early) {
-            if (early.type === LogType.ROLLBACK) this.#removePrewrite(early)
-            else if (!this.#commit(early, emit)) isComplete = false
+          for (const unmatched of this.#unmatchedRows) {
+            if (unmatched.type === LogType.ROLLBACK) this.#removePrewrite(unmatched)
+            else if (!this.#commit(unmatched, emit)) isComplete = false
           }
-          this.#early = []
+          this.#unmatchedRows = []
           break
       }
     }
@@ -83,10 +83,10 @@ export class RowReader {
   /** Frees the memory of all values that are not committed yet. */
   dropPrewrites(): void {
     this.#prewrites.clear()
-    this.#count(-this.#prewriteBytes)
+    this.#trackBytes(-this.#prewriteBytes)
   }
 
-  #count(bytes: number): void {
+  #trackBytes(bytes: number): void {
     this.#prewriteBytes += bytes
     this.#memory.bytes += bytes
   }
@@ -95,7 +95,7 @@ export class RowReader {
     if (this.#source.userKey(row.key) === undefined) return
     this.#removePrewrite(row)
     this.#prewrites.set(prewriteKey(row), row)
-    this.#count(sizeOf(row))
+    this.#trackBytes(sizeOf(row))
   }
 
   /** Returns false if the prewrite is missing. */
@@ -116,7 +116,7 @@ export class RowReader {
     const prewrite = this.#prewrites.get(name)
     if (prewrite === undefined) return undefined
     this.#prewrites.delete(name)
-    this.#count(-sizeOf(prewrite))
+    this.#trackBytes(-sizeOf(prewrite))
     return prewrite
   }
 
@@ -136,7 +136,7 @@ export class RowReader {
 
 /** The start timestamp distinguishes successive transactions that write the same key. */
 function prewriteKey({ startTs, key }: Event_Row): string {
-  return `${startTs}/${keyName(key)}`
+  return `${startTs}/${keyToString(key)}`
 }
 
 function sizeOf({ key, value }: Event_Row): number {

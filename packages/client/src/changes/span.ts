@@ -23,7 +23,7 @@ export interface RoutedKeys {
  * Splits a range by region. `rest` starts at the first key that none of the regions covers, and is undefined if they
  * cover the whole range.
  */
-export function divideKeys(
+export function splitRangeByRegion(
   keys: KeyRange,
   routes: readonly RegionWithLeader[],
 ): { readonly parts: readonly RoutedKeys[]; readonly rest: KeyRange | undefined } {
@@ -46,7 +46,7 @@ export function divideKeys(
 }
 
 export function isWithinRegion(keys: KeyRange, route: RegionWithLeader): boolean {
-  return divideKeys(keys, [route]).rest === undefined
+  return splitRangeByRegion(keys, [route]).rest === undefined
 }
 
 /** Merges adjacent spans. All resulting spans get the lowest resolved timestamp of the input. */

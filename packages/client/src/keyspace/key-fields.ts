@@ -17,7 +17,7 @@ export interface KeyFields<Req, Res> {
 
 /** Returns the key translation for a command, or `undefined` if this client never sends it in a keyspace. */
 export function keyFieldsOf<Req, Res>(method: MethodDefinition<Req, Res>): KeyFields<Req, Res> | undefined {
-  return table.get(method as Method) as KeyFields<Req, Res> | undefined
+  return keyFieldsByMethod.get(method as Method) as KeyFields<Req, Res> | undefined
 }
 
 type Method = MethodDefinition<unknown, unknown>
@@ -33,84 +33,84 @@ interface WithBounds {
   readonly reverse?: boolean
 }
 
-const table = new Map<Method, KeyFields<unknown, unknown>>([
-  entry(tikvMethods.rawGet, { request: rawKey, keyOf }),
-  entry(tikvMethods.rawPut, { request: rawKey, keyOf }),
-  entry(tikvMethods.rawDelete, { request: rawKey, keyOf }),
-  entry(tikvMethods.rawGetKeyTTL, { request: rawKey, keyOf }),
-  entry(tikvMethods.rawCompareAndSwap, { request: rawKey, keyOf }),
+const keyFieldsByMethod = new Map<Method, KeyFields<unknown, unknown>>([
+  entry(tikvMethods.rawGet, { request: prefixRawKey, keyOf }),
+  entry(tikvMethods.rawPut, { request: prefixRawKey, keyOf }),
+  entry(tikvMethods.rawDelete, { request: prefixRawKey, keyOf }),
+  entry(tikvMethods.rawGetKeyTTL, { request: prefixRawKey, keyOf }),
+  entry(tikvMethods.rawCompareAndSwap, { request: prefixRawKey, keyOf }),
   entry(tikvMethods.rawBatchGet, {
-    request: rawKeys,
+    request: prefixRawKeys,
     response: (response, keys) => ({ ...response, pairs: response.pairs.map((pair) => stripPair(pair, keys)) }),
   }),
-  entry(tikvMethods.rawBatchDelete, { request: rawKeys }),
+  entry(tikvMethods.rawBatchDelete, { request: prefixRawKeys }),
   entry(tikvMethods.rawBatchPut, {
     request: (request, keys) => {
       rejectColumnFamily(request)
-      return { ...request, pairs: request.pairs.map((pair) => ({ ...pair, key: keys.add(pair.key) })) }
+      return { ...request, pairs: request.pairs.map((pair) => ({ ...pair, key: keys.addPrefix(pair.key) })) }
     },
   }),
   entry(tikvMethods.rawScan, {
-    request: rawBounds,
+    request: prefixRawBounds,
     response: (response, keys) => ({ ...response, kvs: response.kvs.map((pair) => stripPair(pair, keys)) }),
   }),
-  entry(tikvMethods.rawDeleteRange, { request: rawBounds }),
+  entry(tikvMethods.rawDeleteRange, { request: prefixRawBounds }),
   entry(tikvMethods.rawChecksum, {
-    request: (request, keys) => ({ ...request, ranges: request.ranges.map((range) => bounds(range, keys)) }),
+    request: (request, keys) => ({ ...request, ranges: request.ranges.map((range) => prefixBounds(range, keys)) }),
   }),
 
-  entry(tikvMethods.kvGet, { request: oneKey, keyOf, response: oneError }),
-  entry(tikvMethods.kvBatchGet, { request: manyKeys, response: pairsAndError }),
-  entry(tikvMethods.kvScan, { request: bounds, response: pairsAndError }),
+  entry(tikvMethods.kvGet, { request: prefixKey, keyOf, response: stripError }),
+  entry(tikvMethods.kvBatchGet, { request: prefixKeys, response: stripPairsAndError }),
+  entry(tikvMethods.kvScan, { request: prefixBounds, response: stripPairsAndError }),
   entry(tikvMethods.kvPrewrite, {
     request: (request, keys) => ({
       ...request,
-      mutations: mutations(request.mutations, keys),
-      primaryLock: keys.add(request.primaryLock),
-      secondaries: request.secondaries.map((key) => keys.add(key)),
+      mutations: prefixMutations(request.mutations, keys),
+      primaryLock: keys.addPrefix(request.primaryLock),
+      secondaries: request.secondaries.map((key) => keys.addPrefix(key)),
     }),
-    response: manyErrors,
+    response: stripErrors,
   }),
   entry(tikvMethods.kvPessimisticLock, {
     request: (request, keys) => ({
       ...request,
-      mutations: mutations(request.mutations, keys),
-      primaryLock: keys.add(request.primaryLock),
+      mutations: prefixMutations(request.mutations, keys),
+      primaryLock: keys.addPrefix(request.primaryLock),
     }),
-    response: manyErrors,
+    response: stripErrors,
   }),
   entry(tikvMethods.kvCommit, {
-    request: (request, keys) => ({ ...manyKeys(request, keys), primaryKey: keys.add(request.primaryKey) }),
-    response: oneError,
+    request: (request, keys) => ({ ...prefixKeys(request, keys), primaryKey: keys.addPrefix(request.primaryKey) }),
+    response: stripError,
   }),
-  entry(tikvMethods.kvBatchRollback, { request: manyKeys, response: oneError }),
-  entry(tikvMethods.kvPessimisticRollback, { request: manyKeys, response: manyErrors }),
+  entry(tikvMethods.kvBatchRollback, { request: prefixKeys, response: stripError }),
+  entry(tikvMethods.kvPessimisticRollback, { request: prefixKeys, response: stripErrors }),
   entry(tikvMethods.kvTxnHeartBeat, {
-    request: (request, keys) => ({ ...request, primaryLock: keys.add(request.primaryLock) }),
+    request: (request, keys) => ({ ...request, primaryLock: keys.addPrefix(request.primaryLock) }),
     keyOf: ({ primaryLock }) => primaryLock,
-    response: oneError,
+    response: stripError,
   }),
   entry(tikvMethods.kvCheckTxnStatus, {
-    request: (request, keys) => ({ ...request, primaryKey: keys.add(request.primaryKey) }),
+    request: (request, keys) => ({ ...request, primaryKey: keys.addPrefix(request.primaryKey) }),
     keyOf: ({ primaryKey }) => primaryKey,
     response: (response, keys) => ({
-      ...oneError(response, keys),
+      ...stripError(response, keys),
       lockInfo: response.lockInfo && stripLock(response.lockInfo, keys),
     }),
   }),
-  entry(tikvMethods.kvCheckSecondaryLocks, { request: manyKeys, response: locksAndError }),
-  entry(tikvMethods.kvScanLock, { request: bounds, response: locksAndError }),
+  entry(tikvMethods.kvCheckSecondaryLocks, { request: prefixKeys, response: stripLocksAndError }),
+  entry(tikvMethods.kvScanLock, { request: prefixBounds, response: stripLocksAndError }),
   entry(tikvMethods.mvccGetByKey, {
-    request: oneKey,
+    request: prefixKey,
     keyOf,
     response: (response, keys) => {
       const { info } = response
       if (info?.lock === undefined) return response
-      return { ...response, info: { ...info, lock: { ...info.lock, primary: keys.strip(info.lock.primary) } } }
+      return { ...response, info: { ...info, lock: { ...info.lock, primary: keys.stripPrefix(info.lock.primary) } } }
     },
   }),
   // Without keys, the request covers all of the transaction's locks in the region.
-  entry(tikvMethods.kvResolveLock, { request: manyKeys, response: oneError }),
+  entry(tikvMethods.kvResolveLock, { request: prefixKeys, response: stripError }),
 ])
 
 function entry<Req, Res>(
@@ -124,36 +124,39 @@ function keyOf({ key }: { readonly key: Uint8Array }): Uint8Array {
   return key
 }
 
-function oneKey<Req extends { readonly key: Uint8Array }>(request: Req, keys: KeyspaceKeys): Req {
-  return { ...request, key: keys.add(request.key) }
+function prefixKey<Req extends { readonly key: Uint8Array }>(request: Req, keys: KeyspaceKeys): Req {
+  return { ...request, key: keys.addPrefix(request.key) }
 }
 
-function manyKeys<Req extends { readonly keys: readonly Uint8Array[] }>(request: Req, keys: KeyspaceKeys): Req {
-  return { ...request, keys: request.keys.map((key) => keys.add(key)) }
+function prefixKeys<Req extends { readonly keys: readonly Uint8Array[] }>(request: Req, keys: KeyspaceKeys): Req {
+  return { ...request, keys: request.keys.map((key) => keys.addPrefix(key)) }
 }
 
-function bounds<Req extends WithBounds>(request: Req, keys: KeyspaceKeys): Req {
+function prefixBounds<Req extends WithBounds>(request: Req, keys: KeyspaceKeys): Req {
   const { startKey, endKey, reverse } = request
-  if (reverse) return { ...request, startKey: keys.addEnd(startKey), endKey: keys.add(endKey) }
-  return { ...request, startKey: keys.add(startKey), endKey: keys.addEnd(endKey) }
+  if (reverse) return { ...request, startKey: keys.addPrefixToEnd(startKey), endKey: keys.addPrefix(endKey) }
+  return { ...request, startKey: keys.addPrefix(startKey), endKey: keys.addPrefixToEnd(endKey) }
 }
 
-function rawKey<Req extends { readonly key: Uint8Array } & WithColumnFamily>(request: Req, keys: KeyspaceKeys): Req {
-  rejectColumnFamily(request)
-  return oneKey(request, keys)
-}
-
-function rawKeys<Req extends { readonly keys: readonly Uint8Array[] } & WithColumnFamily>(
+function prefixRawKey<Req extends { readonly key: Uint8Array } & WithColumnFamily>(
   request: Req,
   keys: KeyspaceKeys,
 ): Req {
   rejectColumnFamily(request)
-  return manyKeys(request, keys)
+  return prefixKey(request, keys)
 }
 
-function rawBounds<Req extends WithBounds & WithColumnFamily>(request: Req, keys: KeyspaceKeys): Req {
+function prefixRawKeys<Req extends { readonly keys: readonly Uint8Array[] } & WithColumnFamily>(
+  request: Req,
+  keys: KeyspaceKeys,
+): Req {
   rejectColumnFamily(request)
-  return bounds(request, keys)
+  return prefixKeys(request, keys)
+}
+
+function prefixRawBounds<Req extends WithBounds & WithColumnFamily>(request: Req, keys: KeyspaceKeys): Req {
+  rejectColumnFamily(request)
+  return prefixBounds(request, keys)
 }
 
 function rejectColumnFamily({ cf }: WithColumnFamily): void {
@@ -164,18 +167,18 @@ function rejectColumnFamily({ cf }: WithColumnFamily): void {
     )
 }
 
-function mutations(given: readonly kvrpcpb.Mutation[], keys: KeyspaceKeys): kvrpcpb.Mutation[] {
-  return given.map((mutation) => ({ ...mutation, key: keys.add(mutation.key) }))
+function prefixMutations(given: readonly kvrpcpb.Mutation[], keys: KeyspaceKeys): kvrpcpb.Mutation[] {
+  return given.map((mutation) => ({ ...mutation, key: keys.addPrefix(mutation.key) }))
 }
 
-function oneError<Res extends { readonly error: kvrpcpb.KeyError | undefined }>(
+function stripError<Res extends { readonly error: kvrpcpb.KeyError | undefined }>(
   response: Res,
   keys: KeyspaceKeys,
 ): Res {
   return response.error === undefined ? response : { ...response, error: stripKeyError(response.error, keys) }
 }
 
-function manyErrors<Res extends { readonly errors: readonly kvrpcpb.KeyError[] }>(
+function stripErrors<Res extends { readonly errors: readonly kvrpcpb.KeyError[] }>(
   response: Res,
   keys: KeyspaceKeys,
 ): Res {
@@ -183,14 +186,14 @@ function manyErrors<Res extends { readonly errors: readonly kvrpcpb.KeyError[] }
   return { ...response, errors: response.errors.map((error) => stripKeyError(error, keys)) }
 }
 
-function pairsAndError<
+function stripPairsAndError<
   Res extends { readonly pairs: readonly kvrpcpb.KvPair[]; readonly error: kvrpcpb.KeyError | undefined },
 >(response: Res, keys: KeyspaceKeys): Res {
-  return { ...oneError(response, keys), pairs: response.pairs.map((pair) => stripPair(pair, keys)) }
+  return { ...stripError(response, keys), pairs: response.pairs.map((pair) => stripPair(pair, keys)) }
 }
 
-function locksAndError<
+function stripLocksAndError<
   Res extends { readonly locks: readonly kvrpcpb.LockInfo[]; readonly error: kvrpcpb.KeyError | undefined },
 >(response: Res, keys: KeyspaceKeys): Res {
-  return { ...oneError(response, keys), locks: response.locks.map((lock) => stripLock(lock, keys)) }
+  return { ...stripError(response, keys), locks: response.locks.map((lock) => stripLock(lock, keys)) }
 }

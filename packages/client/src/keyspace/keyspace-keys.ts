@@ -25,7 +25,7 @@ export class KeyspaceKeys {
   }
 
   /** Prefixes a user key. Returns a new array. */
-  add(key: Uint8Array): Uint8Array {
+  addPrefix(key: Uint8Array): Uint8Array {
     const full = new Uint8Array(keyspacePrefixBytes + key.length)
     // Copy byte by byte: for short arrays, the call overhead of TypedArray.prototype.set exceeds the copy.
     for (let at = 0; at < keyspacePrefixBytes; at++) full[at] = this.#prefix[at]!
@@ -34,15 +34,15 @@ export class KeyspaceKeys {
   }
 
   /** Like `addPrefix`, for the exclusive end of a range. An empty end maps to the end of the keyspace. */
-  addEnd(end: Uint8Array): Uint8Array {
-    return end.length === 0 ? this.#end : this.add(end)
+  addPrefixToEnd(end: Uint8Array): Uint8Array {
+    return end.length === 0 ? this.#end : this.addPrefix(end)
   }
 
   /**
    * Strips the prefix from a key in a response, returning a view. An empty key, which means "unknown", stays empty.
    * @throws ProtocolViolationError
    */
-  strip(key: Uint8Array): Uint8Array {
+  stripPrefix(key: Uint8Array): Uint8Array {
     if (key.length === 0) return key
     for (let at = 0; at < keyspacePrefixBytes; at++) {
       if (key[at] !== this.#prefix[at]) throw new ProtocolViolationError('a store returned a key from another keyspace')
@@ -51,20 +51,20 @@ export class KeyspaceKeys {
   }
 
   /** Converts a user key (memcomparable-encoded if transactional) to the encoding of region boundaries. */
-  boundary(key: Uint8Array): Uint8Array {
-    return encodeBytes(this.add(this.#userKeyAt(key)))
+  toBoundary(key: Uint8Array): Uint8Array {
+    return encodeBytes(this.addPrefix(this.#userKeyAt(key)))
   }
 
   /** Like `toBoundary`, for the exclusive end of a range. */
-  endBoundary(end: Uint8Array): Uint8Array {
-    return encodeBytes(end.length === 0 ? this.#end : this.add(this.#userKeyAt(end)))
+  toEndBoundary(end: Uint8Array): Uint8Array {
+    return encodeBytes(end.length === 0 ? this.#end : this.addPrefix(this.#userKeyAt(end)))
   }
 
   /**
    * Clips a region to the keyspace, and converts its boundaries to user keys. A boundary at or beyond either end of the
    * keyspace becomes empty.
    */
-  within({ startKey, endKey }: Region): { readonly startKey: Uint8Array; readonly endKey: Uint8Array } {
+  clipRegion({ startKey, endKey }: Region): { readonly startKey: Uint8Array; readonly endKey: Uint8Array } {
     const start = firstKeyFrom(startKey)
     const end = firstKeyFrom(endKey)
     assert(compareBytes(start, this.#end) < 0, 'a region located by a key of the keyspace must overlap the keyspace')

@@ -12,10 +12,10 @@ import type { CallScope } from '../call-scope.ts'
 import type {
   RegionCommand,
   RegionGroup,
-  RegionMoved,
   RegionRequest,
   RegionRequests,
   RegionResponse,
+  StaleRoute,
 } from '../region-requests.ts'
 import { keyFieldsOf } from './key-fields.ts'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
@@ -28,7 +28,7 @@ export class KeyspaceRegions implements RegionRequests {
   readonly #regions: RegionRequests
   readonly #keys: KeyspaceKeys
   /** The clipped regions, cached for the lifetime of the underlying regions. */
-  readonly #parts = new WeakMap<Region, RegionPart>()
+  readonly #clippedRegions = new WeakMap<Region, ClippedRegion>()
 
   constructor(regions: RegionRequests, keys: KeyspaceKeys) {
     this.#regions = regions
@@ -44,7 +44,7 @@ export class KeyspaceRegions implements RegionRequests {
     const fields = fieldsOf(command)
     const translated = fields.request(request, this.#keys)
     // Reuse the key from the translated request, which already has the prefix.
-    const boundary = fields.keyOf === undefined ? this.#keys.boundary(key) : encodeBytes(fields.keyOf(translated))
+    const boundary = fields.keyOf === undefined ? this.#keys.toBoundary(key) : encodeBytes(fields.keyOf(translated))
     const result = this.#regions.callKey(scope, command, boundary, translated)
     return fields.response === undefined ? result : chain(result, (response) => fields.response!(response, this.#keys))
   }
@@ -54,61 +54,61 @@ export class KeyspaceRegions implements RegionRequests {
     command: RegionCommand<Req, Res>,
     region: Region,
     request: Req,
-  ): MaybePromise<Res | RegionMoved> {
-    assert(region instanceof RegionPart, 'the region must come from locate or groupByRegion')
+  ): MaybePromise<Res | StaleRoute> {
+    assert(region instanceof ClippedRegion, 'the region must come from locate or groupByRegion')
     const fields = fieldsOf(command)
-    const result = this.#regions.callRegion(scope, command, region.whole, fields.request(request, this.#keys))
+    const result = this.#regions.callRegion(scope, command, region.original, fields.request(request, this.#keys))
     if (fields.response === undefined) return result
-    return chain(result, (response) => (response === 'moved' ? response : fields.response!(response, this.#keys)))
+    return chain(result, (response) => (response === 'stale-route' ? response : fields.response!(response, this.#keys)))
   }
 
   locate(scope: CallScope, key: Uint8Array): MaybePromise<Region> {
-    return chain(this.#regions.locate(scope, this.#keys.boundary(key)), (region) => this.#partOf(region))
+    return chain(this.#regions.locate(scope, this.#keys.toBoundary(key)), (region) => this.#clip(region))
   }
 
   locateWithPrefetch(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region> {
-    const found = this.#regions.locateWithPrefetch(scope, this.#keys.boundary(key), this.#keys.endBoundary(end))
-    return chain(found, (region) => this.#partOf(region))
+    const found = this.#regions.locateWithPrefetch(scope, this.#keys.toBoundary(key), this.#keys.toEndBoundary(end))
+    return chain(found, (region) => this.#clip(region))
   }
 
   locateBefore(scope: CallScope, end: Uint8Array): MaybePromise<Region> {
-    return chain(this.#regions.locateBefore(scope, this.#keys.endBoundary(end)), (region) => this.#partOf(region))
+    return chain(this.#regions.locateBefore(scope, this.#keys.toEndBoundary(end)), (region) => this.#clip(region))
   }
 
   groupByRegion(scope: CallScope, keys: readonly Uint8Array[]): MaybePromise<readonly RegionGroup[]> {
-    const boundaries = keys.map((key) => this.#keys.boundary(key))
+    const boundaries = keys.map((key) => this.#keys.toBoundary(key))
     return chain(this.#regions.groupByRegion(scope, boundaries), (groups) =>
-      groups.map(({ region, indexes }) => ({ region: this.#partOf(region), indexes })),
+      groups.map(({ region, indexes }) => ({ region: this.#clip(region), indexes })),
     )
   }
 
-  #partOf(region: Region): RegionPart {
-    let part = this.#parts.get(region)
+  #clip(region: Region): ClippedRegion {
+    let part = this.#clippedRegions.get(region)
     if (part === undefined) {
-      part = new RegionPart(region, this.#keys)
-      this.#parts.set(region, part)
+      part = new ClippedRegion(region, this.#keys)
+      this.#clippedRegions.set(region, part)
     }
     return part
   }
 }
 
 /** The part of a region that is within the keyspace. */
-class RegionPart implements Region {
+class ClippedRegion implements Region {
   readonly id: RegionId
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
   readonly epoch: RegionEpoch
   readonly peers: readonly Peer[]
-  readonly whole: Region
+  readonly original: Region
 
-  constructor(whole: Region, keys: KeyspaceKeys) {
-    const { startKey, endKey } = keys.within(whole)
-    this.id = whole.id
+  constructor(original: Region, keys: KeyspaceKeys) {
+    const { startKey, endKey } = keys.clipRegion(original)
+    this.id = original.id
     this.startKey = startKey
     this.endKey = endKey
-    this.epoch = whole.epoch
-    this.peers = whole.peers
-    this.whole = whole
+    this.epoch = original.epoch
+    this.peers = original.peers
+    this.original = original
   }
 }
 

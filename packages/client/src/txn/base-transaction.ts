@@ -1,4 +1,4 @@
-import { checkArgument, checkNoSurplus, type KeyRange, type Timestamp } from '@stratakv/core'
+import { checkArgument, checkNoExtraArguments, type KeyRange, type Timestamp } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { KeyValue } from '../raw-options.ts'
@@ -66,11 +66,11 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
+  async get(key: Bytes, options?: TxnCallOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
     this.checkActive()
     const buffered = this.buffer.read(this.env.bytes.call.copyArgument('key', key))
     checkArgument('options', options, validCallOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     if (buffered === undefined) return await this.#snapshot.get(key, options)
     return buffered === 'deleted' ? undefined : new Uint8Array(buffered)
   }
@@ -79,12 +79,12 @@ export abstract class BaseTransaction implements AsyncDisposable {
   async batchGet(
     keys: readonly Bytes[],
     options?: TxnCallOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
     const buffered = this.env.bytes.call.copyKeys(keys).map((key) => this.buffer.read(key))
     checkArgument('options', options, validCallOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     const missing = keys.filter((_, index) => buffered[index] === undefined)
     const stored = missing.length === 0 ? [] : await this.#snapshot.batchGet(missing, options)
     let next = 0
@@ -98,10 +98,14 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * Iterates over the pairs in `range` in ascending key order, including the transaction's own writes as of the start
    * of the loop. Pages are fetched lazily, and leaving the loop ends the scan.
    */
-  scan(range: KeyRangeInput = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
+  scan(
+    range: KeyRangeInput = {},
+    options?: TxnScanOptions,
+    ...extraArgs: []
+  ): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.env.bytes.call, range)
     checkArgument('options', options, validScanOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     return this.#scan(bytes, { ...options, reverse: false })
   }
 
@@ -109,11 +113,11 @@ export abstract class BaseTransaction implements AsyncDisposable {
   reverseScan(
     range: KeyRangeInput = {},
     options?: TxnScanOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.env.bytes.call, range)
     checkArgument('options', options, validScanOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     return this.#scan(bytes, { ...options, reverse: true })
   }
 
@@ -122,8 +126,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
    *
    * @throws EntryTooLargeError, TransactionTooLargeError. Both leave the transaction unchanged.
    */
-  put(key: Bytes, value: Bytes, ...surplus: []): void {
-    checkNoSurplus(2, surplus)
+  put(key: Bytes, value: Bytes, ...extraArgs: []): void {
+    checkNoExtraArguments(2, extraArgs)
     this.checkActive()
     const { written } = this.env.bytes
     this.buffer.put(written.copyArgument('key', key), written.copyArgument('value', value))
@@ -134,16 +138,16 @@ export abstract class BaseTransaction implements AsyncDisposable {
    *
    * @throws KeyExistsError when this transaction itself has written the key, and the errors of `put`
    */
-  insert(key: Bytes, value: Bytes, ...surplus: []): void {
-    checkNoSurplus(2, surplus)
+  insert(key: Bytes, value: Bytes, ...extraArgs: []): void {
+    checkNoExtraArguments(2, extraArgs)
     this.checkActive()
     const { written } = this.env.bytes
     this.buffer.insert(written.copyArgument('key', key), written.copyArgument('value', value))
   }
 
   /** Deletes `key`. A missing key is not an error. @throws the errors of `put` */
-  delete(key: Bytes, ...surplus: []): void {
-    checkNoSurplus(1, surplus)
+  delete(key: Bytes, ...extraArgs: []): void {
+    checkNoExtraArguments(1, extraArgs)
     this.checkActive()
     this.buffer.delete(this.env.bytes.written.copyArgument('key', key))
   }
@@ -156,11 +160,11 @@ export abstract class BaseTransaction implements AsyncDisposable {
    * @throws UndeterminedCommitError if it may or may not have been committed
    * @throws TransactionFinishedError
    */
-  async commit(options?: TxnCallOptions, ...surplus: []): Promise<Timestamp | undefined> {
+  async commit(options?: TxnCallOptions, ...extraArgs: []): Promise<Timestamp | undefined> {
     checkArgument('options', options, validCallOptions)
-    checkNoSurplus(1, surplus)
+    checkNoExtraArguments(1, extraArgs)
     this.checkActive()
-    if (this.isUntouched) {
+    if (this.hasNothingToCommit) {
       this.#state = 'committed'
       return undefined
     }
@@ -191,7 +195,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /** True if the transaction has nothing to commit. */
-  protected get isUntouched(): boolean {
+  protected get hasNothingToCommit(): boolean {
     return this.buffer.entryCount === 0
   }
 
@@ -219,8 +223,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
     options: TxnScanOptions & { readonly reverse: boolean },
   ): AsyncGenerator<KeyValue, void, undefined> {
     this.checkActive()
-    yield* bufferedScan(this.buffer, bytes, options, (below) =>
-      scanPairs(this.env, this.#reads, bytes, { ...below, reverse: options.reverse }),
+    yield* bufferedScan(this.buffer, bytes, options, (scanOptions) =>
+      scanPairs(this.env, this.#reads, bytes, { ...scanOptions, reverse: options.reverse }),
     )
   }
 }

@@ -11,41 +11,41 @@ export async function* bufferedScan(
   buffer: MemBuffer,
   range: KeyRange,
   options: TxnScanOptions & { readonly reverse: boolean },
-  stored: (options: TxnScanOptions) => AsyncGenerator<KeyValue, void, undefined>,
+  scanStored: (options: TxnScanOptions) => AsyncGenerator<KeyValue, void, undefined>,
 ): AsyncGenerator<KeyValue, void, undefined> {
   const writes = buffer.range(range.start, range.end)
   if (writes.length === 0) {
-    yield* stored(options)
+    yield* scanStored(options)
     return
   }
   const { limit, keyOnly = false, pageSize = defaultScanPageSize, signal, reverse } = options
   if (reverse) writes.reverse()
   // Buffered deletes hide stored pairs, so the limit is applied after the merge.
-  let leftCount = limit ?? Number.POSITIVE_INFINITY
-  if (leftCount === 0) return
-  const storedPairs = stored({ keyOnly, signal, pageSize: Math.min(pageSize, leftCount + writes.length) })
-  for await (const pair of mergeOver(writes, storedPairs, { reverse, keyOnly })) {
+  let remainingCount = limit ?? Number.POSITIVE_INFINITY
+  if (remainingCount === 0) return
+  const storedPairs = scanStored({ keyOnly, signal, pageSize: Math.min(pageSize, remainingCount + writes.length) })
+  for await (const pair of mergeBufferedWrites(writes, storedPairs, { reverse, keyOnly })) {
     yield pair
-    if (--leftCount === 0) return
+    if (--remainingCount === 0) return
   }
 }
 
-async function* mergeOver(
+async function* mergeBufferedWrites(
   writes: readonly BufferedKey[],
-  stored: AsyncGenerator<KeyValue, void, undefined>,
+  storedPairs: AsyncGenerator<KeyValue, void, undefined>,
   { reverse, keyOnly }: { readonly reverse: boolean; readonly keyOnly: boolean },
 ): AsyncGenerator<KeyValue, void, undefined> {
   let next = 0
-  for await (const pair of stored) {
-    let isCovered = false
+  for await (const pair of storedPairs) {
+    let isOverwritten = false
     for (; next < writes.length; next++) {
       const order = compareBytes(writes[next]!.key, pair.key)
       if (reverse ? order < 0 : order > 0) break
-      isCovered = order === 0
+      isOverwritten = order === 0
       const buffered = pairOf(writes[next]!, keyOnly)
       if (buffered !== undefined) yield buffered
     }
-    if (!isCovered) yield pair
+    if (!isOverwritten) yield pair
   }
   for (; next < writes.length; next++) {
     const buffered = pairOf(writes[next]!, keyOnly)

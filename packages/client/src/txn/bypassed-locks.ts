@@ -28,7 +28,7 @@ export class BypassedLocks {
   }
 
   /** Returns new arrays, because the request keeps a reference to them. */
-  lists(): { resolvedLocks: Timestamp[]; committedLocks: Timestamp[] } {
+  toContextFields(): { resolvedLocks: Timestamp[]; committedLocks: Timestamp[] } {
     return { resolvedLocks: [...this.#ignorable], committedLocks: [...this.#accessible] }
   }
 }

@@ -39,7 +39,7 @@ export interface CommitPlan {
  * key if none does.
  */
 export function planCommit(mutations: readonly Mutation[]): CommitPlan {
-  const locking = mutations.filter(leavesLock)
+  const locking = mutations.filter(writesLock)
   const primary = (locking[0] ?? mutations[0]!).key
   const secondaries = locking.slice(1).map(({ key }) => key)
   let keyBytes = 0
@@ -56,7 +56,7 @@ export function planCommit(mutations: readonly Mutation[]): CommitPlan {
   return { mutations, primary, secondaries, fitsAsyncCommit, bytes }
 }
 
-export function leavesLock({ kind }: Mutation): boolean {
+export function writesLock({ kind }: Mutation): boolean {
   return kind !== 'check-not-exists'
 }
 

@@ -3,10 +3,10 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
-import { type CommitPlan, leavesLock, planCommit, splitBatches } from './commit-plan.ts'
+import { type CommitPlan, planCommit, splitBatches, writesLock } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { ProtocolViolationError, SnapshotTooOldError, UndeterminedCommitError } from './errors.ts'
-import { freshTimestamp } from './fresh-timestamp.ts'
+import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
 import { LockHeartbeat } from './lock-heartbeat.ts'
 import type { Mutation } from './mem-buffer.ts'
@@ -38,7 +38,7 @@ export class Committer {
   readonly #plan: CommitPlan
   readonly #options: CommitOptions
   /** The mutations that write locks, primary first. */
-  readonly #locking: readonly Mutation[]
+  readonly #lockingMutations: readonly Mutation[]
 
   /** `mutations` must not be empty. For a pessimistic transaction, the primary comes first. */
   constructor(env: TxnEnv, txn: CommittingTxn, mutations: readonly Mutation[], options: CommitOptions) {
@@ -46,7 +46,7 @@ export class Committer {
     this.#txn = txn
     this.#plan = planCommit(mutations)
     this.#options = options
-    this.#locking = mutations.filter(leavesLock)
+    this.#lockingMutations = mutations.filter(writesLock)
   }
 
   /**
@@ -60,19 +60,19 @@ export class Committer {
     const heartbeat = new LockHeartbeat(this.#env, this.#txn, this.#plan.primary)
     let prewriter: Prewriter | undefined
     try {
-      prewriter = new Prewriter(this.#env, this.#txn, this.#plan, await this.#fastCommit(scope))
+      prewriter = new Prewriter(this.#env, this.#txn, this.#plan, await this.#getFastCommitOptions(scope))
       const prewritten = await prewriter.run(scope)
-      if (this.#locking.length === 0) return undefined
+      if (this.#lockingMutations.length === 0) return undefined
       if (prewritten.type === 'one-phase-committed') return this.#cacheCommitTs(prewritten.commitTs)
       if (prewritten.type === 'async-committed') {
-        await this.#commitInBackground(scope, prewritten.commitTs, this.#locking)
+        await this.#commitInBackground(scope, prewritten.commitTs, this.#lockingMutations)
         return this.#cacheCommitTs(prewritten.commitTs)
       }
       const { commitTs, rest } = await this.#commitPrimary(scope)
       this.#cacheCommitTs(commitTs)
       await this.#commitInBackground(scope, commitTs, rest)
-      if (!prewritten.wasOnePhase) return commitTs
-      return await this.#actualCommitTs(scope).catch((error) => {
+      if (!prewritten.mayHaveOnePhaseCommitted) return commitTs
+      return await this.#fetchCommitTs(scope).catch((error) => {
         // The transaction is committed, but its timestamp is unknown. Any other error would imply that it had no
         // effect.
         throw new UndeterminedCommitError(this.#txn.startTs, error)
@@ -86,13 +86,13 @@ export class Committer {
     }
   }
 
-  async #fastCommit(scope: CallScope): Promise<FastCommitOptions> {
+  async #getFastCommitOptions(scope: CallScope): Promise<FastCommitOptions> {
     const { asyncCommit = true, onePhaseCommit = true } = this.#options
     const isEligible = this.#plan.fitsAsyncCommit && this.#env.fastCommitGate.isEnabled
     const fastCommit = { asyncCommit: isEligible && asyncCommit, onePhase: isEligible && onePhaseCommit }
     if (!fastCommit.asyncCommit && !fastCommit.onePhase) return { ...fastCommit, minCommitTs: 0n }
     // For linearizability, the commit timestamp must exceed that of everything committed so far, on any store.
-    return { ...fastCommit, minCommitTs: (await freshTimestamp(this.#env, scope)) + 1n }
+    return { ...fastCommit, minCommitTs: (await fetchTimestamp(this.#env, scope)) + 1n }
   }
 
   /**
@@ -100,19 +100,19 @@ export class Committer {
    * to the batch size limit.
    */
   async #commitPrimary(scope: CallScope): Promise<{ commitTs: Timestamp; rest: readonly Mutation[] }> {
-    const keys = this.#locking.map(({ key }) => encodeBytes(key))
+    const keys = this.#lockingMutations.map(({ key }) => encodeBytes(key))
     const tracker = new UndeterminedTracker(scope)
-    let commitTs = await freshTimestamp(this.#env, scope)
+    let commitTs = await fetchTimestamp(this.#env, scope)
     try {
       for (;;) {
         const groups = await this.#env.regions.groupByRegion(scope, keys)
         // The primary is the first key, and the groups are in order of first occurrence. So it is the first key of the first group.
         const [{ region, indexes }] = groups as [(typeof groups)[0]]
-        const [positions] = splitBatches(this.#locking, indexes) as [number[]]
-        const batch = positions.map((position) => this.#locking[position]!)
+        const [positions] = splitBatches(this.#lockingMutations, indexes) as [number[]]
+        const batch = positions.map((position) => this.#lockingMutations[position]!)
         const request = this.#commitRequest(commitTs, batch)
         const response = await this.#env.regions.callRegion(scope, txnCommands.commit, region, request)
-        if (response === 'moved') continue
+        if (response === 'stale-route') continue
         const failure = response.error?.abort ? extractKeyError(response.error, this.#txn.startTs) : undefined
         // If the start timestamp is below the GC safe point, the store can no longer tell whether an earlier attempt
         // committed.
@@ -120,11 +120,11 @@ export class Committer {
         tracker.onResponse()
         if (response.error === undefined) {
           const sent = new Set(positions)
-          return { commitTs, rest: this.#locking.filter((_, position) => !sent.has(position)) }
+          return { commitTs, rest: this.#lockingMutations.filter((_, position) => !sent.has(position)) }
         }
         // `commitTsExpired` means that a reader has pushed min_commit_ts past our timestamp, so get a new one.
         if (response.error.commitTsExpired === undefined) throw extractKeyError(response.error, this.#txn.startTs)
-        commitTs = await freshTimestamp(this.#env, scope)
+        commitTs = await fetchTimestamp(this.#env, scope)
       }
     } catch (error) {
       if (tracker.isUndetermined) throw new UndeterminedCommitError(this.#txn.startTs, error)
@@ -135,39 +135,39 @@ export class Committer {
   /** Commits the secondary keys in the background, or inline if the background task limit is reached. */
   async #commitInBackground(scope: CallScope, commitTs: Timestamp, rest: readonly Mutation[]): Promise<void> {
     if (rest.length === 0) return
-    const work = (inner: CallScope) => this.#commitRest(inner, commitTs, rest)
+    const work = (inner: CallScope) => this.#commitSecondaries(inner, commitTs, rest)
     if (this.#env.background.start((signal) => work(this.#env.openScope(signal)))) return
     // Errors are ignored: the transaction is committed in any case.
     await work(scope).catch(() => {})
   }
 
-  async #commitRest(scope: CallScope, commitTs: Timestamp, rest: readonly Mutation[]): Promise<void> {
-    await this.#eachBatch(scope, rest, async (part, region, batch) => {
+  async #commitSecondaries(scope: CallScope, commitTs: Timestamp, rest: readonly Mutation[]): Promise<void> {
+    await this.#forEachBatch(scope, rest, async (part, region, batch) => {
       const request = this.#commitRequest(commitTs, batch)
       const response = await this.#env.regions.callRegion(part, txnCommands.commit, region, request)
-      if (response === 'moved') return this.#commitRest(part, commitTs, batch)
+      if (response === 'stale-route') return this.#commitSecondaries(part, commitTs, batch)
       if (response.error !== undefined) this.#env.onLostSecondary(extractKeyError(response.error, this.#txn.startTs))
     })
   }
 
   async #rollBackInBackground(): Promise<void> {
-    const work = (scope: CallScope) => this.#rollBack(scope, this.#locking)
+    const work = (scope: CallScope) => this.#rollBack(scope, this.#lockingMutations)
     if (this.#env.background.start((signal) => work(this.#env.openScope(signal)))) return
     await work(this.#env.openScope(undefined)).catch(() => {})
   }
 
   async #rollBack(scope: CallScope, mutations: readonly Mutation[]): Promise<void> {
-    await this.#eachBatch(scope, mutations, async (part, region, batch) => {
+    await this.#forEachBatch(scope, mutations, async (part, region, batch) => {
       const request = kvrpcpb.BatchRollbackRequest.create({
         startVersion: this.#txn.startTs,
         keys: batch.map(({ key }) => key),
       })
       const response = await this.#env.regions.callRegion(part, txnCommands.batchRollback, region, request)
-      if (response === 'moved') return this.#rollBack(part, batch)
+      if (response === 'stale-route') return this.#rollBack(part, batch)
     })
   }
 
-  async #eachBatch(
+  async #forEachBatch(
     scope: CallScope,
     mutations: readonly Mutation[],
     send: (part: CallScope, region: Parameters<TxnEnv['regions']['callRegion']>[2], batch: Mutation[]) => Promise<void>,
@@ -196,7 +196,7 @@ export class Committer {
    * Reads the actual commit timestamp from the primary. A 1PC request that got no response may have committed
    * everything, leaving the second phase with nothing to do.
    */
-  async #actualCommitTs(scope: CallScope): Promise<Timestamp> {
+  async #fetchCommitTs(scope: CallScope): Promise<Timestamp> {
     const response = await this.#env.regions.callKey(
       scope,
       txnCommands.checkTxnStatus,

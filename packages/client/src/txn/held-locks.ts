@@ -6,7 +6,7 @@ import { txnCommands } from './commands.ts'
 import { managedLockTtlMs } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { extractKeyError, isRetryableTxnError } from './key-error.ts'
-import { keyName } from './key-name.ts'
+import { keyToString } from './key-to-string.ts'
 import { LockAcquisition } from './lock-acquisition.ts'
 import { LockHeartbeat } from './lock-heartbeat.ts'
 import type { MemBuffer, Mutation } from './mem-buffer.ts'
@@ -41,7 +41,7 @@ export class HeldLocks {
   /** Settles once all calls so far have finished. Never rejects. */
   #lastCall: Promise<unknown> = Promise.resolve()
   /** Resolves once the pending pessimistic rollbacks have completed. Rejects if some locks may remain. */
-  #released: Promise<void> | undefined
+  #pendingRollbacks: Promise<void> | undefined
 
   constructor(env: TxnEnv, txn: CommittingTxn, buffer: MemBuffer) {
     this.#env = env
@@ -88,9 +88,9 @@ export class HeldLocks {
   transferToCommit(): { readonly txn: CommittingTxn; readonly mutations: readonly Mutation[] } | undefined {
     if (this.#held.size === 0) return undefined
     this.#heartbeat?.stop()
-    const primary = keyName(this.#primary!)
-    const mutations = this.#buffer.mutations().map(withoutCheck)
-    const at = mutations.findIndex(({ key }) => keyName(key) === primary)
+    const primary = keyToString(this.#primary!)
+    const mutations = this.#buffer.mutations().map(withoutExistenceCheck)
+    const at = mutations.findIndex(({ key }) => keyToString(key) === primary)
     assert(at >= 0, 'every locked key must be in the buffer')
     const [first] = mutations.splice(at, 1)
     return { txn: { ...this.#txn, forUpdateTs: this.#forUpdateTs }, mutations: [first!, ...mutations] }
@@ -105,15 +105,15 @@ export class HeldLocks {
     const keys = [...this.#held.values()]
     this.#held.clear()
     if (keys.length > 0) this.#rollBack(keys)
-    const released = this.#released
-    if (released === undefined) return
+    const pendingRollbacks = this.#pendingRollbacks
+    if (pendingRollbacks === undefined) return
     await new Promise<void>((resolve) => {
       const timer = this.#env.clock.after(maxReleaseWaitMs, resolve)
       const done = () => {
         timer.cancel()
         resolve()
       }
-      released.then(done, done)
+      pendingRollbacks.then(done, done)
     })
   }
 
@@ -125,8 +125,8 @@ export class HeldLocks {
       if (this.#fatalError !== undefined) throw this.#fatalError
       scope.throwIfAborted()
       // Wait for pending rollbacks, because a late rollback could remove a lock that this call reacquires.
-      if (this.#released !== undefined) await scope.withinBudget(this.#released)
-      this.#released = undefined
+      if (this.#pendingRollbacks !== undefined) await scope.withinBudget(this.#pendingRollbacks)
+      this.#pendingRollbacks = undefined
       try {
         await work()
       } catch (error) {
@@ -145,7 +145,7 @@ export class HeldLocks {
   async #acquire(scope: CallScope, wanted: readonly Mutation[], waitMs: number): Promise<void> {
     const missing = new Map<string, Mutation>()
     for (const mutation of wanted) {
-      const name = keyName(mutation.key)
+      const name = keyToString(mutation.key)
       if (!this.#held.has(name)) missing.set(name, mutation)
     }
     if (missing.size === 0) return
@@ -156,14 +156,14 @@ export class HeldLocks {
     this.#heartbeat ??= new LockHeartbeat(this.#env, this.#txn, this.#primary, managedLockTtlMs)
     const acquisition = new LockAcquisition(this.#env, this.#txn, {
       primary: this.#primary,
-      isFirst: this.#held.size === 0,
+      holdsNoLocks: this.#held.size === 0,
       forUpdateTs: this.#forUpdateTs,
       deadline: this.#env.clock.now() + waitMs,
     })
     try {
       await acquisition.run(scope, keys).finally(() => this.#raiseForUpdateTs(acquisition.forUpdateTs))
       this.#buffer.addLocked(acquisition.values)
-      for (const { key } of keys) this.#held.set(keyName(key), key)
+      for (const { key } of keys) this.#held.set(keyToString(key), key)
     } catch (error) {
       this.#rollBack(keys.map(({ key }) => key))
       throw error
@@ -188,10 +188,10 @@ export class HeldLocks {
       return running
     }
     if (!background.start(start)) start(undefined)
-    const released = Promise.all([this.#released, running]).then(() => {})
+    const pendingRollbacks = Promise.all([this.#pendingRollbacks, running]).then(() => {})
     // The promise is awaited later. Until then, a failure must not count as an unhandled rejection.
-    released.catch(() => {})
-    this.#released = released
+    pendingRollbacks.catch(() => {})
+    this.#pendingRollbacks = pendingRollbacks
   }
 
   async #removeLocks(scope: CallScope, keys: readonly Uint8Array[]): Promise<void> {
@@ -206,14 +206,14 @@ export class HeldLocks {
         keys: regionKeys,
       })
       const response = await regions.callRegion(part, txnCommands.pessimisticRollback, region, request)
-      if (response === 'moved') return this.#removeLocks(part, regionKeys)
+      if (response === 'stale-route') return this.#removeLocks(part, regionKeys)
       if (response.errors.length > 0) throw extractKeyError(response.errors[0]!, this.#txn.startTs)
     })
   }
 }
 
 /** Drops the existence check from a mutation, because it was already done when the key was locked. */
-function withoutCheck({ kind, key, value }: Mutation): Mutation {
+function withoutExistenceCheck({ kind, key, value }: Mutation): Mutation {
   if (kind === 'insert') return { kind: 'put', key, value }
   return { kind: kind === 'check-not-exists' ? 'lock' : kind, key, value }
 }

@@ -6,16 +6,16 @@ import { txnCommands } from './commands.ts'
 import { managedLockTtlMs, splitBatches } from './commit-plan.ts'
 import type { CommittingTxn } from './committing-txn.ts'
 import { KeyLockedError } from './errors.ts'
-import { freshTimestamp } from './fresh-timestamp.ts'
+import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
-import { type FoundValues, type Mutation, mustNotExist } from './mem-buffer.ts'
+import { type LockedValues, type Mutation, mustNotExist } from './mem-buffer.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 
 export interface LockAcquisitionOptions {
   readonly primary: Uint8Array
   /** True if the transaction holds no locks yet. The primary must then be one of the keys. */
-  readonly isFirst: boolean
+  readonly holdsNoLocks: boolean
   /** The greatest for_update_ts so far, at least the start timestamp. */
   readonly forUpdateTs: Timestamp
   /** When the call stops waiting for other transactions. */
@@ -65,7 +65,7 @@ export class LockAcquisition {
   }
 
   /** Values of the locked keys that the transaction has not written. */
-  get values(): FoundValues {
+  get values(): LockedValues {
     return this.#values
   }
 
@@ -76,7 +76,7 @@ export class LockAcquisition {
    * TransactionRolledBackError, KeyRejectedError, and the errors of requests
    */
   async run(scope: CallScope, keys: readonly Mutation[]): Promise<void> {
-    const batches = await this.#batches(scope, keys)
+    const batches = await this.#splitIntoBatches(scope, keys)
     // Lock the primary first, because other clients check it when they encounter any other lock of this transaction.
     const first = batches.findIndex((batch) => this.#isFirstLock(batch.keys))
     if (first >= 0) await this.#lockBatch(scope, batches.splice(first, 1)[0]!)
@@ -88,11 +88,11 @@ export class LockAcquisition {
    * locks all its keys or none.
    */
   #isFirstLock(keys: readonly Mutation[]): boolean {
-    const { isFirst, primary } = this.#options
-    return isFirst && keys.some(({ key }) => key === primary)
+    const { holdsNoLocks, primary } = this.#options
+    return holdsNoLocks && keys.some(({ key }) => key === primary)
   }
 
-  async #batches(scope: CallScope, keys: readonly Mutation[]): Promise<Batch[]> {
+  async #splitIntoBatches(scope: CallScope, keys: readonly Mutation[]): Promise<Batch[]> {
     const groups = await this.#env.regions.groupByRegion(
       scope,
       keys.map(({ key }) => encodeBytes(key)),
@@ -114,10 +114,10 @@ export class LockAcquisition {
     try {
       while (!this.#hasFailed) {
         const sentAt = clock.now()
-        const response = await regions.callRegion(scope, txnCommands.pessimisticLock, region, this.#request(keys))
-        if (response === 'moved') return await this.run(scope, keys)
+        const response = await regions.callRegion(scope, txnCommands.pessimisticLock, region, this.#buildRequest(keys))
+        if (response === 'stale-route') return await this.run(scope, keys)
         const [error] = response.errors
-        if (error === undefined) return this.#locked(keys, response)
+        if (error === undefined) return this.#onLocked(keys, response)
         await this.#handleKeyError(scope, keys, error, sentAt)
       }
     } catch (error) {
@@ -126,7 +126,7 @@ export class LockAcquisition {
     }
   }
 
-  #locked(keys: readonly Mutation[], { values, notFounds }: kvrpcpb.PessimisticLockResponse): void {
+  #onLocked(keys: readonly Mutation[], { values, notFounds }: kvrpcpb.PessimisticLockResponse): void {
     if (isWritten(keys[0]!)) return
     for (const [index, { key }] of keys.entries()) this.#values.set(key, notFounds[index] ? undefined : values[index])
   }
@@ -142,7 +142,7 @@ export class LockAcquisition {
     const { deadline } = this.#options
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
       // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
-      const now = await freshTimestamp(this.#env, scope)
+      const now = await fetchTimestamp(this.#env, scope)
       if (now > this.#forUpdateTs) this.#forUpdateTs = now
       return
     }
@@ -154,14 +154,14 @@ export class LockAcquisition {
     if (clock.now() - sentAt < minStoreWaitMs) await scope.backoff('txn-lock-fast', failure)
   }
 
-  #request(keys: readonly Mutation[]): kvrpcpb.PessimisticLockRequest {
+  #buildRequest(keys: readonly Mutation[]): kvrpcpb.PessimisticLockRequest {
     const { clock } = this.#env
     const { primary, deadline } = this.#options
     const { startTs, beganAt } = this.#txn
     const hasWritten = isWritten(keys[0]!)
     const forUpdateTs = hasWritten ? startTs : this.#forUpdateTs
     const now = clock.now()
-    const leftMs = Math.ceil(deadline - now)
+    const remainingMs = Math.ceil(deadline - now)
     return kvrpcpb.PessimisticLockRequest.create({
       mutations: keys.map((mutation) =>
         kvrpcpb.Mutation.create({
@@ -176,7 +176,7 @@ export class LockAcquisition {
       lockTtl: managedLockTtlMs + Math.ceil(now - beganAt),
       isFirstLock: this.#isFirstLock(keys),
       // A negative timeout means no wait, and 0 would select the store's default timeout.
-      waitTimeout: leftMs <= 0 ? -1 : Math.min(leftMs, maxStoreWaitMs),
+      waitTimeout: remainingMs <= 0 ? -1 : Math.min(remainingMs, maxStoreWaitMs),
       returnValues: !hasWritten,
       minCommitTs: forUpdateTs + 1n,
     })

@@ -29,7 +29,7 @@ export class LockHeartbeat {
     this.#env = env
     this.#txn = txn
     this.#primary = primary
-    this.#arm(lockTtlMs / 2)
+    this.#schedule(lockTtlMs / 2)
   }
 
   stop(): void {
@@ -37,15 +37,15 @@ export class LockHeartbeat {
     this.#abortController?.abort()
   }
 
-  #arm(delayMs: number): void {
-    this.#timer = this.#env.clock.after(delayMs, () => this.#beat(this.#env.clock.now()))
+  #schedule(delayMs: number): void {
+    this.#timer = this.#env.clock.after(delayMs, () => this.#onTimer(this.#env.clock.now()))
   }
 
-  #beat(now: Instant): void {
+  #onTimer(now: Instant): void {
     const ageMs = now - this.#txn.beganAt
     if (ageMs > maxTransactionAgeMs) return
     // Schedule the next heartbeat first, so that a hung request does not block later heartbeats.
-    this.#arm(heartbeatIntervalMs)
+    this.#schedule(heartbeatIntervalMs)
     void this.#send(Math.ceil(ageMs) + managedLockTtlMs).catch(() => {})
   }
 

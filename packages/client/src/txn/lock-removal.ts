@@ -20,9 +20,9 @@ export class LockRemoval {
     this.#regions = regions
   }
 
-  async remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
+  async remove(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
     const byStart = new Map<Timestamp, { status: FinalTxnStatus; locks: kvrpcpb.LockInfo[] }>()
-    for (const [lock, status] of ended) {
+    for (const [lock, status] of finished) {
       const found = byStart.get(lock.lockVersion)
       if (found === undefined) byStart.set(lock.lockVersion, { status, locks: [lock] })
       else found.locks.push(lock)
@@ -55,7 +55,7 @@ export class LockRemoval {
         keys: regionKeys,
       })
       const response = await this.#regions.callRegion(part, txnCommands.resolveLock, region, request)
-      if (response === 'moved') return this.resolveKeys(part, startTs, regionKeys, status)
+      if (response === 'stale-route') return this.resolveKeys(part, startTs, regionKeys, status)
       if (response.error !== undefined) throw extractKeyError(response.error, startTs)
     })
   }
@@ -75,7 +75,7 @@ export class LockRemoval {
         commitVersion: commitVersionOf(status),
       })
       const response = await this.#regions.callRegion(part, txnCommands.resolveLock, region, request)
-      if (response === 'moved') {
+      if (response === 'stale-route') {
         const regionKeys = indexes.map((index) => keys[index]!)
         return this.#resolveRegions(part, startTs, regionKeys, status)
       }
@@ -87,7 +87,7 @@ export class LockRemoval {
    * Removes a stale pessimistic lock, whose transaction may still be running. Locks with a later for_update_ts are
    * kept.
    */
-  async dropPessimistic(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<void> {
+  async rollbackPessimisticLock(scope: CallScope, lock: kvrpcpb.LockInfo): Promise<void> {
     const response = await this.#regions.callKey(
       scope,
       txnCommands.pessimisticRollback,

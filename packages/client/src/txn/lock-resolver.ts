@@ -11,7 +11,7 @@ import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
-import { freshTimestamp } from './fresh-timestamp.ts'
+import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
 import { LockRemoval } from './lock-removal.ts'
 import { inParallel } from './parallel.ts'
@@ -39,7 +39,7 @@ export const defaultLockResolverOptions: LockResolverOptions = { resolvedCacheSi
 const maxRequestsInFlight = 16
 
 /** How a reader may proceed past the locks it encountered. */
-export interface ReaderOutcome {
+export interface ResolveForReadResult {
   /** Start timestamps of transactions whose writes the reader must not see. */
   readonly ignorable: readonly Timestamp[]
   /** Start timestamps of transactions whose writes the reader must see, although the keys are still locked. */
@@ -80,19 +80,19 @@ export class LockResolver {
     scope: CallScope,
     readTs: Timestamp,
     locks: readonly kvrpcpb.LockInfo[],
-  ): Promise<ReaderOutcome> {
+  ): Promise<ResolveForReadResult> {
     const ignorable: Timestamp[] = []
     const accessible: Timestamp[] = []
     const removable = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
     let blocking: kvrpcpb.LockInfo | undefined
-    for (const txnLocks of byTransaction(locks)) {
+    for (const txnLocks of groupByTransaction(locks)) {
       const lock = txnLocks[0]!
-      const status = await this.status(scope, lock, readTs)
+      const status = await this.getTxnStatusFromLock(scope, lock, readTs)
       if (status.type === 'committed' || status.type === 'rolled-back') {
         const isVisible = status.type === 'committed' && status.commitTs <= readTs
         if (isVisible) accessible.push(lock.lockVersion)
         else ignorable.push(lock.lockVersion)
-        for (const ended of txnLocks) removable.set(ended, status)
+        for (const finished of txnLocks) removable.set(finished, status)
       } else if (status.type === 'alive' && status.isMinCommitTsPushed) ignorable.push(lock.lockVersion)
       else blocking = lock
     }
@@ -115,37 +115,38 @@ export class LockResolver {
     locks: readonly kvrpcpb.LockInfo[],
   ): Promise<{ readonly removed: number; readonly alive: readonly kvrpcpb.LockInfo[] }> {
     const alive: kvrpcpb.LockInfo[] = []
-    const ended = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
-    for (const txnLocks of byTransaction(locks)) {
+    const finished = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
+    for (const txnLocks of groupByTransaction(locks)) {
       let shared: TxnStatus | undefined
       for (const lock of txnLocks) {
         const isPessimistic = lock.lockType === kvrpcpb.Op.PessimisticLock
         // All prewrite locks of a transaction share its status. A pessimistic lock may be stale while the transaction
         // is still running.
-        const status: TxnStatus = (isPessimistic ? undefined : shared) ?? (await this.status(scope, lock, 0n))
+        const status: TxnStatus =
+          (isPessimistic ? undefined : shared) ?? (await this.getTxnStatusFromLock(scope, lock, 0n))
         if (!isPessimistic) shared = status
         if (status.type === 'alive') alive.push(lock)
-        else if (isPessimistic) await this.#removal.dropPessimistic(scope, lock)
+        else if (isPessimistic) await this.#removal.rollbackPessimisticLock(scope, lock)
         else {
           assert(status.type !== 'stale-lock', 'only a pessimistic lock can be stale')
-          ended.set(lock, status)
+          finished.set(lock, status)
         }
       }
     }
-    await this.remove(scope, ended)
+    await this.remove(scope, finished)
     return { removed: locks.length - alive.length, alive }
   }
 
   /** Commits or rolls back the locked keys, depending on the status of their transactions. */
-  remove(scope: CallScope, ended: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
-    return this.#removal.remove(scope, ended)
+  remove(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
+    return this.#removal.remove(scope, finished)
   }
 
   /**
    * Checks the status of the lock's transaction at its primary key. A reader passes its timestamp as `callerStartTs`,
    * which pushes the transaction's min_commit_ts past it. A writer passes 0.
    */
-  async status(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
+  async getTxnStatusFromLock(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
     const known = this.#resolvedCache.get(lock.lockVersion)
     if (known !== undefined) return known
     this.#actions.add(1, 'query_txn_status')
@@ -156,7 +157,7 @@ export class LockResolver {
     for (;;) {
       // A store reports a TTL of 0 to make a pessimistic transaction resolve the lock without waiting. The maximum
       // timestamp makes the lock count as expired.
-      const currentTs = lock.lockTtl === 0 ? maxTimestamp : await freshTimestamp(this.#deps, scope)
+      const currentTs = lock.lockTtl === 0 ? maxTimestamp : await fetchTimestamp(this.#deps, scope)
       const response = await this.#deps.regions.callKey(
         scope,
         txnCommands.checkTxnStatus,
@@ -176,8 +177,8 @@ export class LockResolver {
       if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'stale-lock' }
       if (response.error?.txnNotFound !== undefined) {
         // Keys are prewritten in any order, so the primary lock may still arrive until this lock expires.
-        const leftMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)
-        if (leftMs >= 0) return { type: 'alive', ttlLeftMs: leftMs, isMinCommitTsPushed: false }
+        const remainingMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)
+        if (remainingMs >= 0) return { type: 'alive', ttlLeftMs: remainingMs, isMinCommitTsPushed: false }
         rollbackIfNotExist = true
         continue
       }
@@ -223,7 +224,7 @@ export class LockResolver {
         region,
         kvrpcpb.CheckSecondaryLocksRequest.create({ keys: regionKeys, startVersion: primaryLock.lockVersion }),
       )
-      if (response === 'moved') return this.#checkSecondaryKeys(part, primaryLock, regionKeys, found)
+      if (response === 'stale-route') return this.#checkSecondaryKeys(part, primaryLock, regionKeys, found)
       if (response.error !== undefined) throw extractKeyError(response.error, primaryLock.lockVersion)
       found.add(regionKeys.length, response)
     })
@@ -249,7 +250,7 @@ export class LockResolver {
   }
 }
 
-function byTransaction(locks: readonly kvrpcpb.LockInfo[]): Iterable<readonly kvrpcpb.LockInfo[]> {
+function groupByTransaction(locks: readonly kvrpcpb.LockInfo[]): Iterable<readonly kvrpcpb.LockInfo[]> {
   const found = new Map<Timestamp, kvrpcpb.LockInfo[]>()
   for (const lock of locks) {
     const txnLocks = found.get(lock.lockVersion)

@@ -1,6 +1,6 @@
 import { assert } from '@stratakv/core'
 import { EntryTooLargeError, KeyExistsError, TransactionTooLargeError } from './errors.ts'
-import { keyName } from './key-name.ts'
+import { keyToString } from './key-to-string.ts'
 
 export interface Mutation {
   /** `check-not-exists` writes nothing: the commit fails if the key exists. */
@@ -12,7 +12,7 @@ export interface Mutation {
    * For `lock` only: the value that a pessimistic transaction read when it locked the key. Later reads in the
    * transaction return this value.
    */
-  readonly addLocked?: BufferedRead
+  readonly lockedValue?: BufferedRead
 }
 
 /** The result of a read from the buffer: a value, or a marker that the key does not exist. */
@@ -24,7 +24,7 @@ export interface BufferedKey {
 }
 
 /** The values of the keys that a pessimistic transaction has locked, with `undefined` for missing keys. */
-export type FoundValues = ReadonlyMap<Uint8Array, Uint8Array | undefined>
+export type LockedValues = ReadonlyMap<Uint8Array, Uint8Array | undefined>
 
 export interface MemBufferLimits {
   /** Maximum number of keys that the transaction may write, lock or check. Default: 300,000. */
@@ -70,18 +70,18 @@ export class MemBuffer {
 
   /** Returns the buffered value or deletion for `key`, or `undefined` if the snapshot must be read. */
   read(key: Uint8Array): BufferedRead | undefined {
-    const entry = this.#entries.get(keyName(key))
-    return entry === undefined ? undefined : readOf(entry)
+    const entry = this.#entries.get(keyToString(key))
+    return entry === undefined ? undefined : visibleValue(entry)
   }
 
   /** Returns `undefined` if this transaction has neither written nor locked the key. */
   kindOf(key: Uint8Array): Mutation['kind'] | undefined {
-    return this.#entries.get(keyName(key))?.kind
+    return this.#entries.get(keyToString(key))?.kind
   }
 
   /** @throws EntryTooLargeError, TransactionTooLargeError */
   put(key: Uint8Array, value: Uint8Array): void {
-    const name = keyName(key)
+    const name = keyToString(key)
     const before = this.#entries.get(name)
     // If the key was inserted earlier in this transaction, the commit must still check that it does not exist.
     const kind = before !== undefined && mustNotExist(before) ? 'insert' : 'put'
@@ -93,16 +93,16 @@ export class MemBuffer {
    * EntryTooLargeError, TransactionTooLargeError
    */
   insert(key: Uint8Array, value: Uint8Array): void {
-    const name = keyName(key)
+    const name = keyToString(key)
     const before = this.#entries.get(name)
-    if (before !== undefined && readOf(before) instanceof Uint8Array) throw new KeyExistsError(key)
+    if (before !== undefined && visibleValue(before) instanceof Uint8Array) throw new KeyExistsError(key)
     // This transaction has deleted the key, so it can be inserted regardless of the stored value.
     this.#set(name, { kind: before?.kind === 'delete' ? 'put' : 'insert', key, value })
   }
 
   /** @throws EntryTooLargeError, TransactionTooLargeError */
   delete(key: Uint8Array): void {
-    const name = keyName(key)
+    const name = keyToString(key)
     const before = this.#entries.get(name)
     const kind = before !== undefined && mustNotExist(before) ? 'check-not-exists' : 'delete'
     this.#set(name, { kind, key, value: noValue })
@@ -119,7 +119,7 @@ export class MemBuffer {
     const bytes = this.#bytes
     try {
       for (const key of keys) {
-        const name = keyName(key)
+        const name = keyToString(key)
         if (this.#entries.has(name)) continue
         this.#set(name, { kind: 'lock', key, value: noValue })
         added.push(name)
@@ -137,44 +137,44 @@ export class MemBuffer {
    *
    * @throws KeyExistsError when this transaction has inserted a key that exists; TransactionTooLargeError
    */
-  addLocked(values: FoundValues): void {
+  addLocked(values: LockedValues): void {
     const added: Mutation[] = []
     let bytes = this.#bytes
     for (const [key, value] of values) {
-      const before = this.#entries.get(keyName(key))
+      const before = this.#entries.get(keyToString(key))
       if (value !== undefined && before !== undefined && mustNotExist(before)) throw new KeyExistsError(key)
       if (before !== undefined) continue
-      const entry: Mutation = { kind: 'lock', key, value: noValue, addLocked: value ?? 'deleted' }
+      const entry: Mutation = { kind: 'lock', key, value: noValue, lockedValue: value ?? 'deleted' }
       added.push(entry)
       bytes += bytesOf(entry)
     }
     this.#checkLimits(this.#entries.size + added.length, bytes)
-    for (const entry of added) this.#entries.set(keyName(entry.key), entry)
+    for (const entry of added) this.#entries.set(keyToString(entry.key), entry)
     if (added.length > 0) this.#sorted = undefined
     this.#bytes = bytes
   }
 
   /** All mutations in key order. */
   mutations(): Mutation[] {
-    return this.#names().map((name) => this.#entries.get(name)!)
+    return this.#sortedKeys().map((name) => this.#entries.get(name)!)
   }
 
   /** Returns the buffered values and deletions in `[start, end)`, in key order. An empty `end` is unbounded. */
   range(start: Uint8Array, end: Uint8Array): BufferedKey[] {
     if (this.#entries.size === 0) return []
-    const names = this.#names()
-    const from = firstAtOrAfter(names, keyName(start))
-    const to = end.length === 0 ? names.length : firstAtOrAfter(names, keyName(end))
-    const addLocked: BufferedKey[] = []
+    const sortedKeys = this.#sortedKeys()
+    const from = lowerBoundIndex(sortedKeys, keyToString(start))
+    const to = end.length === 0 ? sortedKeys.length : lowerBoundIndex(sortedKeys, keyToString(end))
+    const found: BufferedKey[] = []
     for (let index = from; index < to; index++) {
-      const entry = this.#entries.get(names[index]!)!
-      const read = readOf(entry)
-      if (read !== undefined) addLocked.push({ key: entry.key, read })
+      const entry = this.#entries.get(sortedKeys[index]!)!
+      const read = visibleValue(entry)
+      if (read !== undefined) found.push({ key: entry.key, read })
     }
-    return addLocked
+    return found
   }
 
-  #names(): readonly string[] {
+  #sortedKeys(): readonly string[] {
     // These strings sort like their keys, because each character is one byte.
     this.#sorted ??= [...this.#entries.keys()].sort((left, right) => (left < right ? -1 : 1))
     return this.#sorted
@@ -207,12 +207,12 @@ export function mustNotExist({ kind }: Mutation): boolean {
   return kind === 'insert' || kind === 'check-not-exists'
 }
 
-function bytesOf({ key, value, addLocked }: Mutation): number {
-  return key.length + value.length + (addLocked instanceof Uint8Array ? addLocked.length : 0)
+function bytesOf({ key, value, lockedValue }: Mutation): number {
+  return key.length + value.length + (lockedValue instanceof Uint8Array ? lockedValue.length : 0)
 }
 
 /** Returns the value that a read sees for this mutation, or `undefined` if the read must go to the snapshot. */
-function readOf({ kind, value, addLocked }: Mutation): BufferedRead | undefined {
+function visibleValue({ kind, value, lockedValue }: Mutation): BufferedRead | undefined {
   switch (kind) {
     case 'put':
     case 'insert':
@@ -221,16 +221,16 @@ function readOf({ kind, value, addLocked }: Mutation): BufferedRead | undefined 
     case 'check-not-exists':
       return 'deleted'
     case 'lock':
-      return addLocked
+      return lockedValue
   }
 }
 
-function firstAtOrAfter(names: readonly string[], name: string): number {
+function lowerBoundIndex(sortedKeys: readonly string[], name: string): number {
   let low = 0
-  let high = names.length
+  let high = sortedKeys.length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if (names[middle]! < name) low = middle + 1
+    if (sortedKeys[middle]! < name) low = middle + 1
     else high = middle
   }
   return low

@@ -1,4 +1,4 @@
-import { checkArgument, checkNoSurplus, is, type Timestamp } from '@stratakv/core'
+import { checkArgument, checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
 import { type Bytes, validBytes } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { BaseTransaction, defaultLockWaitTimeoutMs, type TransactionOptions } from './base-transaction.ts'
@@ -31,7 +31,7 @@ export class PessimisticTransaction extends BaseTransaction {
   readonly #locks: HeldLocks
   readonly #lockWaitTimeoutMs: number
   /** Aborted by a rollback, to end calls that wait for a lock. */
-  readonly #ended = new AbortController()
+  readonly #rollbackAbort = new AbortController()
 
   /** Use `TikvClient.begin` to create one. */
   constructor(env: TxnEnv, txn: CommittingTxn, options: TransactionOptions) {
@@ -41,9 +41,9 @@ export class PessimisticTransaction extends BaseTransaction {
   }
 
   /** Locks one key and returns its latest value, or `undefined` if it does not exist. See `lock`. */
-  async getForUpdate(key: Bytes, options?: LockOptions, ...surplus: []): Promise<Uint8Array | undefined> {
+  async getForUpdate(key: Bytes, options?: LockOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
     checkArgument('key', key, validBytes)
-    const [value] = await this.lock([key], options, ...surplus)
+    const [value] = await this.lock([key], options, ...extraArgs)
     return value
   }
 
@@ -57,14 +57,14 @@ export class PessimisticTransaction extends BaseTransaction {
    * @throws DeadlockError, TransactionRolledBackError, or WriteConflictError for a key that was written before it was
    * locked. The transaction is rolled back after these.
    */
-  async lock(keys: readonly Bytes[], options?: LockOptions, ...surplus: []): Promise<(Uint8Array | undefined)[]> {
+  async lock(keys: readonly Bytes[], options?: LockOptions, ...extraArgs: []): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
     const keyBytes = this.env.bytes.written.copyKeys(keys)
     checkArgument('options', options, validLockOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     const { lockWaitTimeoutMs = this.#lockWaitTimeoutMs, signal } = options ?? {}
-    const ended = this.#ended.signal
-    const eitherSignal = signal === undefined ? ended : AbortSignal.any([signal, ended])
+    const rollbackSignal = this.#rollbackAbort.signal
+    const eitherSignal = signal === undefined ? rollbackSignal : AbortSignal.any([signal, rollbackSignal])
     try {
       await this.env.call(lockKind, eitherSignal, (scope) => this.#locks.lock(scope, keyBytes, lockWaitTimeoutMs))
     } catch (error) {
@@ -78,8 +78,8 @@ export class PessimisticTransaction extends BaseTransaction {
     })
   }
 
-  protected override get isUntouched(): boolean {
-    return super.isUntouched && this.#locks.isIdle
+  protected override get hasNothingToCommit(): boolean {
+    return super.hasNothingToCommit && this.#locks.isIdle
   }
 
   protected async commitBuffer(scope: CallScope): Promise<Timestamp | undefined> {
@@ -96,7 +96,7 @@ export class PessimisticTransaction extends BaseTransaction {
   }
 
   protected releaseLocks(): Promise<void> {
-    this.#ended.abort(new TransactionFinishedError(this.startTs, 'rolled-back'))
+    this.#rollbackAbort.abort(new TransactionFinishedError(this.startTs, 'rolled-back'))
     return this.#locks.release()
   }
 }

@@ -26,12 +26,12 @@ export interface FastCommitOptions {
   readonly minCommitTs: Timestamp
 }
 
-export type Prewritten =
+export type PrewriteResult =
   /**
    * All keys are locked. `mayHaveOnePhaseCommitted` is true if an earlier 1PC request got no response and may have
    * committed the transaction.
    */
-  | { readonly type: 'locked'; readonly wasOnePhase: boolean }
+  | { readonly type: 'locked'; readonly mayHaveOnePhaseCommitted: boolean }
   /** The transaction is committed, although its locks are still in place. */
   | { readonly type: 'async-committed'; readonly commitTs: Timestamp }
   | { readonly type: 'one-phase-committed'; readonly commitTs: Timestamp }
@@ -59,7 +59,7 @@ export class Prewriter {
   #minCommitTs: Timestamp
   #onePhaseCommitTs: Timestamp = 0n
   /** True if a 1PC request got no response and its region route then became stale. */
-  #wasOnePhase = false
+  #mayHaveOnePhaseCommitted = false
   #didFallBack = false
   #lockedCount = 0
   /** Positions of mutations that may be locked: they were sent, but no response has confirmed the outcome. */
@@ -73,10 +73,10 @@ export class Prewriter {
     this.#plan = plan
     this.#asyncCommit = fastCommit.asyncCommit
     this.#onePhase = fastCommit.onePhase
-    const seenTs = txn.forUpdateTs ?? txn.startTs
+    const latestReadTs = txn.forUpdateTs ?? txn.startTs
     // min_commit_ts must exceed every timestamp the transaction has read at. It must not be 0, because readers cannot
     // push a min_commit_ts of 0.
-    this.#minCommitTs = fastCommit.minCommitTs > seenTs ? fastCommit.minCommitTs : seenTs + 1n
+    this.#minCommitTs = fastCommit.minCommitTs > latestReadTs ? fastCommit.minCommitTs : latestReadTs + 1n
   }
 
   /** False if no request has been sent yet. */
@@ -88,12 +88,12 @@ export class Prewriter {
    * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRejectedError, UndeterminedCommitError,
    * and the errors of requests. After any error except UndeterminedCommitError, the transaction can no longer commit.
    */
-  async run(scope: CallScope): Promise<Prewritten> {
+  async run(scope: CallScope): Promise<PrewriteResult> {
     const { mutations } = this.#plan
     try {
-      await this.#prewrite(scope, [...mutations.keys()], { isFirst: true })
+      await this.#prewrite(scope, [...mutations.keys()], { isFirstAttempt: true })
     } catch (error) {
-      const canBeCommitted = this.#asyncCommit || this.#onePhase || this.#wasOnePhase
+      const canBeCommitted = this.#asyncCommit || this.#onePhase || this.#mayHaveOnePhaseCommitted
       const uncertainCount = this.#uncertain.size
       // Other clients can consider the transaction committed only if every key may be locked.
       if (canBeCommitted && uncertainCount > 0 && this.#lockedCount + uncertainCount === mutations.length) {
@@ -104,17 +104,21 @@ export class Prewriter {
     if (this.#didFallBack) this.#env.fastCommitGate.onFallback()
     if (this.#onePhaseCommitTs !== 0n) return { type: 'one-phase-committed', commitTs: this.#onePhaseCommitTs }
     if (this.#asyncCommit) return { type: 'async-committed', commitTs: this.#minCommitTs }
-    return { type: 'locked', wasOnePhase: this.#wasOnePhase }
+    return { type: 'locked', mayHaveOnePhaseCommitted: this.#mayHaveOnePhaseCommitted }
   }
 
-  async #prewrite(scope: CallScope, indexes: readonly number[], { isFirst }: { isFirst: boolean }): Promise<void> {
-    const batches = await this.#batches(scope, indexes)
+  async #prewrite(
+    scope: CallScope,
+    indexes: readonly number[],
+    { isFirstAttempt }: { isFirstAttempt: boolean },
+  ): Promise<void> {
+    const batches = await this.#splitIntoBatches(scope, indexes)
     // A one-phase commit must be a single request.
-    if (!isFirst || batches.length > 1) this.#onePhase = false
+    if (!isFirstAttempt || batches.length > 1) this.#onePhase = false
     await inParallel(batches, maxRequestsInFlight, (batch) => this.#prewriteBatch(scope.fork(), batch))
   }
 
-  async #batches(scope: CallScope, indexes: readonly number[]): Promise<Batch[]> {
+  async #splitIntoBatches(scope: CallScope, indexes: readonly number[]): Promise<Batch[]> {
     const { mutations } = this.#plan
     const groups = await this.#env.regions.groupByRegion(
       scope,
@@ -133,21 +137,21 @@ export class Prewriter {
   async #prewriteBatch(scope: CallScope, batch: Batch): Promise<void> {
     const outcome = await this.#sendBatch(scope, batch)
     // Retry outside `#sendBatch`, because the new requests track their own outcomes.
-    if (outcome === 'moved') await this.#prewrite(scope, batch.indexes, { isFirst: false })
+    if (outcome === 'stale-route') await this.#prewrite(scope, batch.indexes, { isFirstAttempt: false })
   }
 
-  async #sendBatch(scope: CallScope, batch: Batch): Promise<'moved' | 'done'> {
+  async #sendBatch(scope: CallScope, batch: Batch): Promise<'stale-route' | 'done'> {
     const { regions } = this.#env
     const tracker = new UndeterminedTracker(scope)
     try {
       while (!this.#hasFailed) {
         const isOnePhase = this.#onePhase
         this.#hasSent = true
-        const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#request(batch))
-        if (response === 'moved') {
+        const response = await regions.callRegion(scope, txnCommands.prewrite, batch.region, this.#buildRequest(batch))
+        if (response === 'stale-route') {
           if (tracker.isUndetermined) this.#markUncertain(batch)
-          if (tracker.isUndetermined && isOnePhase) this.#wasOnePhase = true
-          return 'moved'
+          if (tracker.isUndetermined && isOnePhase) this.#mayHaveOnePhaseCommitted = true
+          return 'stale-route'
         }
         const failure = response.errors[0]?.abort ? extractKeyError(response.errors[0], this.#txn.startTs) : undefined
         // The store rejected the request without reading its keys, so this response does not settle the outcome of an
@@ -156,7 +160,7 @@ export class Prewriter {
         tracker.onResponse()
         for (const index of batch.indexes) this.#uncertain.delete(index)
         if (response.errors.length === 0) {
-          this.#locked(batch, response)
+          this.#onLocked(batch, response)
           return 'done'
         }
         await this.#resolveKeyErrors(scope, response.errors)
@@ -173,7 +177,7 @@ export class Prewriter {
     for (const index of indexes) this.#uncertain.add(index)
   }
 
-  #locked(batch: Batch, { minCommitTs, onePcCommitTs }: kvrpcpb.PrewriteResponse): void {
+  #onLocked(batch: Batch, { minCommitTs, onePcCommitTs }: kvrpcpb.PrewriteResponse): void {
     this.#lockedCount += batch.indexes.length
     if (this.#onePhase) {
       this.#onePhase = false
@@ -202,7 +206,7 @@ export class Prewriter {
     await scope.backoff('txn-lock', new KeyLockedError(blocking.key, blocking.lockVersion))
   }
 
-  #request({ indexes, regionKeyCount }: Batch): kvrpcpb.PrewriteRequest {
+  #buildRequest({ indexes, regionKeyCount }: Batch): kvrpcpb.PrewriteRequest {
     const { mutations, primary, secondaries, bytes } = this.#plan
     const { startTs, beganAt, forUpdateTs } = this.#txn
     const batchMutations = indexes.map((index) => mutations[index]!)
@@ -213,7 +217,7 @@ export class Prewriter {
       lockTtl: lockTtlMs(bytes, this.#env.clock.now() - beganAt),
       ...(forUpdateTs !== undefined && {
         forUpdateTs,
-        pessimisticActions: batchMutations.map(() => hasPessimisticLock),
+        pessimisticActions: batchMutations.map(() => doPessimisticCheck),
       }),
       txnSize: BigInt(regionKeyCount),
       minCommitTs: this.#minCommitTs,
@@ -225,7 +229,7 @@ export class Prewriter {
   }
 }
 
-const hasPessimisticLock = kvrpcpb.PrewriteRequest_PessimisticAction.DO_PESSIMISTIC_CHECK
+const doPessimisticCheck = kvrpcpb.PrewriteRequest_PessimisticAction.DO_PESSIMISTIC_CHECK
 
 const ops: Record<Mutation['kind'], kvrpcpb.Op> = {
   put: kvrpcpb.Op.Put,

@@ -56,11 +56,11 @@ export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
     if (marker !== undefined) {
       // The marker encodes the length of the key's last group, so a greater marker requires a longer last group.
       length = Math.max(length, marker - (fullMarker - groupBytes))
-      const isSame = marker === fullMarker - groupBytes + length
+      const hasSameMarker = marker === fullMarker - groupBytes + length
       const hasMore = at + groupBytes + 1 < boundary.length
       key.push(...group.subarray(0, length))
       // The encoding of this key is a prefix of the boundary, and therefore below it. The next key is this one with a zero appended.
-      if (isSame && hasMore) key.push(0)
+      if (hasSameMarker && hasMore) key.push(0)
     } else key.push(...group.subarray(0, length))
     break
   }

@@ -32,11 +32,11 @@ export class SafePointCache {
   check(scope: CallScope, readTs: Timestamp): MaybePromise<void> {
     if (this.#deps.clock.now() < this.#freshUntil) return this.#throwIfTooOld(readTs)
     const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
-    return retryPdRequest(scope, () => this.#refreshed(), wrapError).then(() => this.#throwIfTooOld(readTs))
+    return retryPdRequest(scope, () => this.#refreshOnce(), wrapError).then(() => this.#throwIfTooOld(readTs))
   }
 
   /** Concurrent reads that find the cache expired share one request. */
-  #refreshed(): Promise<void> {
+  #refreshOnce(): Promise<void> {
     this.#refreshing ??= this.#refresh().finally(() => {
       this.#refreshing = undefined
     })

@@ -16,7 +16,7 @@ export type AsyncCommitStatus = FinalTxnStatus | { readonly type: 'not-async' }
 export class SecondaryLocks {
   readonly #startTs: Timestamp
   #commitTs: Timestamp
-  #found: AsyncCommitStatus | undefined
+  #status: AsyncCommitStatus | undefined
 
   constructor(primaryLock: LockInfo) {
     this.#startTs = primaryLock.lockVersion
@@ -32,22 +32,22 @@ export class SecondaryLocks {
       for (const lock of locks) this.#addLock(lock)
       return
     }
-    const found: FinalTxnStatus = commitTs === 0n ? { type: 'rolled-back' } : { type: 'committed', commitTs }
-    if (found.type === 'committed' && found.commitTs < this.#commitTs) {
+    const status: FinalTxnStatus = commitTs === 0n ? { type: 'rolled-back' } : { type: 'committed', commitTs }
+    if (status.type === 'committed' && status.commitTs < this.#commitTs) {
       throw new ProtocolViolationError(
-        `transaction ${this.#startTs}: a key is committed at ${found.commitTs}, before its min_commit_ts ${this.#commitTs}`,
+        `transaction ${this.#startTs}: a key is committed at ${status.commitTs}, before its min_commit_ts ${this.#commitTs}`,
       )
     }
-    const before = this.#found
-    if (before !== undefined && before.type !== 'not-async' && !isSame(before, found)) {
+    const before = this.#status
+    if (before !== undefined && before.type !== 'not-async' && !isSameStatus(before, status)) {
       throw new ProtocolViolationError(`transaction ${this.#startTs}: keys disagree whether and when it was committed`)
     }
     // A committed or rolled-back key takes precedence over a regular lock, because the primary would report the same.
-    this.#found = found
+    this.#status = status
   }
 
   outcome(): AsyncCommitStatus {
-    return this.#found ?? { type: 'committed', commitTs: this.#commitTs }
+    return this.#status ?? { type: 'committed', commitTs: this.#commitTs }
   }
 
   #addLock(lock: LockInfo): void {
@@ -56,12 +56,12 @@ export class SecondaryLocks {
         `requested the locks of transaction ${this.#startTs}, but got one of ${lock.lockVersion}`,
       )
     }
-    if (!lock.useAsyncCommit) this.#found ??= { type: 'not-async' }
+    if (!lock.useAsyncCommit) this.#status ??= { type: 'not-async' }
     else if (lock.minCommitTs > this.#commitTs) this.#commitTs = lock.minCommitTs
   }
 }
 
-function isSame(left: FinalTxnStatus, right: FinalTxnStatus): boolean {
+function isSameStatus(left: FinalTxnStatus, right: FinalTxnStatus): boolean {
   if (left.type === 'committed' && right.type === 'committed') return left.commitTs === right.commitTs
   return left.type === right.type
 }

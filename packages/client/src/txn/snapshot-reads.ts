@@ -3,12 +3,12 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
 import type { CallScope } from '../call-scope.ts'
 import type { ReadFrom } from '../follower-reads.ts'
-import { smallerRequests } from '../page-size.ts'
+import { splitOversizedRequest } from '../page-size.ts'
 import { BypassedLocks } from './bypassed-locks.ts'
 import { txnCommands } from './commands.ts'
 import { KeyLockedError } from './errors.ts'
 import { extractKeyError } from './key-error.ts'
-import { keyName } from './key-name.ts'
+import { keyToString } from './key-to-string.ts'
 import { inParallel } from './parallel.ts'
 import type { TxnEnv } from './txn-env.ts'
 
@@ -58,7 +58,7 @@ export class SnapshotReads {
       const result = this.#env.regions.callKey(scope, txnCommands.get, encodeBytes(key), request)
       const response = isPromise(result) ? await result : result
       if (response.error === undefined) return response.notFound ? undefined : response.value
-      await this.resolveReadLocks(scope, [this.lockOf(response.error)])
+      await this.resolveReadLocks(scope, [this.extractLock(response.error)])
     }
   }
 
@@ -77,12 +77,12 @@ export class SnapshotReads {
     const [isolationLevel, replicaRead, staleRead] = [this.#isolation, this.#replicaRead, this.#staleRead]
     const isPlain = isolationLevel === kvrpcpb.IsolationLevel.SI && !replicaRead && !staleRead
     if (this.#bypassed.isEmpty && isPlain) return undefined
-    const { resolvedLocks, committedLocks } = this.#bypassed.lists()
+    const { resolvedLocks, committedLocks } = this.#bypassed.toContextFields()
     return kvrpcpb.Context.create({ isolationLevel, replicaRead, staleRead, resolvedLocks, committedLocks })
   }
 
   /** Extracts the lock from a key error. @throws the corresponding client error if the key error is not a lock */
-  lockOf(error: kvrpcpb.KeyError): kvrpcpb.LockInfo {
+  extractLock(error: kvrpcpb.KeyError): kvrpcpb.LockInfo {
     if (error.locked === undefined) throw extractKeyError(error, this.timestamp)
     return error.locked
   }
@@ -119,7 +119,10 @@ export class SnapshotReads {
     if (keys.length === 0) return
     const groups = await this.#env.regions.groupByRegion(scope, keys.map(encodeBytes))
     const requests = groups.flatMap(({ region, indexes }) =>
-      slices(indexes, maxBatchGetKeyCount).map((part) => ({ region, keys: part.map((index) => keys[index]!) })),
+      splitIntoSlices(indexes, maxBatchGetKeyCount).map((part) => ({
+        region,
+        keys: part.map((index) => keys[index]!),
+      })),
     )
     await inParallel(requests, maxRequestsInFlight, async ({ region, keys: regionKeys }) => {
       const part = requests.length === 1 ? scope : scope.fork()
@@ -128,23 +131,23 @@ export class SnapshotReads {
         keys: regionKeys,
         version: this.timestamp,
       })
-      let response: kvrpcpb.BatchGetResponse | 'moved'
+      let response: kvrpcpb.BatchGetResponse | 'stale-route'
       let lock: kvrpcpb.LockInfo | undefined
       try {
         response = await this.#env.regions.callRegion(part, txnCommands.batchGet, region, request)
-        if (response !== 'moved' && response.error !== undefined) lock = this.lockOf(response.error)
+        if (response !== 'stale-route' && response.error !== undefined) lock = this.extractLock(response.error)
       } catch (error) {
-        const smaller = smallerRequests(error, regionKeys)
+        const smaller = splitOversizedRequest(error, regionKeys)
         if (smaller === undefined) throw error
         for (const subset of smaller) await this.#readInto(part, subset, found)
         return
       }
       if (lock !== undefined) await this.resolveReadLocks(part, [lock])
-      if (response === 'moved' || lock !== undefined) return this.#readInto(part, regionKeys, found)
+      if (response === 'stale-route' || lock !== undefined) return this.#readInto(part, regionKeys, found)
       const locks: kvrpcpb.LockInfo[] = []
       for (const { error, key, value } of response.pairs) {
-        if (error === undefined) found.set(keyName(key), value)
-        else locks.push(this.lockOf(error))
+        if (error === undefined) found.set(keyToString(key), value)
+        else locks.push(this.extractLock(error))
       }
       if (locks.length === 0) return
       await this.resolveReadLocks(part, locks)
@@ -157,7 +160,7 @@ export class SnapshotReads {
   }
 }
 
-function slices<T>(items: readonly T[], maxCount: number): (readonly T[])[] {
+function splitIntoSlices<T>(items: readonly T[], maxCount: number): (readonly T[])[] {
   assert(maxCount > 0, 'maxCount must be positive')
   if (items.length <= maxCount) return [items]
   const found: T[][] = []

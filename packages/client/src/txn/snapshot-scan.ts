@@ -7,7 +7,7 @@ import { PageSize } from '../page-size.ts'
 import { type KeyValue, maxScanPageSize } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
-import { keyName } from './key-name.ts'
+import { keyToString } from './key-to-string.ts'
 import { boundaryRange, keysWithin } from './region-boundary.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
@@ -70,7 +70,7 @@ class SnapshotScan {
    */
   #start: Uint8Array
   #end: Uint8Array
-  #leftCount: number
+  #remainingCount: number
   #isDone = false
 
   constructor(regions: RegionRequests, reads: SnapshotReads, range: KeyRange, options: DirectedScanOptions) {
@@ -81,23 +81,23 @@ class SnapshotScan {
     this.#end = end
     this.#keyOnly = options.keyOnly ?? false
     this.#reverse = options.reverse
-    this.#leftCount = options.limit ?? Number.POSITIVE_INFINITY
+    this.#remainingCount = options.limit ?? Number.POSITIVE_INFINITY
     this.#pageSize = new PageSize(options.pageSize ?? defaultScanPageSize)
     this.#isDone = end.length > 0 && compareBytes(start, end) >= 0
   }
 
   /** The next page, which is never empty; `undefined` when there are no more pairs. */
   async nextPage(scope: CallScope): Promise<readonly KeyValue[] | undefined> {
-    while (!this.#isDone && this.#leftCount > 0) {
+    while (!this.#isDone && this.#remainingCount > 0) {
       const region = await this.#locate(scope)
       const range = keysWithin(region, { start: this.#start, end: this.#end })
       if (range === undefined) {
         this.#advancePastRegion(region)
         continue
       }
-      const limit = Math.min(this.#pageSize.count, this.#leftCount)
+      const limit = Math.min(this.#pageSize.count, this.#remainingCount)
       const result = await this.#fetchPage(scope, region, range, limit)
-      if (result === 'again') continue
+      if (result === 'retry') continue
       if ('lock' in result) {
         await this.#reads.resolveReadLocks(scope, [result.lock])
         continue
@@ -108,28 +108,28 @@ class SnapshotScan {
       if (pairs.length < limit) this.#advancePastRegion(region)
       else this.#advancePastKey(pairs.at(-1)!)
       if (page.length === 0) continue
-      this.#leftCount -= page.length
+      this.#remainingCount -= page.length
       return page
     }
     return undefined
   }
 
   /**
-   * Returns `again` if the region has moved or the page must be smaller, and `lock` if a lock blocks the whole request.
+   * Returns `retry` if the route is stale or the page must be smaller, and `lock` if a lock blocks the whole request.
    */
   async #fetchPage(
     scope: CallScope,
     region: Region,
     range: KeyRange,
     limit: number,
-  ): Promise<'again' | { readonly lock: kvrpcpb.LockInfo } | { readonly pairs: readonly kvrpcpb.KvPair[] }> {
+  ): Promise<'retry' | { readonly lock: kvrpcpb.LockInfo } | { readonly pairs: readonly kvrpcpb.KvPair[] }> {
     try {
-      const response = await this.#regions.callRegion(scope, txnCommands.scan, region, this.#request(range, limit))
-      if (response === 'moved') return 'again'
-      if (response.error !== undefined) return { lock: this.#reads.lockOf(response.error) }
+      const response = await this.#regions.callRegion(scope, txnCommands.scan, region, this.#buildRequest(range, limit))
+      if (response === 'stale-route') return 'retry'
+      if (response.error !== undefined) return { lock: this.#reads.extractLock(response.error) }
       return { pairs: response.pairs }
     } catch (error) {
-      if (this.#pageSize.shrinkOnError(error, limit)) return 'again'
+      if (this.#pageSize.shrinkOnError(error, limit)) return 'retry'
       throw error
     }
   }
@@ -138,7 +138,7 @@ class SnapshotScan {
     return this.#reverse ? this.#regions.locateBefore(scope, this.#end) : this.#regions.locate(scope, this.#start)
   }
 
-  #request(range: { start: Uint8Array; end: Uint8Array }, limit: number): kvrpcpb.ScanRequest {
+  #buildRequest(range: { start: Uint8Array; end: Uint8Array }, limit: number): kvrpcpb.ScanRequest {
     return kvrpcpb.ScanRequest.create({
       context: this.#reads.context(),
       // In a reverse scan the protocol's start is the exclusive upper bound.
@@ -153,7 +153,7 @@ class SnapshotScan {
 
   /** Locked keys are returned without a value, so they are read again after their locks are resolved. */
   async #readThroughLocks(scope: CallScope, pairs: readonly kvrpcpb.KvPair[]): Promise<KeyValue[]> {
-    const locks = pairs.flatMap(({ error }) => (error === undefined ? [] : [this.#reads.lockOf(error)]))
+    const locks = pairs.flatMap(({ error }) => (error === undefined ? [] : [this.#reads.extractLock(error)]))
     if (locks.length === 0) return pairs.map(({ key, value }) => ({ key, value }))
     await this.#reads.resolveReadLocks(scope, locks)
     const found = await this.#reads.batchGet(
@@ -167,7 +167,7 @@ class SnapshotScan {
         continue
       }
       const lockedKey = error.locked!.key
-      const read = found.get(keyName(lockedKey))
+      const read = found.get(keyToString(lockedKey))
       if (read !== undefined) page.push({ key: lockedKey, value: this.#keyOnly ? emptyBytes : read })
     }
     return page

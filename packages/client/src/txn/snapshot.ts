@@ -1,7 +1,7 @@
-import { checkArgument, checkNoSurplus, type Timestamp } from '@stratakv/core'
+import { checkArgument, checkNoExtraArguments, type Timestamp } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import type { KeyValue } from '../raw-options.ts'
-import { keyName } from './key-name.ts'
+import { keyToString } from './key-to-string.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
 import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-scan.ts'
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
@@ -30,10 +30,10 @@ export class Snapshot {
   }
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
-  async get(key: Bytes, options?: TxnCallOptions, ...surplus: []): Promise<Uint8Array | undefined> {
+  async get(key: Bytes, options?: TxnCallOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
     const keyBytes = this.#env.bytes.call.copyArgument('key', key)
     checkArgument('options', options, validCallOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     return await this.#env.call(kinds.get, options?.signal, async (scope) => {
       const value = await this.#reads.get(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
@@ -45,16 +45,16 @@ export class Snapshot {
   async batchGet(
     keys: readonly Bytes[],
     options?: TxnCallOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): Promise<(Uint8Array | undefined)[]> {
     const keyBytes = this.#env.bytes.call.copyKeys(keys)
     checkArgument('options', options, validCallOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     return await this.#env.call(kinds.batchGet, options?.signal, async (scope) => {
       const found = await this.#reads.batchGet(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
       return keyBytes.map((key) => {
-        const value = found.get(keyName(key))
+        const value = found.get(keyToString(key))
         return value === undefined ? undefined : this.#env.bytes.toOwned(value)
       })
     })
@@ -64,10 +64,14 @@ export class Snapshot {
    * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
    * scan. Each page has its own backoff budget.
    */
-  scan(range: KeyRangeInput = {}, options?: TxnScanOptions, ...surplus: []): AsyncGenerator<KeyValue, void, undefined> {
+  scan(
+    range: KeyRangeInput = {},
+    options?: TxnScanOptions,
+    ...extraArgs: []
+  ): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.#env.bytes.call, range)
     checkArgument('options', options, validScanOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: false })
   }
 
@@ -75,11 +79,11 @@ export class Snapshot {
   reverseScan(
     range: KeyRangeInput = {},
     options?: TxnScanOptions,
-    ...surplus: []
+    ...extraArgs: []
   ): AsyncGenerator<KeyValue, void, undefined> {
     const bytes = toByteRange(this.#env.bytes.call, range)
     checkArgument('options', options, validScanOptions)
-    checkNoSurplus(2, surplus)
+    checkNoExtraArguments(2, extraArgs)
     return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: true })
   }
 }

@@ -2,7 +2,7 @@ import { is } from '@stratakv/core'
 import { validReadFrom } from '../follower-reads.ts'
 import type { BackgroundTasksOptions } from './background-tasks.ts'
 import type { LockResolverOptions } from './lock-resolver.ts'
-import type { ResolveLocksOptions } from './lock-sweep.ts'
+import type { ResolveLocksOptions } from './scan-and-resolve-locks.ts'
 import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
 
 /** Rejects generator functions: their body would never run, and an empty transaction would be committed. */

@@ -9,20 +9,20 @@ import {
   withDefaults,
 } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
+import { CallRunner } from '../call-runner.ts'
 import type { CallScopes } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
-import { UserCalls } from '../user-calls.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
 import type { TransactionOptions } from './base-transaction.ts'
 import { TransactionFinishedError } from './errors.ts'
 import { FastCommitGate } from './fast-commit-gate.ts'
-import { freshTimestamp } from './fresh-timestamp.ts'
+import { fetchTimestamp } from './fetch-timestamp.ts'
 import { isRetryableTxnError } from './key-error.ts'
 import { type KeyVersions, readVersions } from './key-versions.ts'
 import { defaultLockResolverOptions, LockResolver, type LockResolverOptions } from './lock-resolver.ts'
-import { LockSweep, type ResolveLocksOptions, type ResolveLocksResult } from './lock-sweep.ts'
 import { PessimisticTransaction } from './pessimistic-transaction.ts'
 import { SafePointCache } from './safe-point-cache.ts'
+import { type ResolveLocksOptions, type ResolveLocksResult, ScanAndResolveLocks } from './scan-and-resolve-locks.ts'
 import { Snapshot } from './snapshot.ts'
 import { type SnapshotOptions, SnapshotReads } from './snapshot-reads.ts'
 import { Transaction } from './transaction.ts'
@@ -92,7 +92,7 @@ const timestampKind = { name: 'txn_timestamp', isWrite: false }
 /** Transactions and snapshots over {@link RegionRequests}. */
 export class TxnClient {
   readonly #env: TxnEnv
-  readonly #calls: UserCalls
+  readonly #calls: CallRunner
 
   constructor(deps: TxnClientDeps, given: Partial<TxnClientOptions> = {}) {
     const options = withDefaults(defaultTxnClientOptions, given)
@@ -101,7 +101,7 @@ export class TxnClient {
       name: 'tikv_client_txn_lost_secondaries_total',
       help: 'Secondary keys of committed transactions whose locks were lost before they could be committed. Any value above 0 indicates a bug.',
     })
-    this.#calls = new UserCalls(
+    this.#calls = new CallRunner(
       { clock, telemetry, scopes },
       { name: 'tikv_client_txn_cmd_seconds', help: 'End-to-end latency of transactional API calls.' },
     )
@@ -122,7 +122,7 @@ export class TxnClient {
 
   /** See `TikvClient.timestamp`. @throws BackoffExhaustedError, CallAbortedError */
   timestamp({ signal }: TxnCallOptions = {}): Promise<Timestamp> {
-    return this.#env.call(timestampKind, signal, (scope) => freshTimestamp(this.#env, scope))
+    return this.#env.call(timestampKind, signal, (scope) => fetchTimestamp(this.#env, scope))
   }
 
   /**
@@ -153,11 +153,11 @@ export class TxnClient {
     const beganAt = this.#env.clock.now()
     const startTs = await this.timestamp({ signal })
     const txn = { startTs, beganAt }
-    const begun =
+    const transaction =
       mode === 'pessimistic'
         ? new PessimisticTransaction(this.#env, txn, options)
         : new Transaction(this.#env, txn, options)
-    return begun as TransactionByMode[Mode]
+    return transaction as TransactionByMode[Mode]
   }
 
   /** See `TikvClient.txn`. */
@@ -165,7 +165,7 @@ export class TxnClient {
     work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
     options: RunOptions<Mode> = {},
   ): Promise<T> {
-    const waits = this.#env.openScope(options.signal)
+    const retryScope = this.#env.openScope(options.signal)
     for (;;) {
       await using txn = await this.begin(options)
       try {
@@ -176,7 +176,7 @@ export class TxnClient {
         return result
       } catch (error) {
         if (txn.state !== 'rolled-back' || !isRetryableTxnError(error, txn.startTs)) throw error
-        await waits.backoff('txn-lock-fast', error)
+        await retryScope.backoff('txn-lock-fast', error)
       }
     }
   }
@@ -192,7 +192,7 @@ export class TxnClient {
     range: KeyRangeInput = {},
     options: ResolveLocksOptions = {},
   ): Promise<ResolveLocksResult> {
-    return new LockSweep(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.call, range))
+    return new ScanAndResolveLocks(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.call, range))
   }
 
   /** New calls fail with ClosedError. Waits for background tasks, within their time limit. Idempotent. */

@@ -1,7 +1,7 @@
 import { type Clock, is, type MaybePromise, type PlacementDriver, type StrataError } from '@stratakv/core'
+import type { CallKind } from '../call-runner.ts'
 import type { CallScope } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
-import type { CallKind } from '../user-calls.ts'
 import type { BackgroundTasks } from './background-tasks.ts'
 import type { FastCommitGate } from './fast-commit-gate.ts'
 import type { LockResolver } from './lock-resolver.ts'

@@ -32,7 +32,7 @@ export function busiestCommands(histories: readonly StoreHistory[]): string[] {
     const kind = name.slice('rate:'.length)
     sums.set(kind, (sums.get(kind) ?? 0) + values.reduce<number>((sum, value) => sum + (value ?? 0), 0))
   }
-  const busy = [...sums].filter(([, sum]) => sum > 0).sort(([, one], [, other]) => other - one)
+  const busy = [...sums].filter(([, sum]) => sum > 0).sort(([, left], [, right]) => right - left)
   return busy.slice(0, maxCommandTypes).map(([kind]) => kind)
 }
 
@@ -42,7 +42,7 @@ export function seriesByCommand(
   kinds: readonly string[],
   metric: 'rate' | 'p99_ms',
 ): SeriesSet {
-  const combine = metric === 'rate' ? (one: number, other: number) => one + other : Math.max
+  const combine = metric === 'rate' ? (left: number, right: number) => left + right : Math.max
   return buildSeriesSet(
     histories,
     kinds.map((kind) => ({
@@ -58,7 +58,7 @@ export function failureSeries(histories: readonly StoreHistory[]): SeriesSet {
   const failing = histories.map((history) => {
     const names = Object.keys(history.report?.metrics ?? {}).filter((name) => name.startsWith('failures:'))
     const metrics = names.map((name) => valuesByTime(history, name))
-    return { name: `Store ${history.storeId}`, metrics, combine: (one: number, other: number) => one + other }
+    return { name: `Store ${history.storeId}`, metrics, combine: (left: number, right: number) => left + right }
   })
   return buildSeriesSet(
     histories,
@@ -82,25 +82,25 @@ interface SeriesSource {
   readonly name: string
   readonly metrics: readonly ReadonlyMap<number, number>[]
   /** Combines values that have the same time. */
-  readonly combine: (one: number, other: number) => number
+  readonly combine: (left: number, right: number) => number
 }
 
-function buildSeriesSet(histories: readonly StoreHistory[], parts: readonly SeriesSource[]): SeriesSet {
+function buildSeriesSet(histories: readonly StoreHistory[], sources: readonly SeriesSource[]): SeriesSet {
   const reports = histories.flatMap(({ report }) => (report === undefined ? [] : [report]))
   const times = new Set<number>()
   for (const { from, interval_ms, metrics } of reports) {
     const count = Math.max(0, ...Object.values(metrics).map(({ length }) => length))
     for (let index = 0; index < count; index++) times.add(from + index * interval_ms)
   }
-  const sorted = [...times].sort((one, other) => one - other)
+  const sorted = [...times].sort((left, right) => left - right)
   return {
     times: sorted,
     intervalMs: Math.max(0, ...reports.map(({ interval_ms }) => interval_ms)),
-    series: parts.map(({ name, metrics, combine }) => ({
+    series: sources.map(({ name, metrics, combine }) => ({
       name,
       values: sorted.map((time) => {
         const values = metrics.flatMap((byTime) => byTime.get(time) ?? [])
-        return values.length === 0 ? null : values.reduce((one, other) => combine(one, other))
+        return values.length === 0 ? null : values.reduce((left, right) => combine(left, right))
       }),
     })),
   }
@@ -116,7 +116,7 @@ function valuesByTime({ report }: StoreHistory, metric: string): ReadonlyMap<num
 }
 
 /** Returns the maximum over all series, or `undefined` if they are empty or all zero. */
-export function peakOf({ times, series }: SeriesSet): Peak | undefined {
+export function findPeak({ times, series }: SeriesSet): Peak | undefined {
   let peak: Peak | undefined
   for (const { name, values } of series) {
     for (const [index, value] of values.entries()) {
@@ -130,7 +130,7 @@ export function peakOf({ times, series }: SeriesSet): Peak | undefined {
  * Returns the store with the highest value at `timeMs` among the metrics whose names start with `metric`. Charts link a
  * peak to that store's profile.
  */
-export function storeAt(histories: readonly StoreHistory[], metric: string, timeMs: number): number | undefined {
+export function findPeakStore(histories: readonly StoreHistory[], metric: string, timeMs: number): number | undefined {
   let found: { readonly storeId: number; readonly value: number } | undefined
   for (const { storeId, report } of histories) {
     if (report === undefined) continue

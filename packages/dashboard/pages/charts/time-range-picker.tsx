@@ -3,12 +3,15 @@ import { spans, type TimeRangeSelection } from './time-range.ts'
 
 /** Selects the time range of the charts. */
 export function TimeRangePicker({ time }: { readonly time: TimeRangeSelection }) {
-  const newest = { from: undefined, to: undefined }
+  const latestRange = { from: undefined, to: undefined }
   return (
     <form class="time-range-picker" onSubmit={(event) => event.preventDefault()}>
       <label>
         Time{' '}
-        <select value={time.span} onChange={({ currentTarget }) => updateUrl({ ...newest, span: currentTarget.value })}>
+        <select
+          value={time.span}
+          onChange={({ currentTarget }) => updateUrl({ ...latestRange, span: currentTarget.value })}
+        >
           {Object.entries(spans).map(([name, { title }]) => (
             <option key={name} value={name}>
               {title}
@@ -21,7 +24,7 @@ export function TimeRangePicker({ time }: { readonly time: TimeRangeSelection })
           <span class="muted">
             {new Date(time.fixed.fromMs).toLocaleString()} to {new Date(time.fixed.toMs).toLocaleTimeString()}
           </span>
-          <button type="button" onClick={() => updateUrl(newest)}>
+          <button type="button" onClick={() => updateUrl(latestRange)}>
             Show latest
           </button>
         </>

@@ -3,17 +3,17 @@ import uPlot from 'uplot'
 import { Link } from '../shell/link.tsx'
 import { navigate, updateUrl } from '../shell/url-state.ts'
 import { Table } from '../ui/table.tsx'
-import { peakOf, type SeriesSet, tableRows } from './series.ts'
+import { findPeak, type SeriesSet, tableRows } from './series.ts'
 
 interface TimeSeriesChartProps {
   readonly title: string
-  readonly set: SeriesSet
+  readonly seriesSet: SeriesSet
   /** Formats a value with its unit. */
   readonly format: (value: number) => string
   /** Returns the store whose profile to link for a point in time. If omitted, there are no profile links. */
-  readonly storeAt?: (timeMs: number) => number | undefined
+  readonly getProfileStore?: (timeMs: number) => number | undefined
   /** Shown when there are no series. */
-  readonly empty: string
+  readonly emptyText: string
 }
 
 const height = 160
@@ -23,42 +23,42 @@ const maxRowCount = 20
  * A line chart with a legend and a data table. Dragging selects a time range for all charts; clicking opens the profile
  * for that time.
  */
-export function TimeSeriesChart({ title, set, format, storeAt, empty }: TimeSeriesChartProps) {
+export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, emptyText }: TimeSeriesChartProps) {
   const [cursor, setCursor] = useState<number | undefined>()
-  const peak = useMemo(() => peakOf(set), [set])
-  const profileAt = (timeMs: number) => {
-    const storeId = storeAt?.(timeMs)
+  const peak = useMemo(() => findPeak(seriesSet), [seriesSet])
+  const profileUrlAt = (timeMs: number) => {
+    const storeId = getProfileStore?.(timeMs)
     return storeId === undefined
       ? undefined
-      : `?page=profiles&node=${storeId}&from=${timeMs}&to=${timeMs + set.intervalMs}`
+      : `?page=profiles&node=${storeId}&from=${timeMs}&to=${timeMs + seriesSet.intervalMs}`
   }
   const summary =
     peak === undefined
       ? 'always 0'
       : `peak ${format(peak.value)} at ${formatClockTime(peak.timeMs)}, ${peak.seriesName}`
-  const toProfile = peak && profileAt(peak.timeMs)
+  const peakProfileUrl = peak && profileUrlAt(peak.timeMs)
   return (
     <figure class="time-series">
       <figcaption>{title}</figcaption>
-      {set.series.length === 0 ? (
-        <p class="muted">{empty}</p>
+      {seriesSet.series.length === 0 ? (
+        <p class="muted">{emptyText}</p>
       ) : (
         <>
           <ul class="chart-legend">
-            {set.series.map(({ name, values }, index) => (
+            {seriesSet.series.map(({ name, values }, index) => (
               <li key={name}>
                 <i class={`series-color series-${index % 6}`} />
                 {name} <span class="muted">{formatValue(values[cursor ?? lastIndex(values)], format)}</span>
               </li>
             ))}
           </ul>
-          <Plot label={`${title}: ${summary}`} {...{ set, format, setCursor, profileAt }} />
+          <Plot label={`${title}: ${summary}`} {...{ seriesSet, format, setCursor, profileUrlAt }} />
           <p class="chart-foot muted">
             {peak === undefined ? 'Always 0' : `Peak: ${format(peak.value)}, ${formatClockTime(peak.timeMs)}`}
-            {toProfile && (
+            {peakProfileUrl && (
               <>
                 {' · '}
-                <Link to={toProfile}>View profile</Link>
+                <Link to={peakProfileUrl}>View profile</Link>
               </>
             )}
           </p>
@@ -68,15 +68,15 @@ export function TimeSeriesChart({ title, set, format, storeAt, empty }: TimeSeri
               caption={`${title}, maximum per interval`}
               columns={[
                 { title: 'From', cell: ({ timeMs }) => formatClockTime(timeMs) },
-                ...set.series.map(({ name }, index) => ({
+                ...seriesSet.series.map(({ name }, index) => ({
                   title: name,
                   cell: ({ values }: ReturnType<typeof tableRows>[number]) => formatValue(values[index], format),
                   isNumber: true,
                 })),
               ]}
-              rows={tableRows(set, maxRowCount)}
+              rows={tableRows(seriesSet, maxRowCount)}
               keyOf={({ timeMs }) => timeMs}
-              empty={empty}
+              emptyText={emptyText}
             />
           </details>
         </>
@@ -85,56 +85,56 @@ export function TimeSeriesChart({ title, set, format, storeAt, empty }: TimeSeri
   )
 }
 
-interface PlotProps extends Pick<TimeSeriesChartProps, 'set' | 'format'> {
+interface PlotProps extends Pick<TimeSeriesChartProps, 'seriesSet' | 'format'> {
   /** Accessible description for screen readers. */
   readonly label: string
   readonly setCursor: (index: number | undefined) => void
-  readonly profileAt: (timeMs: number) => string | undefined
+  readonly profileUrlAt: (timeMs: number) => string | undefined
 }
 
 /** The plot itself, drawn by uPlot. */
-function Plot({ label, set, format, setCursor, profileAt }: PlotProps) {
+function Plot({ label, seriesSet, format, setCursor, profileUrlAt }: PlotProps) {
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
   /** Holds the callbacks of the latest render, because the uPlot instance outlives a render. */
-  const latest = useRef({ format, profileAt })
-  latest.current = { format, profileAt }
-  const names = set.series.map(({ name }) => name).join()
+  const latest = useRef({ format, profileUrlAt })
+  latest.current = { format, profileUrlAt }
+  const names = seriesSet.series.map(({ name }) => name).join()
   useLayoutEffect(() => {
     const element = container.current!
     const chart = new uPlot(
-      optionsOf(element, set.series.length, {
+      toPlotOptions(element, seriesSet.series.length, {
         format: (value) => latest.current.format(value),
-        onPoint: setCursor,
+        onCursorMove: setCursor,
         onSelectRange: (fromMs, toMs) => updateUrl({ from: fromMs, to: toMs }),
       }),
-      dataOf(set),
+      toPlotData(seriesSet),
       element,
     )
     plot.current = chart
     // uPlot suppresses the click that ends a drag.
     chart.over.addEventListener('click', () => {
-      const profile = latest.current.profileAt(timeAt(chart, chart.cursor.left ?? 0))
+      const profile = latest.current.profileUrlAt(timeAt(chart, chart.cursor.left ?? 0))
       if (profile !== undefined) navigate(profile)
     })
-    const resized = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }))
-    resized.observe(element)
+    const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }))
+    resizeObserver.observe(element)
     const scheme = matchMedia('(prefers-color-scheme: dark)')
     const redraw = () => chart.redraw()
     scheme.addEventListener('change', redraw)
     return () => {
-      resized.disconnect()
+      resizeObserver.disconnect()
       scheme.removeEventListener('change', redraw)
       chart.destroy()
     }
   }, [names])
-  useEffect(() => plot.current?.setData(dataOf(set)), [set])
+  useEffect(() => plot.current?.setData(toPlotData(seriesSet)), [seriesSet])
   return <div ref={container} class="chart-field" role="img" aria-label={label} />
 }
 
 interface PlotEvents {
   readonly format: (value: number) => string
-  readonly onPoint: (index: number | undefined) => void
+  readonly onCursorMove: (index: number | undefined) => void
   readonly onSelectRange: (fromMs: number, toMs: number) => void
 }
 
@@ -142,7 +142,7 @@ interface PlotEvents {
  * Builds the uPlot options. Colors come from the style sheet: the axes use the container's colors, and the series use
  * the legend's.
  */
-function optionsOf(element: HTMLElement, seriesCount: number, events: PlotEvents): uPlot.Options {
+function toPlotOptions(element: HTMLElement, seriesCount: number, events: PlotEvents): uPlot.Options {
   const text = () => getComputedStyle(element).color
   const grid = { stroke: () => getComputedStyle(element).borderTopColor, width: 1 }
   const color = (index: number) => () =>
@@ -183,7 +183,7 @@ function optionsOf(element: HTMLElement, seriesCount: number, events: PlotEvents
       })),
     ],
     hooks: {
-      setCursor: [({ cursor }) => events.onPoint(cursor.idx ?? undefined)],
+      setCursor: [({ cursor }) => events.onCursorMove(cursor.idx ?? undefined)],
       setSelect: [
         (chart) => {
           const { left, width } = chart.select
@@ -199,7 +199,7 @@ function timeAt(chart: uPlot, left: number): number {
   return Math.floor(chart.posToVal(left, 'x') * 1000)
 }
 
-function dataOf({ times, series }: SeriesSet): uPlot.AlignedData {
+function toPlotData({ times, series }: SeriesSet): uPlot.AlignedData {
   return [times.map((time) => time / 1000), ...series.map(({ values }) => [...values])]
 }
 

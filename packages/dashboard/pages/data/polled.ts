@@ -6,12 +6,12 @@ export interface Polled<T> {
   /** `undefined` until the first response. Retained when later requests fail. */
   readonly value: T | undefined
   /** When `value` was received, in Unix milliseconds. */
-  readonly at: number | undefined
+  readonly receivedAtMs: number | undefined
   /** The error of the last request, or `undefined` if it succeeded. */
   readonly error: string | undefined
 }
 
-const initialState = { value: undefined, at: undefined, error: undefined }
+const initialState = { value: undefined, receivedAtMs: undefined, error: undefined }
 
 /**
  * Polls JSON from a path under `/dashboard/api/`, waiting `pollIntervalMs` after each response. Pauses while the page
@@ -34,29 +34,29 @@ export function usePolling<T>(
   useEffect(() => {
     setPolled(initialState)
     if (name === undefined) return undefined
-    const end = new AbortController()
+    const abortController = new AbortController()
     let timer: ReturnType<typeof setTimeout> | undefined
     const poll = async () => {
       try {
-        const value = await read(end.signal)
-        if (end.signal.aborted) return
-        setPolled({ value, at: Date.now(), error: undefined })
+        const value = await read(abortController.signal)
+        if (abortController.signal.aborted) return
+        setPolled({ value, receivedAtMs: Date.now(), error: undefined })
       } catch (error) {
-        if (end.signal.aborted) return
-        setPolled((before) => ({ ...before, error: error instanceof Error ? error.message : String(error) }))
+        if (abortController.signal.aborted) return
+        setPolled((previous) => ({ ...previous, error: error instanceof Error ? error.message : String(error) }))
       }
       if (!document.hidden) timer = setTimeout(poll, pollIntervalMs)
     }
-    const onShown = () => {
+    const onVisibilityChange = () => {
       clearTimeout(timer)
       if (!document.hidden) void poll()
     }
-    document.addEventListener('visibilitychange', onShown)
+    document.addEventListener('visibilitychange', onVisibilityChange)
     void poll()
     return () => {
-      end.abort()
+      abortController.abort()
       clearTimeout(timer)
-      document.removeEventListener('visibilitychange', onShown)
+      document.removeEventListener('visibilitychange', onVisibilityChange)
     }
   }, [name, pollIntervalMs])
   return polled

@@ -22,15 +22,15 @@ const intervalMs = 10_000
  */
 export function useStoreHistories(
   storeIds: readonly number[],
-  lengthMs: number,
+  lookbackMs: number,
   time?: { readonly fromMs: number; readonly toMs: number },
 ): Polled<readonly StoreHistory[]> {
-  const name = storeIds.length === 0 ? undefined : `${storeIds} ${lengthMs} ${time?.fromMs} ${time?.toMs}`
+  const name = storeIds.length === 0 ? undefined : `${storeIds} ${lookbackMs} ${time?.fromMs} ${time?.toMs}`
   return usePolling(
     name,
     (signal) => {
       const toMs = time?.toMs ?? Date.now()
-      const query = time === undefined ? `from=${toMs - lengthMs}` : `from=${time.fromMs}&to=${toMs}`
+      const query = time === undefined ? `from=${toMs - lookbackMs}` : `from=${time.fromMs}&to=${toMs}`
       return Promise.all(storeIds.map((storeId) => readHistory(storeId, query, signal)))
     },
     intervalMs,

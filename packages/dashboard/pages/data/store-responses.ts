@@ -19,7 +19,7 @@ export function useStoreResponses<T>(path: string, pollIntervalMs?: number): Pol
     path,
     async (signal) => {
       const { stores } = await readJson<StoreList>('pd/stores', signal)
-      const ids = stores.map(({ store }) => store.id).sort((one, other) => one - other)
+      const ids = stores.map(({ store }) => store.id).sort((left, right) => left - right)
       return Promise.all(
         ids.map(async (storeId): Promise<StoreResponse<T>> => {
           try {
@@ -35,11 +35,11 @@ export function useStoreResponses<T>(path: string, pollIntervalMs?: number): Pol
 }
 
 /** Returns the entries of all stores that responded, each tagged with its store ID. */
-export function entriesOf<T, Entry>(
+export function collectEntries<T, Entry>(
   responses: readonly StoreResponse<T>[],
-  of: (value: T) => readonly Entry[],
+  getEntries: (value: T) => readonly Entry[],
 ): (Entry & { readonly storeId: number })[] {
   return responses.flatMap(({ storeId, value }) =>
-    value === undefined ? [] : of(value).map((entry) => ({ ...entry, storeId })),
+    value === undefined ? [] : getEntries(value).map((entry) => ({ ...entry, storeId })),
   )
 }

@@ -11,33 +11,33 @@ import { Table } from '../ui/table.tsx'
 import { formatTime } from '../ui/time-format.ts'
 import { UnreachableStores } from '../ui/unreachable-stores.tsx'
 import { formatLimit } from './flow-format.ts'
-import { type Flow, level0FilesOf, pendingBytesOf, toFlowSeries } from './flow-series.ts'
+import { type FlowControlStatus, maxLevel0FileCount, toFlowSeries, totalPendingBytes } from './flow-series.ts'
 import { StepChart } from './step-chart.tsx'
 
-type AllFlows = Polled<readonly StoreResponse<Flow>[]>
+type PolledFlowControl = Polled<readonly StoreResponse<FlowControlStatus>[]>
 
 const maxShownCount = 200
 
 export const flowControlPage: Page = { name: 'flow-control', title: 'Flow control', Content: FlowControl }
 
 function FlowControl() {
-  const flows: AllFlows = useStoreResponses<Flow>('flow-control')
-  const known = flows.value?.filter(({ value }) => value !== undefined) ?? []
-  const selected = known.find(({ storeId }) => String(storeId) === urlParam('store')) ?? known[0]
+  const flows: PolledFlowControl = useStoreResponses<FlowControlStatus>('flow-control')
+  const reachable = flows.value?.filter(({ value }) => value !== undefined) ?? []
+  const selected = reachable.find(({ storeId }) => String(storeId) === urlParam('store')) ?? reachable[0]
   return (
     <>
       <Stores flows={flows} selectedId={selected?.storeId} />
       {selected?.value !== undefined && (
         <>
-          <FlowCharts flow={selected.value} storeId={selected.storeId} at={flows.at!} />
-          <Steps flow={selected.value} storeId={selected.storeId} />
+          <FlowCharts flow={selected.value} storeId={selected.storeId} receivedAtMs={flows.receivedAtMs!} />
+          <FlowControlEvents flow={selected.value} storeId={selected.storeId} />
         </>
       )}
     </>
   )
 }
 
-function Stores({ flows, selectedId }: { readonly flows: AllFlows; readonly selectedId: number | undefined }) {
+function Stores({ flows, selectedId }: { readonly flows: PolledFlowControl; readonly selectedId: number | undefined }) {
   return (
     <Panel title="Current write limits" data={flows}>
       {(responses) => (
@@ -58,14 +58,14 @@ function Stores({ flows, selectedId }: { readonly flows: AllFlows; readonly sele
               { title: 'Policy', cell: ({ flow }) => flow.policy ?? 'off' },
               {
                 title: 'Pending compaction bytes',
-                cell: ({ flow }) => formatBytes(pendingBytesOf(flow.backlogs)),
+                cell: ({ flow }) => formatBytes(totalPendingBytes(flow.backlogs)),
                 isNumber: true,
               },
-              { title: 'L0 files', cell: ({ flow }) => level0FilesOf(flow.backlogs), isNumber: true },
+              { title: 'L0 files', cell: ({ flow }) => maxLevel0FileCount(flow.backlogs), isNumber: true },
             ]}
             rows={responses.flatMap(({ storeId, value }) => (value === undefined ? [] : [{ storeId, flow: value }]))}
             keyOf={({ storeId }) => storeId}
-            empty="No store responded."
+            emptyText="No store responded."
           />
         </>
       )}
@@ -74,7 +74,7 @@ function Stores({ flows, selectedId }: { readonly flows: AllFlows; readonly sele
 }
 
 interface StoreFlow {
-  readonly flow: Flow
+  readonly flow: FlowControlStatus
   readonly storeId: number
 }
 
@@ -82,8 +82,11 @@ interface StoreFlow {
  * Charts of one store's write limit and compaction backlog. @param receivedAtMs when `flow` was received, in Unix
  * milliseconds
  */
-function FlowCharts({ flow, storeId, at }: StoreFlow & { readonly at: number }) {
-  const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(() => toFlowSeries(flow, at), [flow, at])
+function FlowCharts({ flow, storeId, receivedAtMs }: StoreFlow & { readonly receivedAtMs: number }) {
+  const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(
+    () => toFlowSeries(flow, receivedAtMs),
+    [flow, receivedAtMs],
+  )
   if (times.length < 2) return null
   const limits = bytesPerSecond.filter((limit) => limit !== null)
   const max = (values: readonly number[]) => Math.max(...values)
@@ -119,7 +122,7 @@ function FlowCharts({ flow, storeId, at }: StoreFlow & { readonly at: number }) 
   )
 }
 
-function Steps({ flow: { steps }, storeId }: StoreFlow) {
+function FlowControlEvents({ flow: { steps }, storeId }: StoreFlow) {
   const shown = steps
     .map((step, index) => ({ ...step, index }))
     .slice(-maxShownCount)
@@ -142,7 +145,7 @@ function Steps({ flow: { steps }, storeId }: StoreFlow) {
         ]}
         rows={shown}
         keyOf={({ index }) => index}
-        empty="No flow control events since the store started: writes are not throttled."
+        emptyText="No flow control events since the store started: writes are not throttled."
       />
     </section>
   )

@@ -3,6 +3,6 @@ import type { FlowLimits } from './flow-series.ts'
 
 /** Formats the write limit. */
 export function formatLimit({ bytes_per_second, rejected_ratio }: FlowLimits): string {
-  const speed = bytes_per_second === null ? 'no limit' : `${formatBytes(bytes_per_second)}/s`
-  return rejected_ratio === 0 ? speed : `${speed}, ${Math.round(rejected_ratio * 100)}% rejected`
+  const rate = bytes_per_second === null ? 'no limit' : `${formatBytes(bytes_per_second)}/s`
+  return rejected_ratio === 0 ? rate : `${rate}, ${Math.round(rejected_ratio * 100)}% rejected`
 }

@@ -14,7 +14,7 @@ export interface FlowBacklog {
   readonly pending_compaction_bytes: number
 }
 
-export interface FlowStep extends FlowLimits {
+export interface FlowControlEvent extends FlowLimits {
   readonly time: string
   readonly action: string
   readonly cause: string
@@ -23,12 +23,12 @@ export interface FlowStep extends FlowLimits {
 }
 
 /** The response to `GET /flow-control`. */
-export interface Flow extends FlowLimits {
+export interface FlowControlStatus extends FlowLimits {
   /** `null` if flow control is disabled. */
   readonly policy: string | null
   readonly backlogs: readonly FlowBacklog[]
   /** Flow control events, oldest first. */
-  readonly steps: readonly FlowStep[]
+  readonly steps: readonly FlowControlEvent[]
 }
 
 /**
@@ -45,28 +45,28 @@ export interface FlowSeries {
 }
 
 /** Converts the flow control events to series that extend to `nowMs` (Unix milliseconds). */
-export function toFlowSeries(flow: Flow, nowMs: number): FlowSeries {
+export function toFlowSeries(flow: FlowControlStatus, nowMs: number): FlowSeries {
   const points = [
     ...flow.steps.map((step) => ({ ...step, seconds: Date.parse(step.time) / 1000 })),
     { ...flow, seconds: nowMs / 1000 },
   ]
   // If several events share a millisecond, keep only the last.
-  const lasting = points.filter(
+  const distinct = points.filter(
     ({ seconds }, index) => (points[index + 1]?.seconds ?? Number.POSITIVE_INFINITY) > seconds,
   )
   return {
-    times: lasting.map(({ seconds }) => seconds),
-    bytesPerSecond: lasting.map(({ bytes_per_second }) => bytes_per_second),
-    pendingBytes: lasting.map(({ backlogs }) => pendingBytesOf(backlogs)),
-    level0Files: lasting.map(({ backlogs }) => level0FilesOf(backlogs)),
+    times: distinct.map(({ seconds }) => seconds),
+    bytesPerSecond: distinct.map(({ bytes_per_second }) => bytes_per_second),
+    pendingBytes: distinct.map(({ backlogs }) => totalPendingBytes(backlogs)),
+    level0Files: distinct.map(({ backlogs }) => maxLevel0FileCount(backlogs)),
   }
 }
 
-export function pendingBytesOf(backlogs: readonly FlowBacklog[]): number {
+export function totalPendingBytes(backlogs: readonly FlowBacklog[]): number {
   return backlogs.reduce((sum, { pending_compaction_bytes }) => sum + pending_compaction_bytes, 0)
 }
 
 /** Returns the maximum, because the engine stalls writes when any one LSM tree has too many L0 files. */
-export function level0FilesOf(backlogs: readonly FlowBacklog[]): number {
+export function maxLevel0FileCount(backlogs: readonly FlowBacklog[]): number {
   return Math.max(0, ...backlogs.map(({ level0_files }) => level0_files))
 }

@@ -22,12 +22,12 @@ const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 /** A chart whose values hold until the next one. All step charts on a page share the cursor. */
 export function StepChart({ title, summary, times, values, formatValue }: StepChartProps) {
-  const box = useRef<HTMLDivElement>(null)
+  const container = useRef<HTMLDivElement>(null)
   const plot = useRef<UPlot>()
   const format = useRef(formatValue)
   format.current = formatValue
   useEffect(() => {
-    const element = box.current!
+    const element = container.current!
     // Colors depend on the light or dark theme, so they are read on every redraw.
     const color = (name: string) => getComputedStyle(element.querySelector(`.step-chart-${name}`)!).color
     const axis = {
@@ -36,7 +36,7 @@ export function StepChart({ title, summary, times, values, formatValue }: StepCh
       ticks: { show: false },
     }
     const width = () => Math.max(200, element.clientWidth)
-    const drawn = new UPlot(
+    const chart = new UPlot(
       {
         width: width(),
         height: heightPx,
@@ -65,16 +65,16 @@ export function StepChart({ title, summary, times, values, formatValue }: StepCh
       [[], []],
       element,
     )
-    plot.current = drawn
-    const resized = new ResizeObserver(() => drawn.setSize({ width: width(), height: heightPx }))
-    resized.observe(element)
+    plot.current = chart
+    const resizeObserver = new ResizeObserver(() => chart.setSize({ width: width(), height: heightPx }))
+    resizeObserver.observe(element)
     const scheme = matchMedia('(prefers-color-scheme: dark)')
-    const redraw = () => drawn.redraw(false)
+    const redraw = () => chart.redraw(false)
     scheme.addEventListener('change', redraw)
     return () => {
-      resized.disconnect()
+      resizeObserver.disconnect()
       scheme.removeEventListener('change', redraw)
-      drawn.destroy()
+      chart.destroy()
     }
   }, [])
   useEffect(() => {
@@ -83,7 +83,7 @@ export function StepChart({ title, summary, times, values, formatValue }: StepCh
   return (
     <figure class="step-chart">
       <figcaption>{title}</figcaption>
-      <div ref={box} role="img" aria-label={`${title}. ${summary}`}>
+      <div ref={container} role="img" aria-label={`${title}. ${summary}`}>
         <span class="step-chart-line" />
         <span class="step-chart-text" />
         <span class="step-chart-edge" />

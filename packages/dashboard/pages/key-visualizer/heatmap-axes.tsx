@@ -4,8 +4,13 @@ import type { Tick } from './heatmap-ticks.ts'
 export function Axis({ ticks, side }: { readonly ticks: readonly Tick[]; readonly side: 'left' | 'bottom' }) {
   return (
     <div class={`heatmap-axis heatmap-${side}`} aria-hidden="true">
-      {ticks.map(({ at, text }) => (
-        <span key={at} class="heatmap-tick" title={text} style={{ [side === 'left' ? 'top' : 'left']: `${at * 100}%` }}>
+      {ticks.map(({ position, text }) => (
+        <span
+          key={position}
+          class="heatmap-tick"
+          title={text}
+          style={{ [side === 'left' ? 'top' : 'left']: `${position * 100}%` }}
+        >
           {text}
         </span>
       ))}

@@ -1,17 +1,17 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { updateUrl } from '../shell/url-state.ts'
 import { Axis } from './heatmap-axes.tsx'
-import { formatKeyRange, formatRate, formatTimeRange, summary } from './heatmap-format.ts'
+import { describeHeatmap, formatKeyRange, formatRate, formatTimeRange } from './heatmap-format.ts'
 import { colorize, pixelLevels } from './heatmap-image.ts'
 import { bucketAt, type HeatmapCell, type HeatmapModel } from './heatmap-model.ts'
 import {
-  around,
   cellAt,
   type HeatmapRect,
   type HeatmapSelection,
   moveCursor,
   rangeOf,
   rectOf,
+  selectionAround,
 } from './heatmap-selection.ts'
 import { keyTicks, timeTicks } from './heatmap-ticks.ts'
 import type { HeatmapView } from './heatmap-view.ts'
@@ -39,8 +39,8 @@ const arrows: Readonly<Record<string, readonly [right: number, down: number]>> =
 export function HeatmapChart({ model, view }: HeatmapChartProps) {
   const { canvas, size } = useCanvas(model, view)
   const [selection, setSelection] = useState<HeatmapSelection>()
-  const [pressed, setPressed] = useState<{ readonly x: number; readonly y: number }>()
-  const text = useMemo(() => summary(model, view.type), [model, view.type])
+  const [dragStart, setDragStart] = useState<{ readonly x: number; readonly y: number }>()
+  const text = useMemo(() => describeHeatmap(model, view.type), [model, view.type])
   const [rows, columns] = useMemo(() => [rowPoints(model), timePoints(model)], [model])
   // Decode the keys once, not on every mouse move.
   const maxTickCount = Math.max(1, Math.floor(size.height / 24))
@@ -60,26 +60,26 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
     const { left, top, width, height } = canvas.current!.getBoundingClientRect()
     return cellAt(model, (event.clientX - left) / width, (event.clientY - top) / height)
   }
-  const press = (event: PointerEvent) => {
+  const onPointerDown = (event: PointerEvent) => {
     if (event.button !== 0) return
     canvas.current!.setPointerCapture(event.pointerId)
     const cell = cellOf(event)
-    setPressed({ x: event.clientX, y: event.clientY })
+    setDragStart({ x: event.clientX, y: event.clientY })
     setSelection({ anchor: cell, cursor: cell })
   }
-  const move = (event: PointerEvent) => {
+  const onPointerMove = (event: PointerEvent) => {
     const cursor = cellOf(event)
-    setSelection((before) => ({ anchor: pressed === undefined ? cursor : (before?.anchor ?? cursor), cursor }))
+    setSelection((before) => ({ anchor: dragStart === undefined ? cursor : (before?.anchor ?? cursor), cursor }))
   }
-  const release = (event: PointerEvent) => {
-    if (pressed === undefined || selection === undefined) return
-    const distance = Math.hypot(event.clientX - pressed.x, event.clientY - pressed.y)
-    setPressed(undefined)
+  const onPointerUp = (event: PointerEvent) => {
+    if (dragStart === undefined || selection === undefined) return
+    const distance = Math.hypot(event.clientX - dragStart.x, event.clientY - dragStart.y)
+    setDragStart(undefined)
     if (distance <= maxClickPixels) select(selection.cursor)
     else zoom(selection)
   }
-  const leave = () => {
-    setPressed(undefined)
+  const clearSelection = () => {
+    setDragStart(undefined)
     setSelection(undefined)
   }
   const onKeyDown = (event: KeyboardEvent) => {
@@ -91,7 +91,7 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
     } else if (event.key === 'Enter') {
       const isArea =
         selection !== undefined && (selection.anchor.column !== cursor.column || selection.anchor.row !== cursor.row)
-      zoom(isArea ? selection : around(model, cursor))
+      zoom(isArea ? selection : selectionAround(model, cursor))
     } else if (event.key === ' ') select(cursor)
     else if (event.key === 'Escape') {
       if (selection !== undefined) setSelection(undefined)
@@ -113,20 +113,22 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
           aria-label={text}
           aria-describedby="heatmap-keys"
           tabIndex={0}
-          onPointerDown={press}
-          onPointerMove={move}
-          onPointerUp={release}
-          onPointerCancel={leave}
-          onPointerLeave={() => pressed === undefined && leave()}
+          onPointerDown={onPointerDown}
+          onPointerMove={onPointerMove}
+          onPointerUp={onPointerUp}
+          onPointerCancel={clearSelection}
+          onPointerLeave={() => dragStart === undefined && clearSelection()}
           onKeyDown={onKeyDown}
-          onBlur={leave}
+          onBlur={clearSelection}
         />
-        {selected !== undefined && <Mark name="pinned" rect={rectOf(model, { anchor: selected, cursor: selected })} />}
-        {selection !== undefined && <Mark name="selected" rect={rectOf(model, selection)} />}
+        {selected !== undefined && (
+          <Highlight name="pinned" rect={rectOf(model, { anchor: selected, cursor: selected })} />
+        )}
+        {selection !== undefined && <Highlight name="selected" rect={rectOf(model, selection)} />}
         {cursor !== undefined && <Tooltip model={model} view={view} cell={cursor} />}
       </div>
-      <MarginalHistogram of="rows" points={rows} />
-      <MarginalHistogram of="columns" points={columns} />
+      <MarginalHistogram axis="rows" points={rows} />
+      <MarginalHistogram axis="columns" points={columns} />
       <Axis
         side="bottom"
         ticks={timeTicks(start, end, Math.max(1, Math.floor(size.width / 64)), new Date(end).getTimezoneOffset())}
@@ -143,12 +145,12 @@ function useCanvas(model: HeatmapModel, { palette, brightness }: HeatmapView) {
   const canvas = useRef<HTMLCanvasElement>(null)
   const [size, setSize] = useState({ width: 0, height: 0 })
   useLayoutEffect(() => {
-    const watch = new ResizeObserver(([entry]) => {
+    const resizeObserver = new ResizeObserver(([entry]) => {
       const { width, height } = entry!.contentRect
       setSize({ width: Math.round(width), height: Math.round(height) })
     })
-    watch.observe(canvas.current!)
-    return () => watch.disconnect()
+    resizeObserver.observe(canvas.current!)
+    return () => resizeObserver.disconnect()
   }, [])
   const scale = Math.min(devicePixelRatio, 2)
   const [width, height] = [Math.round(size.width * scale), Math.round(size.height * scale)]
@@ -167,8 +169,8 @@ function useCanvas(model: HeatmapModel, { palette, brightness }: HeatmapView) {
   return { canvas, size }
 }
 
-function Mark({ name, rect }: { readonly name: string; readonly rect: HeatmapRect }) {
-  const percent = (part: number) => `${part * 100}%`
+function Highlight({ name, rect }: { readonly name: string; readonly rect: HeatmapRect }) {
+  const percent = (fraction: number) => `${fraction * 100}%`
   const { left, top, width, height } = rect
   return (
     <div

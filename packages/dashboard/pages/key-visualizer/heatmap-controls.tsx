@@ -1,5 +1,5 @@
 import { updateUrl } from '../shell/url-state.ts'
-import { Field, titlesOf, UrlSelect } from '../ui/field.tsx'
+import { Field, toSelectOptions, UrlSelect } from '../ui/field.tsx'
 import { resetZoom } from './heatmap-chart.tsx'
 import { palettes } from './heatmap-image.ts'
 import { type HeatmapView, maxBrightness, spans, trafficTypes } from './heatmap-view.ts'
@@ -12,11 +12,21 @@ export function HeatmapControls({ view }: { readonly view: HeatmapView }) {
       <UrlSelect
         label="Time"
         value={view.span}
-        options={titlesOf(spans)}
+        options={toSelectOptions(spans)}
         change={(span) => ({ span, from: undefined, to: undefined })}
       />
-      <UrlSelect label="Metric" value={view.type} options={titlesOf(trafficTypes)} change={(type) => ({ type })} />
-      <UrlSelect label="Colors" value={view.palette} options={titlesOf(palettes)} change={(palette) => ({ palette })} />
+      <UrlSelect
+        label="Metric"
+        value={view.type}
+        options={toSelectOptions(trafficTypes)}
+        change={(type) => ({ type })}
+      />
+      <UrlSelect
+        label="Colors"
+        value={view.palette}
+        options={toSelectOptions(palettes)}
+        change={(palette) => ({ palette })}
+      />
       <Field label="Brightness">
         <input
           type="range"

@@ -8,18 +8,22 @@ const pollIntervalMs = 30_000
 
 /** Polls the heatmap for a view. The previous heatmap stays visible while the next one loads. */
 export function useHeatmap(view: HeatmapView): Polled<HeatmapModel> {
-  const [polled, setPolled] = useState<Polled<HeatmapModel>>({ value: undefined, at: undefined, error: undefined })
+  const [polled, setPolled] = useState<Polled<HeatmapModel>>({
+    value: undefined,
+    receivedAtMs: undefined,
+    error: undefined,
+  })
   const { span, time, startKey, endKey, type } = view
   // `view` is a new object on every render, so the dependency list names the fields that affect the request.
   useEffect(() => {
-    const end = new AbortController()
+    const abortController = new AbortController()
     const poll = async () => {
       try {
-        const response = await readJson<HeatmapResponse>(heatmapPath(view, Date.now()), end.signal)
-        if (end.signal.aborted) return
-        setPolled({ value: toHeatmapModel(response), at: Date.now(), error: undefined })
+        const response = await readJson<HeatmapResponse>(heatmapPath(view, Date.now()), abortController.signal)
+        if (abortController.signal.aborted) return
+        setPolled({ value: toHeatmapModel(response), receivedAtMs: Date.now(), error: undefined })
       } catch (error) {
-        if (end.signal.aborted) return
+        if (abortController.signal.aborted) return
         setPolled((before) => ({ ...before, error: error instanceof Error ? error.message : String(error) }))
       }
     }
@@ -27,7 +31,7 @@ export function useHeatmap(view: HeatmapView): Polled<HeatmapModel> {
     // A fixed time range does not change, so it is not polled.
     const timer = time === undefined ? setInterval(() => document.hidden || void poll(), pollIntervalMs) : undefined
     return () => {
-      end.abort()
+      abortController.abort()
       clearInterval(timer)
     }
   }, [span, time?.fromMs, time?.toMs, startKey, endKey, type])

@@ -20,22 +20,22 @@ export function formatKeyRange({ keys }: Pick<HeatmapModel, 'keys'>, row: number
 export function formatTimeRange(fromMs: number, toMs: number): string {
   const [from, to] = [fromMs, toMs].map((ms) => {
     const date = new Date(ms)
-    const two = (value: number) => `${value}`.padStart(2, '0')
-    const seconds = toMs - fromMs < 60_000 ? `:${two(date.getSeconds())}` : ''
+    const pad2 = (value: number) => `${value}`.padStart(2, '0')
+    const seconds = toMs - fromMs < 60_000 ? `:${pad2(date.getSeconds())}` : ''
     return {
-      day: `${two(date.getMonth() + 1)}-${two(date.getDate())}`,
-      time: `${two(date.getHours())}:${two(date.getMinutes())}${seconds}`,
+      day: `${pad2(date.getMonth() + 1)}-${pad2(date.getDate())}`,
+      time: `${pad2(date.getHours())}:${pad2(date.getMinutes())}${seconds}`,
     }
   })
   return `${from!.day} ${from!.time} – ${from!.day === to!.day ? '' : `${to!.day} `}${to!.time}`
 }
 
 /** Describes the heatmap for screen readers. */
-export function summary(model: HeatmapModel, type: TrafficType): string {
+export function describeHeatmap(model: HeatmapModel, type: TrafficType): string {
   const [hottest] = hottestRanges(model, 1)
   const time = formatTimeRange(model.times[0]!, model.times.at(-1)!)
-  const what = `${trafficTypes[type].title} by key and time, ${time}, ${model.keys.length - 1} key ranges.`
-  if (hottest === undefined) return `${what} There was no traffic.`
+  const description = `${trafficTypes[type].title} by key and time, ${time}, ${model.keys.length - 1} key ranges.`
+  if (hottest === undefined) return `${description} There was no traffic.`
   const share = Math.round(hottest.share * 100)
-  return `${what} The hottest range is ${formatKeyRange(model, hottest.row)} with ${share}% of all traffic.`
+  return `${description} The hottest range is ${formatKeyRange(model, hottest.row)} with ${share}% of all traffic.`
 }

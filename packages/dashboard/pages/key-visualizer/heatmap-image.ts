@@ -34,7 +34,7 @@ export type PaletteName = keyof typeof palettes
 /** Color 0 is transparent and means no data. Color 1 means no traffic. */
 const maxColorIndex = 255
 /** Range of the logarithmic scale, in powers of two. Traffic below 1/4096 of the peak gets the darkest shade. */
-const doublingCount = 12
+const logScaleRange = 12
 
 /** Returns a palette's colors as little-endian RGBA pixels. Browsers only run on little-endian machines. */
 export function paletteColors(name: PaletteName): Uint32Array {
@@ -43,8 +43,8 @@ export function paletteColors(name: PaletteName): Uint32Array {
     if (color === 0) return 0
     const position = ((color - 1) / (maxColorIndex - 1)) * (stops.length - 1)
     const stop = Math.min(Math.floor(position), stops.length - 2)
-    const [red, green, blue] = [0, 1, 2].map((part) => {
-      const [from, to] = [stops[stop]![part]!, stops[stop + 1]![part]!]
+    const [red, green, blue] = [0, 1, 2].map((channel) => {
+      const [from, to] = [stops[stop]![channel]!, stops[stop + 1]![channel]!]
       return Math.round(from + (to - from) * (position - stop))
     })
     return ((255 << 24) | (blue! << 16) | (green! << 8) | red!) >>> 0
@@ -52,13 +52,13 @@ export function paletteColors(name: PaletteName): Uint32Array {
 }
 
 /** Sentinel level for a cell without traffic. It is below all other levels except {@link noDataLevel}. */
-const none = -1e9
+const noTrafficLevel = -1e9
 /** Sentinel level for a cell without data. */
-const unknown = Number.NEGATIVE_INFINITY
+const noDataLevel = Number.NEGATIVE_INFINITY
 
 /** Returns a rate's position on the logarithmic scale: log2 of its ratio to the peak rate, so at most 0. */
 export function levelOf(rate: number, maxRate: number): number {
-  return rate <= 0 || maxRate <= 0 ? none : Math.log2(rate / maxRate)
+  return rate <= 0 || maxRate <= 0 ? noTrafficLevel : Math.log2(rate / maxRate)
 }
 
 /**
@@ -66,8 +66,8 @@ export function levelOf(rate: number, maxRate: number): number {
  * @param brightness at 0, only the peak gets the lightest color; each step halves that threshold
  */
 export function colorIndex(level: number, brightness: number): number {
-  if (level <= none) return level === unknown ? 0 : 1
-  const position = 1 + (level + brightness) / doublingCount
+  if (level <= noTrafficLevel) return level === noDataLevel ? 0 : 1
+  const position = 1 + (level + brightness) / logScaleRange
   // Any nonzero traffic is distinguishable from none.
   return Math.max(2, Math.min(maxColorIndex, Math.round(1 + position * (maxColorIndex - 1))))
 }
@@ -89,13 +89,13 @@ export function pixelLevels(
   const lines = columnLevels(model, height)
   const columnCount = model.columns.length
   const spans = Array.from({ length: width }, (_, x) => columnsAt(model.times, x / width, (x + 1) / width))
-  const [firsts, lasts] = [0, 1].map((side) => Int32Array.from(spans, (span) => span[side]!))
+  const [firstColumns, lastColumns] = [0, 1].map((side) => Int32Array.from(spans, (span) => span[side]!))
   const levels = new Float32Array(width * height)
   for (let y = 0; y < height; y++) {
     const line = y * columnCount
     for (let x = 0; x < width; x++) {
-      let level = unknown
-      for (let column = firsts![x]!; column <= lasts![x]!; column++) {
+      let level = noDataLevel
+      for (let column = firstColumns![x]!; column <= lastColumns![x]!; column++) {
         if (lines[line + column]! > level) level = lines[line + column]!
       }
       levels[y * width + x] = level
@@ -121,7 +121,7 @@ function columnLevels(
   height: number,
 ): Float32Array {
   const rows = Int32Array.from({ length: height + 1 }, (_, y) => Math.floor((y * rowSums.length) / height))
-  const lines = new Float32Array(height * columns.length).fill(unknown)
+  const lines = new Float32Array(height * columns.length).fill(noDataLevel)
   columns.forEach((column, index) => {
     if (column === undefined) return
     for (let y = 0; y < height; y++) {

@@ -33,8 +33,8 @@ export interface HeatmapCell {
 export function toHeatmapModel({ timeAxis, keyAxis, data, gaps = [] }: HeatmapResponse): HeatmapModel {
   const times = timeAxis.map((seconds) => seconds * 1000)
   const [cells = []] = Object.values(data)
-  const unknown = new Set(gaps)
-  const columns = cells.map((column, index) => (unknown.has(index) ? undefined : column))
+  const gapColumns = new Set(gaps)
+  const columns = cells.map((column, index) => (gapColumns.has(index) ? undefined : column))
   const rowSums = new Float64Array(keyAxis.length - 1)
   const columnSums = new Float64Array(columns.length)
   let maxRate = 0
@@ -78,7 +78,7 @@ export interface HotRange {
 
 /** Returns the rows with the most traffic, hottest first. */
 export function hottestRanges({ rowSums, columns }: HeatmapModel, maxCount: number): HotRange[] {
-  const total = rowSums.reduce((sum, each) => sum + each, 0)
+  const total = rowSums.reduce((sum, value) => sum + value, 0)
   return [...rowSums.keys()]
     .filter((row) => rowSums[row]! > 0)
     .sort((left, right) => rowSums[right]! - rowSums[left]!)

@@ -31,7 +31,7 @@ export function cellAt({ times, keys }: Axes, x: number, y: number): HeatmapCell
 }
 
 export function rectOf({ times, keys }: Axes, selection: HeatmapSelection): HeatmapRect {
-  const { firstColumn, endColumn, firstRow, endRow } = edges(selection)
+  const { firstColumn, endColumn, firstRow, endRow } = selectionBounds(selection)
   const [start, end] = [times[0]!, times.at(-1)!]
   const x = (column: number) => (times[column]! - start) / (end - start)
   const rowCount = keys.length - 1
@@ -45,18 +45,18 @@ export function rectOf({ times, keys }: Axes, selection: HeatmapSelection): Heat
 
 /** Returns the time range and key range of a selection. */
 export function rangeOf({ times, keys }: Axes, selection: HeatmapSelection) {
-  const { firstColumn, endColumn, firstRow, endRow } = edges(selection)
+  const { firstColumn, endColumn, firstRow, endRow } = selectionBounds(selection)
   return { fromMs: times[firstColumn]!, toMs: times[endColumn]!, startKey: keys[firstRow]!, endKey: keys[endRow]! }
 }
 
 /** Returns a quarter of each axis around a cell, for zooming without a selection. */
-export function around({ times, keys }: Axes, { column, row }: HeatmapCell): HeatmapSelection {
+export function selectionAround({ times, keys }: Axes, { column, row }: HeatmapCell): HeatmapSelection {
   const [columnCount, rowCount] = [times.length - 1, keys.length - 1]
-  const near = (index: number, count: number, sign: number) =>
+  const offsetIndex = (index: number, count: number, sign: number) =>
     Math.min(Math.max(index + sign * Math.floor(count / 8), 0), count - 1)
   return {
-    anchor: { column: near(column, columnCount, -1), row: near(row, rowCount, -1) },
-    cursor: { column: near(column, columnCount, 1), row: near(row, rowCount, 1) },
+    anchor: { column: offsetIndex(column, columnCount, -1), row: offsetIndex(row, rowCount, -1) },
+    cursor: { column: offsetIndex(column, columnCount, 1), row: offsetIndex(row, rowCount, 1) },
   }
 }
 
@@ -78,7 +78,7 @@ export function moveCursor(
   return { column: next, row: Math.min(Math.max(row + down * rows, 0), rowCount - 1) }
 }
 
-function edges({ anchor, cursor }: HeatmapSelection) {
+function selectionBounds({ anchor, cursor }: HeatmapSelection) {
   return {
     firstColumn: Math.min(anchor.column, cursor.column),
     endColumn: Math.max(anchor.column, cursor.column) + 1,

@@ -3,7 +3,7 @@ import { formatBoundary, keyGroups } from './region-key.ts'
 /** An axis label of the heatmap. */
 export interface Tick {
   /** Position on the axis, from 0 (first key or time) to 1. */
-  readonly at: number
+  readonly position: number
   readonly text: string
 }
 
@@ -14,15 +14,15 @@ export function keyTicks(keys: readonly string[], separator: string, maxCount: n
   if (separator !== '') {
     const ticks: Tick[] = []
     for (const { label, startRow } of keyGroups(texts.slice(0, -1), separator)) {
-      const at = startRow / rowCount
-      if (ticks.length === 0 || at - ticks.at(-1)!.at >= 1 / maxCount) ticks.push({ at, text: label })
+      const position = startRow / rowCount
+      if (ticks.length === 0 || position - ticks.at(-1)!.position >= 1 / maxCount) ticks.push({ position, text: label })
     }
     return ticks
   }
   const count = Math.min(rowCount, maxCount)
   return Array.from({ length: count }, (_, tick) => {
     const row = Math.round((tick * rowCount) / count)
-    return { at: row / rowCount, text: texts[row]! }
+    return { position: row / rowCount, text: texts[row]! }
   })
 }
 
@@ -32,13 +32,13 @@ const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 10_0
 /** Returns the time axis labels at round times. @param offsetMinutes as returned by `Date.getTimezoneOffset` */
 export function timeTicks(fromMs: number, toMs: number, maxCount: number, offsetMinutes: number): Tick[] {
   const minutes = (toMs - fromMs) / 60_000
-  const step = (timeSteps.find((each) => minutes / each <= maxCount) ?? timeSteps.at(-1)!) * 60_000
+  const step = (timeSteps.find((candidate) => minutes / candidate <= maxCount) ?? timeSteps.at(-1)!) * 60_000
   const offsetMs = offsetMinutes * 60_000
   const ticks: Tick[] = []
   for (let local = Math.ceil((fromMs - offsetMs) / step) * step; local + offsetMs <= toMs; local += step) {
     const [day, time] = new Date(local).toISOString().split('T')
     const text = step >= 1_440 * 60_000 || local % 86_400_000 === 0 ? day!.slice(5) : time!.slice(0, 5)
-    ticks.push({ at: (local + offsetMs - fromMs) / (toMs - fromMs), text })
+    ticks.push({ position: (local + offsetMs - fromMs) / (toMs - fromMs), text })
   }
   return ticks
 }

@@ -21,14 +21,14 @@ const hottestCount = 20
 function KeyVisualizer() {
   const view = parseHeatmapView(urlParam)
   const heatmap = useHeatmap(view)
-  const isKnown = heatmap.value?.columns.some((column) => column !== undefined) ?? false
+  const hasData = heatmap.value?.columns.some((column) => column !== undefined) ?? false
   return (
     <>
       <Panel title="Traffic by key and time" data={heatmap}>
         {(model) => (
           <>
             <HeatmapControls view={view} />
-            {isKnown ? (
+            {hasData ? (
               <HeatmapChart model={model} view={view} />
             ) : (
               <p class="muted">
@@ -36,17 +36,17 @@ function KeyVisualizer() {
                 after the cluster starts.
               </p>
             )}
-            {isKnown && view.cell !== undefined && <SelectedCell model={model} view={view} />}
+            {hasData && view.cell !== undefined && <SelectedCell model={model} view={view} />}
           </>
         )}
       </Panel>
-      <Hottest heatmap={heatmap} view={view} />
+      <HottestRanges heatmap={heatmap} view={view} />
       <HeatmapHelp />
     </>
   )
 }
 
-function Hottest({ heatmap, view }: { readonly heatmap: Polled<HeatmapModel>; readonly view: HeatmapView }) {
+function HottestRanges({ heatmap, view }: { readonly heatmap: Polled<HeatmapModel>; readonly view: HeatmapView }) {
   const ranges = heatmap.value === undefined ? [] : hottestRanges(heatmap.value, hottestCount)
   const locations = useRegionLocations(ranges.map(({ row }) => heatmap.value!.keys[row]!))
   return (
@@ -79,7 +79,7 @@ function Hottest({ heatmap, view }: { readonly heatmap: Polled<HeatmapModel>; re
           ]}
           rows={ranges}
           keyOf={({ row }) => row}
-          empty="No traffic in this time range."
+          emptyText="No traffic in this time range."
         />
       )}
     </Panel>

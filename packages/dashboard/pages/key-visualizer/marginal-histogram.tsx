@@ -23,17 +23,17 @@ export function timePoints({ times, columnSums }: Pick<HeatmapModel, 'times' | '
 interface MarginalHistogramProps {
   readonly points: readonly number[]
   /** `rows` draws horizontal bars, stacked vertically. `columns` draws downward bars, side by side. */
-  readonly of: 'rows' | 'columns'
+  readonly axis: 'rows' | 'columns'
 }
 
 /** Row or column totals beside the heatmap. The table and the summary give the same information as text. */
-export function MarginalHistogram({ points, of }: MarginalHistogramProps) {
+export function MarginalHistogram({ points, axis }: MarginalHistogramProps) {
   const top = Math.max(...points, 1)
   const [along, across, box] =
-    of === 'rows' ? ['V', 'H', `0 0 100 ${points.length}`] : ['H', 'V', `0 0 ${points.length} 100`]
+    axis === 'rows' ? ['V', 'H', `0 0 100 ${points.length}`] : ['H', 'V', `0 0 ${points.length} 100`]
   const bars = points.map((value, index) => `${across}${((value / top) * 100).toFixed(1)}${along}${index + 1}`)
   return (
-    <svg class={`heatmap-sums heatmap-${of}`} viewBox={box} preserveAspectRatio="none" aria-hidden="true">
+    <svg class={`heatmap-sums heatmap-${axis}`} viewBox={box} preserveAspectRatio="none" aria-hidden="true">
       <path d={`M0 0${bars.join('')}${across}0Z`} />
     </svg>
   )

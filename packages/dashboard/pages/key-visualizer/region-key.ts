@@ -15,7 +15,7 @@ const groupBytes = 9
  * Decodes a region boundary. Most clusters use TiKV's memcomparable format, and with API V2 the key starts with the
  * mode and keyspace. API V1 raw keys are not encoded.
  */
-export function regionKey(hex: string): RegionKey {
+export function decodeRegionKey(hex: string): RegionKey {
   const stored = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
   const decoded = decodeGroups(stored)
   const key = decoded ?? stored
@@ -29,7 +29,7 @@ export function regionKey(hex: string): RegionKey {
 /** Formats a boundary on one line, such as `users/17` or `keyspace 3: users/17`. */
 export function formatBoundary(hex: string, isEnd = false): string {
   if (hex === '') return isEnd ? 'the last key' : 'the first key'
-  const { keyspace, text } = regionKey(hex)
+  const { keyspace, text } = decodeRegionKey(hex)
   return keyspace === undefined ? text : `keyspace ${keyspace}: ${text || 'its first key'}`
 }
 

@@ -17,18 +17,20 @@ export function useRegionLocations(keys: readonly string[]): ReadonlyMap<string,
   const [locations, setLocations] = useState<ReadonlyMap<string, RegionLocation>>(new Map())
   const joined = keys.join()
   useEffect(() => {
-    const end = new AbortController()
+    const abortController = new AbortController()
     const find = async (key: string) => {
       const query = `format=hex&limit=1&key=${key}`
       // Ignore failures: the table omits the link, and the heatmap panel shows the error.
-      const response = await readJson<RegionList>(`pd/regions/key?${query}`, end.signal).catch(() => undefined)
+      const response = await readJson<RegionList>(`pd/regions/key?${query}`, abortController.signal).catch(
+        () => undefined,
+      )
       const region = response?.regions?.[0]
       return region && ([key, { regionId: region.id, storeId: region.leader?.store_id }] as const)
     }
     void Promise.all(keys.map(find)).then((found) => {
-      if (!end.signal.aborted) setLocations(new Map(found.filter((each) => each !== undefined)))
+      if (!abortController.signal.aborted) setLocations(new Map(found.filter((entry) => entry !== undefined)))
     })
-    return () => end.abort()
+    return () => abortController.abort()
   }, [joined])
   return locations
 }

@@ -36,7 +36,7 @@ export function SelectedCell({ model, view }: SelectedCellProps) {
   ]
   const copy = async () => {
     const hex = `Keys in hex: ${startKey || '-'} … ${endKey || '-'}`
-    await navigator.clipboard.writeText([...details.map((fact) => fact.join(': ')), hex].join('\n'))
+    await navigator.clipboard.writeText([...details.map((detail) => detail.join(': ')), hex].join('\n'))
     setCopied(true)
   }
   return (
@@ -85,19 +85,21 @@ function useRates(view: HeatmapView): readonly number[] | undefined {
   const path = heatmapPath(view, 0)
   // `view` is a new object on every render, so depend on `path`, which encodes the relevant fields.
   useEffect(() => {
-    const end = new AbortController()
+    const abortController = new AbortController()
     setRates(undefined)
-    const requests = types.map((type) => readJson<HeatmapResponse>(heatmapPath({ ...view, type }, 0), end.signal))
+    const requests = types.map((type) =>
+      readJson<HeatmapResponse>(heatmapPath({ ...view, type }, 0), abortController.signal),
+    )
     Promise.all(requests).then(
       (responses) => setRates(responses.map((response) => meanRate(toHeatmapModel(response)))),
       // Ignore failures: the heatmap panel retries and shows the error.
       () => {},
     )
-    return () => end.abort()
+    return () => abortController.abort()
   }, [path])
   return rates
 }
 
 function meanRate({ rowSums, times }: HeatmapModel): number {
-  return rowSums.reduce((sum, each) => sum + each, 0) / ((times.at(-1)! - times[0]!) / 60_000)
+  return rowSums.reduce((sum, value) => sum + value, 0) / ((times.at(-1)! - times[0]!) / 60_000)
 }

@@ -8,7 +8,7 @@ import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
 import { KeyDetailsPanel } from './key-details.tsx'
 import { KeySearch } from './key-search.tsx'
-import { type KeysView, keysView, listPath } from './keys-view.ts'
+import { type KeysView, listPath, parseKeysView } from './keys-view.ts'
 import { formatPreview, type StoredValue } from './value-format.ts'
 
 /** The response to `GET data/keys`. */
@@ -20,14 +20,14 @@ interface KeyList {
 }
 
 /** Refresh interval while the page is visible. */
-const refreshMs = 15_000
+const pollIntervalMs = 15_000
 
 export const dataPage: Page = { name: 'data', title: 'Data', Content: Data }
 
 function Data() {
-  const view = keysView(urlParam)
+  const view = parseKeysView(urlParam)
   const request = listPath(view)
-  const polled = usePolled<KeyList>('path' in request ? request.path : undefined, refreshMs)
+  const polled = usePolled<KeyList>('path' in request ? request.path : undefined, pollIntervalMs)
   // An invalid key is displayed like an error from the node.
   const keys = 'error' in request ? { ...polled, value: undefined, error: request.error } : polled
   return (
@@ -38,7 +38,7 @@ function Data() {
           Escape a binary byte as <code>\x00</code>, and a backslash as <code>\\</code>.
         </p>
       </section>
-      {view.key !== undefined && <KeyDetailsPanel view={view} text={view.key} />}
+      {view.key !== undefined && <KeyDetailsPanel view={view} toLatin1={view.key} />}
       <Keys keys={keys} view={view} />
     </>
   )
@@ -77,10 +77,10 @@ function Keys({ keys, view }: { readonly keys: Polled<KeyList>; readonly view: K
             ]}
             rows={list.keys}
             keyOf={({ key }) => key}
-            empty="No matching keys."
+            emptyText="No matching keys."
           />
           <p class="key-pages">
-            {view.from !== '' && <Link to={urlWith({ start: undefined })}>First page</Link>}
+            {view.startKey !== '' && <Link to={urlWith({ start: undefined })}>First page</Link>}
             {list.next !== null && <Link to={urlWith({ start: toEscapedText(fromHex(list.next)) })}>Next page</Link>}
           </p>
         </>

@@ -28,19 +28,19 @@ export interface KeyDetails {
 interface KeyDetailsPanelProps {
   readonly view: KeysView
   /** The key, with escapes. */
-  readonly text: string
+  readonly toLatin1: string
 }
 
-const refreshMs = 15_000
+const pollIntervalMs = 15_000
 
 /** Shows a key's value and, for a transactional key, its lock and versions. */
-export function KeyDetailsPanel({ view, text }: KeyDetailsPanelProps) {
-  const request = keyPath(view, text, 'key')
-  const download = keyPath(view, text, 'value')
-  const polled = usePolled<KeyDetails>('path' in request ? request.path : undefined, refreshMs)
+export function KeyDetailsPanel({ view, toLatin1 }: KeyDetailsPanelProps) {
+  const request = keyPath(view, toLatin1, 'key')
+  const download = keyPath(view, toLatin1, 'value')
+  const polled = usePolled<KeyDetails>('path' in request ? request.path : undefined, pollIntervalMs)
   const details = 'error' in request ? { ...polled, value: undefined, error: request.error } : polled
   return (
-    <Panel title={`Key ${text}`} data={details}>
+    <Panel title={`Key ${toLatin1}`} data={details}>
       {({ value, lock, versions, version_count, can_change }) => (
         <>
           {lock !== null && <LockNote lock={lock} />}
@@ -92,7 +92,7 @@ export function KeyDetailsPanel({ view, text }: KeyDetailsPanelProps) {
               ]}
               rows={versions}
               keyOf={({ commit_ts, start_ts }) => `${commit_ts} ${start_ts}`}
-              empty="No transaction has committed this key."
+              emptyText="No transaction has committed this key."
             />
           )}
           {version_count > versions.length && (
@@ -100,7 +100,7 @@ export function KeyDetailsPanel({ view, text }: KeyDetailsPanelProps) {
               Showing the newest {versions.length} of {version_count} versions.
             </p>
           )}
-          {can_change && <KeyEditor view={view} text={text} value={value} />}
+          {can_change && <KeyEditor view={view} toLatin1={toLatin1} value={value} />}
           <p>
             <Link to={urlWith({ key: undefined })}>Close</Link>
           </p>

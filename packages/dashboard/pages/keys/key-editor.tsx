@@ -6,7 +6,7 @@ import { formatValue, type StoredValue } from './value-format.ts'
 
 interface KeyEditorProps {
   readonly view: KeysView
-  readonly text: string
+  readonly toLatin1: string
   readonly value: StoredValue | null
 }
 
@@ -14,11 +14,11 @@ interface KeyEditorProps {
  * Writes a new value, or deletes the key after confirmation. Truncated values cannot be edited, because saving would
  * lose the rest.
  */
-export function KeyEditor({ view, text, value }: KeyEditorProps) {
+export function KeyEditor({ view, toLatin1, value }: KeyEditorProps) {
   const [status, setStatus] = useState<string>()
   const [isConfirming, setConfirming] = useState(false)
   const isComplete = value === null || value.start.length / 2 === value.byte_count
-  const target = keyPath(view, text, 'key')
+  const target = keyPath(view, toLatin1, 'key')
   const change = async (method: 'PUT' | 'DELETE', typed = '') => {
     if ('error' in target) return
     try {

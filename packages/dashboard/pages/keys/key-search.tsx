@@ -12,8 +12,8 @@ interface KeySearchProps {
 export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
   const search = (event: SubmitEvent) => {
     event.preventDefault()
-    const given = new FormData(event.currentTarget as HTMLFormElement)
-    const value = (name: string) => (given.get(name) as string | null) || undefined
+    const formData = new FormData(event.currentTarget as HTMLFormElement)
+    const value = (name: string) => (formData.get(name) as string | null) || undefined
     updateUrl({
       mode: value('mode'),
       keyspace: value('keyspace'),
@@ -37,8 +37,8 @@ export function KeySearch({ view, hasKeyspaces }: KeySearchProps) {
       </Field>
       {hasKeyspaces && <TextField name="keyspace" label="Keyspace" value={view.keyspace} placeholder="DEFAULT" />}
       <TextField name="prefix" label="Prefix" value={view.prefix} placeholder="users/" />
-      <TextField name="start" label="Start key" value={view.from} placeholder="inclusive" />
-      <TextField name="end" label="End key" value={view.to} placeholder="exclusive" />
+      <TextField name="start" label="Start key" value={view.startKey} placeholder="inclusive" />
+      <TextField name="end" label="End key" value={view.endKey} placeholder="exclusive" />
       <button type="submit">Search</button>
     </form>
   )

@@ -20,16 +20,16 @@ export interface KeysView {
   /** Only keys with this prefix are listed. */
   readonly prefix: string
   /** Start key, inclusive. */
-  readonly from: string
+  readonly startKey: string
   /** End key, exclusive. Empty means unbounded. */
-  readonly to: string
+  readonly endKey: string
   /** The key whose details are shown, if any. */
   readonly key: string | undefined
   readonly format: keyof typeof formats
 }
 
 /** Reads the view from the URL parameters. */
-export function keysView(read: (name: string) => string | undefined): KeysView {
+export function parseKeysView(read: (name: string) => string | undefined): KeysView {
   const oneOf = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, fallback: T): T => {
     const value = read(name)
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : fallback
@@ -38,8 +38,8 @@ export function keysView(read: (name: string) => string | undefined): KeysView {
     mode: oneOf('mode', modes, 'raw'),
     keyspace: read('keyspace') ?? '',
     prefix: read('prefix') ?? '',
-    from: read('start') ?? '',
-    to: read('end') ?? '',
+    startKey: read('start') ?? '',
+    endKey: read('end') ?? '',
     key: read('key') || undefined,
     format: oneOf('format', formats, 'text'),
   }
@@ -51,18 +51,18 @@ export type DataPath = { readonly path: string } | { readonly error: string }
 const pageSize = 50
 
 /** Returns the request path for the key list. */
-export function listPath({ mode, keyspace, prefix, from, to }: KeysView): DataPath {
-  return orError(() => {
+export function listPath({ mode, keyspace, prefix, startKey, endKey }: KeysView): DataPath {
+  return tryBuildPath(() => {
     const prefixBytes = fromEscapedText(prefix)
-    const [start, end] = [fromEscapedText(from), fromEscapedText(to)]
+    const [start, end] = [fromEscapedText(startKey), fromEscapedText(endKey)]
     const prefixEnd = endOfPrefix(prefixBytes)
-    const later = compareBytes(start, prefixBytes) > 0 ? start : prefixBytes
-    const isEndFirst = end.length > 0 && (prefixEnd.length === 0 || compareBytes(end, prefixEnd) < 0)
+    const rangeStart = compareBytes(start, prefixBytes) > 0 ? start : prefixBytes
+    const isEndBeforePrefixEnd = end.length > 0 && (prefixEnd.length === 0 || compareBytes(end, prefixEnd) < 0)
     const query = new URLSearchParams({
       mode,
       keyspace,
-      start: toHex(later),
-      end: toHex(isEndFirst ? end : prefixEnd),
+      start: toHex(rangeStart),
+      end: toHex(isEndBeforePrefixEnd ? end : prefixEnd),
       limit: String(pageSize),
     })
     return `data/keys?${query}`
@@ -70,11 +70,13 @@ export function listPath({ mode, keyspace, prefix, from, to }: KeysView): DataPa
 }
 
 /** Returns the path of a key's details or of its full value. */
-export function keyPath({ mode, keyspace }: KeysView, key: string, what: 'key' | 'value'): DataPath {
-  return orError(() => `data/${what}?${new URLSearchParams({ mode, keyspace, key: toHex(fromEscapedText(key)) })}`)
+export function keyPath({ mode, keyspace }: KeysView, key: string, resource: 'key' | 'value'): DataPath {
+  return tryBuildPath(
+    () => `data/${resource}?${new URLSearchParams({ mode, keyspace, key: toHex(fromEscapedText(key)) })}`,
+  )
 }
 
-function orError(path: () => string): DataPath {
+function tryBuildPath(path: () => string): DataPath {
   try {
     return { path: path() }
   } catch (error) {

@@ -6,7 +6,7 @@ interface LockNoteProps {
   readonly lock: { readonly kind: string; readonly start_ts: string; readonly primary: string }
 }
 
-const purposes: Readonly<Record<string, string>> = {
+const lockKindLabels: Readonly<Record<string, string>> = {
   put: 'for a put',
   delete: 'for a delete',
   lock: 'without a write',
@@ -17,7 +17,7 @@ export function LockNote({ lock: { kind, start_ts, primary } }: LockNoteProps) {
   return (
     <p class="failure">
       Locked since {formatTime(timestampMs(start_ts))} by transaction <span class="key">{start_ts}</span>,{' '}
-      {purposes[kind] ?? kind}. The transaction's status is determined by its primary key,{' '}
+      {lockKindLabels[kind] ?? kind}. The transaction's status is determined by its primary key,{' '}
       <span class="key">{toEscapedText(fromHex(primary))}</span>. See also{' '}
       <Link to="?page=transactions">lock waits</Link>.
     </p>

@@ -15,13 +15,13 @@ const hexLineBytes = 16
 /** Formats a value for display. Text keeps its line breaks, and binary bytes are escaped. */
 export function formatValue({ start, byte_count }: StoredValue, format: keyof typeof formats): string {
   const bytes = fromHex(start)
-  if (format === 'hex') return hexLines(bytes)
-  if (format === 'text') return textLines(bytes)
-  if (bytes.length < byte_count) return `${textLines(bytes)}\n(truncated, so it cannot be parsed as JSON)`
+  if (format === 'hex') return formatHexDump(bytes)
+  if (format === 'text') return formatText(bytes)
+  if (bytes.length < byte_count) return `${formatText(bytes)}\n(truncated, so it cannot be parsed as JSON)`
   try {
     return JSON.stringify(JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes)), undefined, 2)
   } catch {
-    return `${textLines(bytes)}\n(not valid JSON)`
+    return `${formatText(bytes)}\n(not valid JSON)`
   }
 }
 
@@ -31,7 +31,7 @@ export function formatPreview({ start, byte_count }: StoredValue): string {
   return `${toEscapedText(bytes)}${bytes.length < byte_count ? '…' : ''}`
 }
 
-function textLines(bytes: Uint8Array): string {
+function formatText(bytes: Uint8Array): string {
   const lines: string[] = []
   let from = 0
   for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, from)) {
@@ -42,7 +42,7 @@ function textLines(bytes: Uint8Array): string {
 }
 
 /** Formats a hex dump: each line has the offset, 16 bytes, and their ASCII characters. */
-function hexLines(bytes: Uint8Array): string {
+function formatHexDump(bytes: Uint8Array): string {
   const lines: string[] = []
   for (let at = 0; at < bytes.length; at += hexLineBytes) {
     const part = bytes.subarray(at, at + hexLineBytes)

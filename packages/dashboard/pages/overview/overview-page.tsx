@@ -1,5 +1,5 @@
 import type { ClusterStatus } from '../../src/cluster-status.ts'
-import { busiestCommands, failureSeries, seriesByCommand, storeAt } from '../charts/series.ts'
+import { busiestCommands, failureSeries, findPeakStore, seriesByCommand } from '../charts/series.ts'
 import { StoreCharts } from '../charts/store-charts.tsx'
 import { parseTimeRange, spans } from '../charts/time-range.ts'
 import { TimeRangePicker } from '../charts/time-range-picker.tsx'
@@ -12,12 +12,12 @@ import type { Page } from '../shell/page.ts'
 import { urlParam } from '../shell/url-state.ts'
 import { formatCount, formatMs } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
-import { type Advice, adviceFor, type ProfileList } from './advice.ts'
+import { checkClusterHealth, type HealthFinding, type ProfileList } from './health-findings.ts'
 
 export const overviewPage: Page = { name: 'overview', title: 'Overview', Content: Overview }
 
 /** Health findings always use this recent window, regardless of the charts' time range. */
-const adviceMs = 15 * 60_000
+const healthWindowMs = 15 * 60_000
 const minuteMs = 60_000
 const hourMs = 60 * minuteMs
 
@@ -25,17 +25,17 @@ function Overview() {
   const time = parseTimeRange(urlParam)
   const cluster = useCluster()
   const storeIds = cluster.value?.stores.map(({ id }) => id) ?? []
-  const recent = useStoreHistories(storeIds, adviceMs)
+  const recent = useStoreHistories(storeIds, healthWindowMs)
   // Round down to the hour to keep the request path stable, because a new path discards the current result.
-  const since = Math.floor((Date.now() - adviceMs) / hourMs) * hourMs
+  const since = Math.floor((Date.now() - healthWindowMs) / hourMs) * hourMs
   const profiles = useStoreResponses<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
-  const shown = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)
+  const chartHistories = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)
   return (
     <>
       <Panel title="Cluster health" data={cluster}>
         {(status) => <Health status={status} histories={recent.value ?? []} profiles={profiles.value ?? []} />}
       </Panel>
-      <Panel title="Metrics" data={shown}>
+      <Panel title="Metrics" data={chartHistories}>
         {(histories) => (
           <>
             <TimeRangePicker time={time} />
@@ -55,17 +55,17 @@ interface HealthProps {
 }
 
 function Health({ status, histories, profiles }: HealthProps) {
-  const advice = adviceFor(status, histories, profiles)
+  const findings = checkClusterHealth(status, histories, profiles)
   const { stores, regions, operators } = status
   const operatorCount = operators.reduce((sum, { count }) => sum + count, 0)
   return (
     <>
-      {advice.length === 0 ? (
+      {findings.length === 0 ? (
         <p class="healthy">No issues found.</p>
       ) : (
         <ul class="advice">
-          {advice.map((each) => (
-            <AdviceLine key={each.message} {...each} />
+          {findings.map((finding) => (
+            <FindingItem key={finding.message} {...finding} />
           ))}
         </ul>
       )}
@@ -80,12 +80,12 @@ function Health({ status, histories, profiles }: HealthProps) {
 
 const severityTitles = { danger: 'Critical', warning: 'Warning', note: 'Info' }
 
-function AdviceLine({ severity, message, help, tool, link }: Advice) {
+function FindingItem({ severity, message, help, reference, link }: HealthFinding) {
   return (
     <li class={`advice-${severity}`}>
       <strong class="advice-severity">{severityTitles[severity]}</strong> {message}{' '}
       <span class="muted">
-        {help} {tool && <code>{tool}</code>}
+        {help} {reference && <code>{reference}</code>}
       </span>{' '}
       {link && <Link to={link.to}>{link.title}</Link>}
     </li>
@@ -106,29 +106,29 @@ function MissingStores({ histories }: { readonly histories: readonly StoreHistor
 
 function OverviewCharts({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const kinds = busiestCommands(histories)
-  const explain = (metric: string) => (timeMs: number) => storeAt(histories, metric, timeMs)
+  const peakStoreFinder = (metric: string) => (timeMs: number) => findPeakStore(histories, metric, timeMs)
   return (
     <div class="chart-grid">
       <TimeSeriesChart
         title="Requests per second"
-        set={seriesByCommand(histories, kinds, 'rate')}
+        seriesSet={seriesByCommand(histories, kinds, 'rate')}
         format={formatCount}
-        storeAt={explain('rate:')}
-        empty="No requests in this time range."
+        getProfileStore={peakStoreFinder('rate:')}
+        emptyText="No requests in this time range."
       />
       <TimeSeriesChart
         title="P99 latency"
-        set={seriesByCommand(histories, kinds, 'p99_ms')}
+        seriesSet={seriesByCommand(histories, kinds, 'p99_ms')}
         format={formatMs}
-        storeAt={explain('p99_ms:')}
-        empty="No requests in this time range."
+        getProfileStore={peakStoreFinder('p99_ms:')}
+        emptyText="No requests in this time range."
       />
       <TimeSeriesChart
         title="Failed requests per second"
-        set={failureSeries(histories)}
+        seriesSet={failureSeries(histories)}
         format={formatCount}
-        storeAt={explain('failures:')}
-        empty="No failed requests."
+        getProfileStore={peakStoreFinder('failures:')}
+        emptyText="No failed requests."
       />
       <StoreCharts histories={histories} />
     </div>

@@ -1,12 +1,12 @@
 import { Panel } from '../ui/panel.tsx'
 import type { ProfilePanelProps } from './flame-panel.tsx'
 import { ProfileControls } from './profile-controls.tsx'
-import { readActivity, useRead } from './profile-data.ts'
+import { readActivity, useAsyncValue } from './profile-data.ts'
 
 /** Shows each store's activity report at the end of the selected time range. */
 export function ActivityPanel({ view, selected, storeIds, title }: ProfilePanelProps) {
   const selectedIds = storeIds.filter((id) => selected.storeId === undefined || selected.storeId === id)
-  const texts = useRead(JSON.stringify([selectedIds, selected]), (signal) =>
+  const texts = useAsyncValue(JSON.stringify([selectedIds, selected]), (signal) =>
     Promise.all(
       selectedIds.map(async (storeId) => {
         const text = await readActivity(storeId, selected, signal).catch((error: Error) => {

@@ -2,13 +2,13 @@ import { useMemo, useState } from 'preact/hooks'
 import { updateUrl } from '../shell/url-state.ts'
 import {
   type FlameBox,
+  type FlameDirection,
   type FlameNode,
-  type FlameStep,
+  findNeighborBox,
   flameLayout,
-  matchedShare,
+  matchedFraction,
   matchesSearch,
   rootId,
-  steppedTo,
 } from './flame-layout.ts'
 import { boxTitle, describeBox, formatPercent, type ValueKind } from './profile-format.ts'
 
@@ -19,7 +19,7 @@ interface FlameGraphProps {
   readonly search: string
 }
 
-const steps: Readonly<Record<string, FlameStep>> = {
+const directionByKey: Readonly<Record<string, FlameDirection>> = {
   ArrowUp: 'caller',
   ArrowDown: 'callee',
   ArrowLeft: 'previous',
@@ -65,9 +65,9 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
     updateUrl({ zoom: id === rootId ? undefined : id })
   }
   const onKeyDown = (event: KeyboardEvent) => {
-    const step = steps[event.key]
-    if (step !== undefined) {
-      const box = boxes[steppedTo(boxes, at, step)]!
+    const direction = directionByKey[event.key]
+    if (direction !== undefined) {
+      const box = boxes[findNeighborBox(boxes, at, direction)]!
       setSelectedId(box.id)
       setHoveredId(undefined)
       document.getElementById(elementId(box.id))?.scrollIntoView({ block: 'nearest' })
@@ -76,10 +76,11 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
     else return
     event.preventDefault()
   }
-  const idUnder = ({ target }: MouseEvent) => (target as Element).closest<HTMLElement>('[data-box]')?.dataset.box
+  const boxIdUnderPointer = ({ target }: MouseEvent) =>
+    (target as Element).closest<HTMLElement>('[data-box]')?.dataset.box
   // Memoized, so that thousands of elements are not re-rendered when the mouse moves.
-  const drawn = useMemo(() => <Boxes boxes={boxes} kind={kind} search={search} />, [boxes, kind, search])
-  const found = useMemo(() => matchedShare(root, search), [root, search])
+  const boxElements = useMemo(() => <Boxes boxes={boxes} kind={kind} search={search} />, [boxes, kind, search])
+  const matchedRatio = useMemo(() => matchedFraction(root, search), [root, search])
   return (
     <div class="flame">
       <p class="flame-about">
@@ -87,7 +88,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         {search !== '' && (
           <span class="muted">
             {' '}
-            · “{search}” matches {formatPercent(found)} of the profile
+            · “{search}” matches {formatPercent(matchedRatio)} of the profile
           </span>
         )}
       </p>
@@ -100,15 +101,15 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         aria-activedescendant={elementId(boxes[at]!.id)}
         style={{ height: `${(boxes.at(-1)!.depth + 1) * rowPixels}px` }}
         onKeyDown={onKeyDown}
-        onPointerOver={(event) => setHoveredId(idUnder(event))}
+        onPointerOver={(event) => setHoveredId(boxIdUnderPointer(event))}
         onPointerLeave={() => setHoveredId(undefined)}
         onClick={(event) => {
-          const id = idUnder(event)
+          const id = boxIdUnderPointer(event)
           if (id !== undefined) zoomTo(id)
         }}
       >
-        {drawn}
-        <Mark box={boxes[at]!} />
+        {boxElements}
+        <FocusOutline box={boxes[at]!} />
       </div>
       <ul class="flame-legend" aria-label="Legend">
         {legends[root.totalBefore === undefined ? 'kinds' : 'changes'].map(([className, text]) => (
@@ -134,7 +135,7 @@ function boxStyle({ left, width, depth }: FlameBox) {
 }
 
 /** Outlines the box that has the keyboard focus. */
-function Mark({ box }: { readonly box: FlameBox }) {
+function FocusOutline({ box }: { readonly box: FlameBox }) {
   return <div class="flame-mark" role="presentation" style={boxStyle(box)} />
 }
 

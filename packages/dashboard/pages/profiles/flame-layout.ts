@@ -1,7 +1,7 @@
-import type { Change, StackNode } from '@stratakv/profiler/stacks'
+import type { ProfileDelta, StackNode } from '@stratakv/profiler/stacks'
 
 /** A call tree node. The `ProfileDelta` fields are present only when two profiles are compared. */
-export type FlameNode = StackNode & Partial<Change>
+export type FlameNode = StackNode & Partial<ProfileDelta>
 
 /** One box of the flame graph, which represents a function call. Callers are drawn above their callees. */
 export interface FlameBox {
@@ -41,7 +41,14 @@ export function flameLayout(root: FlameNode, zoom = rootId): FlameBox[] {
     for (const [key, callee] of sortedCallees(node)) {
       const calleeWidth = node.total === 0 ? 0 : (callee.total / node.total) * width
       if (calleeWidth < minWidth) break
-      boxes.push({ id: idOf(id, key), node: callee, depth: depth + 1, left: at, width: calleeWidth, caller: index })
+      boxes.push({
+        id: hashCallPath(id, key),
+        node: callee,
+        depth: depth + 1,
+        left: at,
+        width: calleeWidth,
+        caller: index,
+      })
       at += calleeWidth
     }
   }
@@ -53,38 +60,38 @@ function sortedCallees({ callees }: FlameNode): [string, FlameNode][] {
 }
 
 /** Returns the call path to a box, excluding the root, or `undefined` if there is no box with that ID. */
-function pathTo(node: FlameNode, wanted: string, id = rootId): { id: string; node: FlameNode }[] | undefined {
-  if (id === wanted) return []
+function pathTo(node: FlameNode, targetId: string, id = rootId): { id: string; node: FlameNode }[] | undefined {
+  if (id === targetId) return []
   for (const [key, callee] of node.callees) {
-    const calleeId = idOf(id, key)
-    const rest = pathTo(callee, wanted, calleeId)
+    const calleeId = hashCallPath(id, key)
+    const rest = pathTo(callee, targetId, calleeId)
     if (rest !== undefined) return [{ id: calleeId, node: callee }, ...rest]
   }
   return undefined
 }
 
 /** Hashes a call path (32-bit FNV-1a), because the path itself would be too long for a URL. */
-function idOf(callerId: string, key: string): string {
+function hashCallPath(callerId: string, key: string): string {
   let hash = 0x811c9dc5
   for (const character of `${callerId} ${key}`) hash = Math.imul(hash ^ character.codePointAt(0)!, 0x01000193)
   return (hash >>> 0).toString(36)
 }
 
 /** Keyboard navigation directions. */
-export type FlameStep = 'caller' | 'callee' | 'previous' | 'next' | 'first'
+export type FlameDirection = 'caller' | 'callee' | 'previous' | 'next' | 'first'
 
 /** Returns the index of the box next to box `at` in the given direction, or `at` if there is none. */
-export function steppedTo(boxes: readonly FlameBox[], at: number, step: FlameStep): number {
+export function findNeighborBox(boxes: readonly FlameBox[], at: number, direction: FlameDirection): number {
   const { depth, caller } = boxes[at]!
-  if (step === 'first') return 0
-  if (step === 'caller') return caller ?? at
-  if (step === 'callee') {
+  if (direction === 'first') return 0
+  if (direction === 'caller') return caller ?? at
+  if (direction === 'callee') {
     const callee = boxes.findIndex((box) => box.caller === at)
     return callee < 0 ? at : callee
   }
   // Boxes of the same depth are adjacent in the list.
-  const beside = step === 'next' ? at + 1 : at - 1
-  return boxes[beside]?.depth === depth ? beside : at
+  const neighbor = direction === 'next' ? at + 1 : at - 1
+  return boxes[neighbor]?.depth === depth ? neighbor : at
 }
 
 /** Whether a function's name or file contains the search string, ignoring case. */
@@ -93,10 +100,10 @@ export function matchesSearch({ name, file }: Pick<StackNode, 'name' | 'file'>, 
 }
 
 /** Returns the fraction of a profile whose stacks contain a matching function. */
-export function matchedShare(root: StackNode, search: string): number {
-  const sum = (node: StackNode): number =>
+export function matchedFraction(root: StackNode, search: string): number {
+  const matchedTotal = (node: StackNode): number =>
     matchesSearch(node, search)
       ? node.total
-      : Array.from(node.callees.values(), sum).reduce((all, each) => all + each, 0)
-  return search === '' || root.total === 0 ? 0 : sum(root) / root.total
+      : Array.from(node.callees.values(), matchedTotal).reduce((sum, value) => sum + value, 0)
+  return search === '' || root.total === 0 ? 0 : matchedTotal(root) / root.total
 }

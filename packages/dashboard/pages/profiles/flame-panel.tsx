@@ -6,10 +6,10 @@ import { FlameGraph } from './flame-graph.tsx'
 import { FunctionTable } from './function-table.tsx'
 import type { ExportFormat, ProfileReport } from './profile-analysis.ts'
 import { ProfileControls } from './profile-controls.tsx'
-import { readProfiles, useRead } from './profile-data.ts'
+import { readProfiles, useAsyncValue } from './profile-data.ts'
 import type { ValueKind } from './profile-format.ts'
 import { comparedProfiles, type ProfileSelection, type ProfileView } from './profile-view.ts'
-import { analyzeInWorker, fileFromWorker } from './worker-client.ts'
+import { analyzeInWorker, exportInWorker } from './worker-client.ts'
 
 export interface ProfilePanelProps {
   readonly view: ProfileView
@@ -23,7 +23,7 @@ interface ShownProfiles {
   /** Undefined if the selected time range has no profiles. */
   readonly report: ProfileReport | undefined
   readonly threads: readonly string[]
-  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /** Shows the selected profiles as a flame graph and a function table, optionally compared with other profiles. */
@@ -38,39 +38,39 @@ export function FlamePanel({
   const compared = comparedProfiles(view, selected)
   const idsOf = ({ storeId, isExcluded }: ProfileSelection & { readonly isExcluded?: boolean }) =>
     storeIds.filter((id) => storeId === undefined || (id === storeId) !== (isExcluded ?? false))
-  const shown = useRead(
+  const shown = useAsyncValue(
     JSON.stringify([kind, thread, storeIds, selected, compared]),
     async (signal): Promise<ShownProfiles> => {
-      const [found, before] = await Promise.all([
+      const [found, baseline] = await Promise.all([
         readProfiles(selected, { storeIds: idsOf(selected), kind, thread }, signal),
         compared && readProfiles(compared, { storeIds: idsOf(compared), kind, thread }, signal),
       ])
-      const problems = [...found.problems, ...(before?.problems ?? [])]
-      if (found.stores.length === 0) return { report: undefined, threads: found.threads, problems }
-      const isCompared = before !== undefined && before.stores.length > 0
-      if (before !== undefined && !isCompared) problems.push('There is no profile to compare with')
+      const warnings = [...found.warnings, ...(baseline?.warnings ?? [])]
+      if (found.stores.length === 0) return { report: undefined, threads: found.threads, warnings }
+      const isCompared = baseline !== undefined && baseline.stores.length > 0
+      if (baseline !== undefined && !isCompared) warnings.push('There is no profile to compare with')
       const report = await analyzeInWorker({
         kind,
         stores: found.stores,
-        before: isCompared ? before.stores : undefined,
+        baseline: isCompared ? baseline.stores : undefined,
       })
-      return { report, threads: found.threads, problems }
+      return { report, threads: found.threads, warnings }
     },
   )
   return (
     <Panel title={title} data={shown}>
-      {({ report, threads, problems }) => (
+      {({ report, threads, warnings }) => (
         <>
           <ProfileControls view={view} selected={selected} storeIds={storeIds} threads={threads} />
-          {problems.map((problem) => (
-            <p key={problem} class="failure" role="status">
-              {problem}
+          {warnings.map((warning) => (
+            <p key={warning} class="failure" role="status">
+              {warning}
             </p>
           ))}
           {report === undefined ? (
             <p class="muted">No profile for this time range. Profiles are saved at the end of each minute.</p>
           ) : (
-            <div class={`profile ${shown.isReading ? 'profile-old' : ''}`} aria-busy={shown.isReading}>
+            <div class={`profile ${shown.isLoading ? 'profile-old' : ''}`} aria-busy={shown.isLoading}>
               <div class="profile-tools">
                 <Field label="Search">
                   <input
@@ -99,7 +99,7 @@ function ExportButtons({ title, kind }: { readonly title: string; readonly kind:
   const [error, setError] = useState<string>()
   const save = async (format: ExportFormat) => {
     try {
-      const bytes = await fileFromWorker(format)
+      const bytes = await exportInWorker(format)
       const link = document.createElement('a')
       link.href = URL.createObjectURL(new Blob([bytes as Uint8Array<ArrayBuffer>]))
       link.download = `${kind} ${title}`.replaceAll(/\W+/g, '-').concat('.', fileExtensions[format]).toLowerCase()

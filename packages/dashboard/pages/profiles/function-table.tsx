@@ -1,4 +1,4 @@
-import type { ChangedFunction, FunctionTotal } from '@stratakv/profiler/stacks'
+import type { DiffFunction, FunctionTotal } from '@stratakv/profiler/stacks'
 import { useMemo, useState } from 'preact/hooks'
 import { updateUrl } from '../shell/url-state.ts'
 import { matchesSearch } from './flame-layout.ts'
@@ -14,9 +14,9 @@ interface FunctionTableProps {
 interface FunctionColumn {
   readonly title: string
   readonly help: string
-  readonly value: (row: FunctionTotal & Partial<ChangedFunction>) => number
+  readonly value: (row: FunctionTotal & Partial<DiffFunction>) => number
   /** Only set for the change columns, whose values are signed. */
-  readonly isNoise?: (row: FunctionTotal & Partial<ChangedFunction>) => boolean
+  readonly isNoise?: (row: FunctionTotal & Partial<DiffFunction>) => boolean
 }
 
 const self: FunctionColumn = { title: 'Self', help: 'Cost of the function itself', value: (row) => row.self }
@@ -43,13 +43,16 @@ export function FunctionTable({ report, kind, search }: FunctionTableProps) {
   const columns = report.isCompared ? [changeColumns[0]!, changeColumns[1]!, self] : [self, total]
   const [sortTitle, setSortTitle] = useState<string>()
   const [rowCount, setRowCount] = useState(initialRowCount)
-  const sorted = columns.find(({ title }) => title === sortTitle) ?? columns[0]!
+  const sortColumn = columns.find(({ title }) => title === sortTitle) ?? columns[0]!
   const rows = useMemo(() => {
     const found = report.functions.filter((row) => search === '' || matchesSearch(row, search))
     // Sort statistically insignificant changes last.
-    const weight = (row: FunctionTotal) => (sorted.isNoise?.(row) ? Number.NEGATIVE_INFINITY : sorted.value(row))
-    return found.toSorted((left, right) => weight(right) - weight(left) || sorted.value(right) - sorted.value(left))
-  }, [report, search, sorted])
+    const weight = (row: FunctionTotal) =>
+      sortColumn.isNoise?.(row) ? Number.NEGATIVE_INFINITY : sortColumn.value(row)
+    return found.toSorted(
+      (left, right) => weight(right) - weight(left) || sortColumn.value(right) - sortColumn.value(left),
+    )
+  }, [report, search, sortColumn])
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroll functions" aria-label="Functions" tabIndex={0}>
@@ -59,10 +62,10 @@ export function FunctionTable({ report, kind, search }: FunctionTableProps) {
           <tr>
             <th scope="col">Function</th>
             {columns.map(({ title, help }) => (
-              <th key={title} scope="col" class="number" aria-sort={title === sorted.title ? 'descending' : 'none'}>
+              <th key={title} scope="col" class="number" aria-sort={title === sortColumn.title ? 'descending' : 'none'}>
                 <button type="button" class="functions-sort" title={help} onClick={() => setSortTitle(title)}>
                   {title}
-                  {title === sorted.title ? ' ↓' : ''}
+                  {title === sortColumn.title ? ' ↓' : ''}
                 </button>
               </th>
             ))}

@@ -1,10 +1,10 @@
 import {
-  type ChangedFunction,
-  type ChangedNode,
-  changedFunctions,
-  changedStacks,
   collapsedStacks,
+  type DiffFunction,
+  type DiffNode,
   decodeProfile,
+  diffFunctions,
+  diffStacks,
   encodeProfile,
   type FunctionTotal,
   functionTotals,
@@ -24,7 +24,7 @@ export interface AnalysisRequest {
   /** At least one store with at least one profile. */
   readonly stores: readonly StoreProfiles[]
   /** The baseline profiles, or `undefined` for no comparison. */
-  readonly before: readonly StoreProfiles[] | undefined
+  readonly baseline: readonly StoreProfiles[] | undefined
 }
 
 /**
@@ -33,7 +33,7 @@ export interface AnalysisRequest {
  */
 export type ProfileReport =
   | { readonly isCompared: false; readonly root: StackNode; readonly functions: readonly FunctionTotal[] }
-  | { readonly isCompared: true; readonly root: ChangedNode; readonly functions: readonly ChangedFunction[] }
+  | { readonly isCompared: true; readonly root: DiffNode; readonly functions: readonly DiffFunction[] }
 
 /** A report, and the merged profile for export. */
 export interface ProfileAnalysis {
@@ -44,18 +44,18 @@ export interface ProfileAnalysis {
 const valueTypes = { cpu: 'cpu', heap: 'inuse_space' } as const
 
 /** Decodes, merges and optionally compares profiles. */
-export async function analyzeProfiles({ kind, stores, before }: AnalysisRequest): Promise<ProfileAnalysis> {
+export async function analyzeProfiles({ kind, stores, baseline }: AnalysisRequest): Promise<ProfileAnalysis> {
   const { merged, tree } = await aggregate(kind, stores)
-  if (before === undefined) {
+  if (baseline === undefined) {
     return { merged, report: { isCompared: false, root: pruneSmallNodes(tree.root), functions: functionTotals(tree) } }
   }
-  const earlier = await aggregate(kind, before)
+  const earlier = await aggregate(kind, baseline)
   return {
     merged,
     report: {
       isCompared: true,
-      root: pruneSmallNodes(changedStacks(tree, earlier.tree)),
-      functions: changedFunctions(tree, earlier.tree),
+      root: pruneSmallNodes(diffStacks(tree, earlier.tree)),
+      functions: diffFunctions(tree, earlier.tree),
     },
   }
 }
@@ -99,7 +99,7 @@ async function aggregate(
 export type ExportFormat = 'pprof' | 'collapsed'
 
 /** Encodes a profile for other tools, as pprof or as collapsed stacks. */
-export async function profileFile(
+export async function exportProfile(
   merged: Profile,
   kind: AnalysisRequest['kind'],
   format: ExportFormat,

@@ -1,5 +1,5 @@
 import { updateUrl } from '../shell/url-state.ts'
-import { titlesOf, UrlSelect } from '../ui/field.tsx'
+import { toSelectOptions, UrlSelect } from '../ui/field.tsx'
 import { comparisons, encodeBaseline, kinds, type ProfileSelection, type ProfileView, spans } from './profile-view.ts'
 
 interface ProfileControlsProps {
@@ -13,7 +13,7 @@ interface ProfileControlsProps {
 export function ProfileControls({ view, selected, storeIds, threads }: ProfileControlsProps) {
   const { kind, storeId, thread, compareWith, baseline, time } = view
   const stores = storeIds.map((id) => [`${id}`, `store ${id}`] as const)
-  const known = new Set(thread === undefined ? threads : [thread, ...threads])
+  const threadNames = new Set(thread === undefined ? threads : [thread, ...threads])
   return (
     <form class="profile-controls" onSubmit={(event) => event.preventDefault()}>
       <UrlSelect
@@ -25,7 +25,7 @@ export function ProfileControls({ view, selected, storeIds, threads }: ProfileCo
       <UrlSelect
         label="Type"
         value={kind}
-        options={titlesOf(kinds)}
+        options={toSelectOptions(kinds)}
         change={(name) => ({ kind: name, zoom: undefined })}
       />
       {kind !== 'activity' && (
@@ -33,14 +33,14 @@ export function ProfileControls({ view, selected, storeIds, threads }: ProfileCo
           <UrlSelect
             label="Thread"
             value={thread ?? ''}
-            options={[['', 'all threads'], ...Array.from(known, (name) => [name, name] as const)]}
+            options={[['', 'all threads'], ...Array.from(threadNames, (name) => [name, name] as const)]}
             change={(name) => ({ thread: name || undefined })}
           />
           <UrlSelect
             label="Compare with"
             value={compareWith}
             options={[
-              ...titlesOf(comparisons),
+              ...toSelectOptions(comparisons),
               ...stores.map(([id, title]) => [`store-${id}`, title] as const),
               ...(baseline === undefined ? [] : ([['baseline', 'the baseline']] as const)),
             ]}
@@ -71,7 +71,7 @@ export function SpanSelect({ view }: Pick<ProfileControlsProps, 'view'>) {
       <UrlSelect
         label="Time"
         value={view.span ?? ''}
-        options={[['', 'the last day'], ...titlesOf(spans)]}
+        options={[['', 'the last day'], ...toSelectOptions(spans)]}
         change={(span) => ({ span: span || undefined })}
       />
     </form>

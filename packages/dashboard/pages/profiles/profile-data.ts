@@ -49,13 +49,16 @@ export function useMainThreadProfiles(
   const [stores, setStores] = useState<readonly StoreEntries[]>([])
   const ids = storeIds.join()
   useEffect(() => {
-    const end = new AbortController()
+    const abortController = new AbortController()
     const read = () =>
-      listProfiles(storeIds, { fromMs, toMs, kind: 'cpu', thread: 'main' }, end.signal).then(setStores, () => {})
+      listProfiles(storeIds, { fromMs, toMs, kind: 'cpu', thread: 'main' }, abortController.signal).then(
+        setStores,
+        () => {},
+      )
     void read()
     const timer = setInterval(() => document.hidden || void read(), pollIntervalMs)
     return () => {
-      end.abort()
+      abortController.abort()
       clearInterval(timer)
     }
   }, [ids, fromMs, toMs])
@@ -69,7 +72,7 @@ export interface FoundProfiles {
   /** Names of all threads that have profiles in the time range. */
   readonly threads: readonly string[]
   /** Messages about missing data. */
-  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /** Duration of an hourly aggregate, which can start up to this long before the requested range. */
@@ -82,7 +85,7 @@ export async function readProfiles(
   signal: AbortSignal,
 ): Promise<FoundProfiles> {
   const lists = await listProfiles(storeIds, { fromMs: Math.max(0, fromMs - hourMs), toMs, kind }, signal)
-  const problems = lists.flatMap(({ storeId, error }) => (error === undefined ? [] : [`Store ${storeId}: ${error}`]))
+  const warnings = lists.flatMap(({ storeId, error }) => (error === undefined ? [] : [`Store ${storeId}: ${error}`]))
   const threads = new Set<string>()
   const select = kind === 'cpu' ? coveringProfiles : snapshotProfiles
   const stores = await Promise.all(
@@ -95,7 +98,7 @@ export async function readProfiles(
         return splitFiles(await readBytes(`stores/${storeId}/profiles/files?${query}`, signal))
       } catch (error) {
         signal.throwIfAborted()
-        problems.push(`Store ${storeId}: ${error instanceof Error ? error.message : String(error)}`)
+        warnings.push(`Store ${storeId}: ${error instanceof Error ? error.message : String(error)}`)
         return undefined
       }
     }),
@@ -103,7 +106,7 @@ export async function readProfiles(
   return {
     stores: stores.filter((files) => files !== undefined).filter(({ length }) => length > 0),
     threads: [...threads].sort(),
-    problems,
+    warnings,
   }
 }
 
@@ -124,10 +127,10 @@ function splitFiles(bytes: Uint8Array): Uint8Array[] {
   const files: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   for (let at = 0; at < bytes.length; ) {
-    const end = at + 4 + view.getUint32(at)
+    const abortController = at + 4 + view.getUint32(at)
     // Copy, because each file's buffer is transferred to the worker.
-    files.push(bytes.slice(at + 4, end))
-    at = end
+    files.push(bytes.slice(at + 4, abortController))
+    at = abortController
   }
   return files
 }
@@ -137,24 +140,29 @@ async function readBytes(path: string, signal: AbortSignal): Promise<Uint8Array>
 }
 
 /** Runs `read` whenever `key` changes. The previous value is retained until the next one arrives. */
-export function useRead<T>(key: string, read: (signal: AbortSignal) => Promise<T>): Polled<T> & { isReading: boolean } {
-  const [state, setState] = useState<Polled<T> & { isReading: boolean }>({
+export function useAsyncValue<T>(
+  key: string,
+  read: (signal: AbortSignal) => Promise<T>,
+): Polled<T> & { isLoading: boolean } {
+  const [state, setState] = useState<Polled<T> & { isLoading: boolean }>({
     value: undefined,
-    at: undefined,
+    receivedAtMs: undefined,
     error: undefined,
-    isReading: true,
+    isLoading: true,
   })
   useEffect(() => {
-    const end = new AbortController()
-    setState((before) => ({ ...before, isReading: true }))
-    read(end.signal).then(
-      (value) => end.signal.aborted || setState({ value, at: Date.now(), error: undefined, isReading: false }),
+    const abortController = new AbortController()
+    setState((previous) => ({ ...previous, isLoading: true }))
+    read(abortController.signal).then(
+      (value) =>
+        abortController.signal.aborted ||
+        setState({ value, receivedAtMs: Date.now(), error: undefined, isLoading: false }),
       (error) => {
         const text = error instanceof Error ? error.message : String(error)
-        if (!end.signal.aborted) setState((before) => ({ ...before, error: text, isReading: false }))
+        if (!abortController.signal.aborted) setState((previous) => ({ ...previous, error: text, isLoading: false }))
       },
     )
-    return () => end.abort()
+    return () => abortController.abort()
   }, [key])
   return state
 }

@@ -63,20 +63,20 @@ export interface ProfileView {
 }
 
 /** Time span shown when none is selected. */
-const newestMs = 10 * minuteMs
+const defaultSpanMs = 10 * minuteMs
 
 /** Reads the view from the URL parameters, ignoring invalid values. */
-export function profileView(read: (name: string) => string | undefined): ProfileView {
+export function parseProfileView(read: (name: string) => string | undefined): ProfileView {
   const oneOf = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>): T | undefined => {
     const value = read(name)
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : undefined
   }
   const integer = (text: string | undefined) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined)
-  const time = rangeOf(integer(read('from')), integer(read('to')))
+  const time = toTimeRange(integer(read('from')), integer(read('to')))
   const [baselineFrom, baselineTo, baselineStore] = (read('baseline') ?? '').split('-').map(integer)
-  const baselineTime = rangeOf(baselineFrom, baselineTo)
+  const baselineTime = toTimeRange(baselineFrom, baselineTo)
   const compareWith = read('compareWith') ?? 'none'
-  const isKnown =
+  const isValidComparison =
     Object.hasOwn(comparisons, compareWith) ||
     /^store-\d{1,15}$/.test(compareWith) ||
     (compareWith === 'baseline' && baselineTime)
@@ -86,20 +86,20 @@ export function profileView(read: (name: string) => string | undefined): Profile
     storeId: integer(read('node')),
     kind: oneOf('kind', kinds) ?? 'cpu',
     thread: read('thread') || undefined,
-    compareWith: isKnown ? compareWith : 'none',
+    compareWith: isValidComparison ? compareWith : 'none',
     baseline: baselineTime && { ...baselineTime, storeId: baselineStore },
     search: read('search') ?? '',
     zoom: read('zoom') || undefined,
   }
 }
 
-function rangeOf(fromMs: number | undefined, toMs: number | undefined): TimeRange | undefined {
+function toTimeRange(fromMs: number | undefined, toMs: number | undefined): TimeRange | undefined {
   if (fromMs === undefined || toMs === undefined) return undefined
   // A link to a single instant selects the profile that covers it.
   return fromMs <= toMs ? { fromMs, toMs: Math.max(toMs, fromMs + 1) } : undefined
 }
 
-/** Encodes the `baseline` URL parameter, which {@link profileView} parses. */
+/** Encodes the `baseline` URL parameter, which {@link parseProfileView} parses. */
 export function encodeBaseline({ fromMs, toMs, storeId }: ProfileSelection): string {
   return [fromMs, toMs, ...(storeId === undefined ? [] : [storeId])].join('-')
 }
@@ -107,7 +107,7 @@ export function encodeBaseline({ fromMs, toMs, storeId }: ProfileSelection): str
 /** Returns the selection of profiles that a view shows. */
 export function selectedProfiles({ time, storeId }: ProfileView, nowMs: number): ProfileSelection {
   const toMs = Math.ceil(nowMs / minuteMs) * minuteMs
-  return { ...(time ?? { fromMs: toMs - newestMs, toMs }), storeId }
+  return { ...(time ?? { fromMs: toMs - defaultSpanMs, toMs }), storeId }
 }
 
 /** Returns the profiles to compare with, or `undefined` for no comparison. */
@@ -116,16 +116,16 @@ export function comparedProfiles(
   selected: ProfileSelection,
 ): (ProfileSelection & { readonly isExcluded?: boolean }) | undefined {
   const { fromMs, toMs, storeId } = selected
-  const earlier = (ms: number) => ({ fromMs: fromMs - ms, toMs: toMs - ms, storeId })
+  const shiftBack = (ms: number) => ({ fromMs: fromMs - ms, toMs: toMs - ms, storeId })
   const [, store] = /^store-(\d+)$/.exec(compareWith) ?? []
   if (store !== undefined) return { ...selected, storeId: Number(store) }
   if (compareWith === 'baseline') return baseline
   if (compareWith === 'others') return { ...selected, isExcluded: true }
   // Profiles cover one minute. Shift a shorter range by a full minute, so that it falls in a different profile.
-  if (compareWith === 'before') return earlier(Math.max(minuteMs, toMs - fromMs))
-  if (compareWith === 'hour') return earlier(hourMs)
-  if (compareWith === 'day') return earlier(24 * hourMs)
-  if (compareWith === 'week') return earlier(7 * 24 * hourMs)
+  if (compareWith === 'before') return shiftBack(Math.max(minuteMs, toMs - fromMs))
+  if (compareWith === 'hour') return shiftBack(hourMs)
+  if (compareWith === 'day') return shiftBack(24 * hourMs)
+  if (compareWith === 'week') return shiftBack(7 * 24 * hourMs)
   return undefined
 }
 
@@ -133,11 +133,11 @@ export function comparedProfiles(
  * Returns the time range of the utilization chart. It contains the selection and moves only in large steps, so that the
  * chart does not shift while the user clicks on it.
  */
-export function shownRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, nowMs: number): TimeRange {
+export function chartRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, nowMs: number): TimeRange {
   const lengthMs = spans[span ?? '1d'].hours * hourMs
   const endMs = Math.ceil(nowMs / minuteMs) * minuteMs
-  const newest = { fromMs: endMs - lengthMs, toMs: endMs }
-  if (time === undefined || time.fromMs >= newest.fromMs) return newest
+  const latest = { fromMs: endMs - lengthMs, toMs: endMs }
+  if (time === undefined || time.fromMs >= latest.fromMs) return latest
   const middleMs = (time.fromMs + time.toMs) / 2
   const fromMs = Math.floor(middleMs / (lengthMs / 2) - 0.5) * (lengthMs / 2)
   return { fromMs, toMs: fromMs + lengthMs }
@@ -149,7 +149,7 @@ export function shownRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, n
  *
  * @param firstMs the earliest time that must be visible
  */
-export function croppedRange({ fromMs, toMs }: TimeRange, firstMs: number): TimeRange {
-  const hours = [1 / 6, 1, 6].find((each) => firstMs >= toMs - each * hourMs)
+export function cropRange({ fromMs, toMs }: TimeRange, firstMs: number): TimeRange {
+  const hours = [1 / 6, 1, 6].find((candidate) => firstMs >= toMs - candidate * hourMs)
   return { fromMs: hours === undefined ? fromMs : Math.max(fromMs, toMs - hours * hourMs), toMs }
 }

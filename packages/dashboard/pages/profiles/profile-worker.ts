@@ -3,8 +3,8 @@ import {
   type AnalysisRequest,
   analyzeProfiles,
   type ExportFormat,
+  exportProfile,
   type ProfileReport,
-  profileFile,
 } from './profile-analysis.ts'
 
 /** A request from the page. `save` exports the profiles of the last analysis. */
@@ -20,18 +20,20 @@ export interface WorkerResult {
 }
 
 /** The merged profile of the last analysis. */
-let last: { readonly kind: AnalysisRequest['kind']; readonly merged: Parameters<typeof profileFile>[0] } | undefined
+let lastAnalysis:
+  | { readonly kind: AnalysisRequest['kind']; readonly merged: Parameters<typeof exportProfile>[0] }
+  | undefined
 
 addEventListener('message', async ({ data: task }: MessageEvent<WorkerTask>) => {
   const { id } = task
   try {
     if ('request' in task) {
       const { report, merged } = await analyzeProfiles(task.request)
-      last = { kind: task.request.kind, merged }
+      lastAnalysis = { kind: task.request.kind, merged }
       respond({ id, report })
     } else {
-      if (last === undefined) throw new Error('there is no profile to save')
-      respond({ id, file: await profileFile(last.merged, last.kind, task.save) })
+      if (lastAnalysis === undefined) throw new Error('there is no profile to save')
+      respond({ id, file: await exportProfile(lastAnalysis.merged, lastAnalysis.kind, task.save) })
     }
   } catch (error) {
     respond({ id, error: error instanceof Error ? error.message : String(error) })

@@ -8,7 +8,7 @@ import { ActivityPanel } from './activity-panel.tsx'
 import { FlamePanel } from './flame-panel.tsx'
 import { SpanSelect } from './profile-controls.tsx'
 import { useMainThreadProfiles } from './profile-data.ts'
-import { croppedRange, type ProfileSelection, profileView, selectedProfiles, shownRange } from './profile-view.ts'
+import { chartRange, cropRange, type ProfileSelection, parseProfileView, selectedProfiles } from './profile-view.ts'
 import { UtilizationChart } from './utilization-chart.tsx'
 
 export const profilesPage: Page = { name: 'profiles', title: 'Profiles', Content: Profiles }
@@ -21,20 +21,23 @@ interface StoreList {
 const minuteMs = 60_000
 
 function Profiles() {
-  const view = profileView(urlParam)
+  const view = parseProfileView(urlParam)
   const stores = usePolled<StoreList>('pd/stores', minuteMs)
-  const nowMs = useMinute()
+  const nowMs = useCurrentMinute()
   const storeIds = (stores.value?.stores ?? [])
     .filter(({ store }) => store.state_name !== 'Tombstone')
     .map(({ store }) => store.id)
     .sort((left, right) => left - right)
-  const requestedRange = shownRange(view, nowMs)
-  const busy = useMainThreadProfiles(storeIds, requestedRange)
+  const requestedRange = chartRange(view, nowMs)
+  const mainThreadProfiles = useMainThreadProfiles(storeIds, requestedRange)
   const selected = selectedProfiles(view, nowMs)
-  const begins = busy.flatMap(({ entries }) => entries.map(({ unixMs }) => unixMs))
-  const firstMs = begins.reduce((first, each) => Math.min(first, each), selected.fromMs)
-  const range = view.span === undefined ? croppedRange(requestedRange, firstMs) : requestedRange
-  const list: Polled<typeof busy> = { ...stores, value: busy.length === 0 ? undefined : busy }
+  const startTimes = mainThreadProfiles.flatMap(({ entries }) => entries.map(({ unixMs }) => unixMs))
+  const firstMs = startTimes.reduce((first, time) => Math.min(first, time), selected.fromMs)
+  const range = view.span === undefined ? cropRange(requestedRange, firstMs) : requestedRange
+  const list: Polled<typeof mainThreadProfiles> = {
+    ...stores,
+    value: mainThreadProfiles.length === 0 ? undefined : mainThreadProfiles,
+  }
   return (
     <>
       <Panel title="Store utilization" data={list}>
@@ -60,7 +63,7 @@ function titleOf({ storeId, fromMs, toMs }: ProfileSelection): string {
 }
 
 /** Returns the current time, updated once per minute, when new profiles appear. */
-function useMinute(): number {
+function useCurrentMinute(): number {
   const [nowMs, setNowMs] = useState(Date.now)
   useEffect(() => {
     const timer = setInterval(() => document.hidden || setNowMs(Date.now()), minuteMs)

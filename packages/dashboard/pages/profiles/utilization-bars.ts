@@ -4,11 +4,11 @@ import type { StoredProfile } from './stored-profile.ts'
 /** A store's load during one short time range. */
 export interface UtilizationBar extends TimeRange {
   /** Event loop utilization from 0 to 1. Undefined for hourly aggregates. */
-  readonly busy: number | undefined
+  readonly utilization: number | undefined
   /** 99th percentile of the event loop delay, in milliseconds. */
   readonly delayMs: number
   /** Why there is no profile, or `undefined` if there is one. */
-  readonly problem: string | undefined
+  readonly missingReason: string | undefined
 }
 
 /** Maximum number of bars per row. */
@@ -32,7 +32,7 @@ export function utilizationBars(entries: readonly StoredProfile[], { fromMs, toM
     // Show an hourly aggregate only if the per-interval profiles of that hour have been removed.
     const isHidden =
       entry.durationMs === 60 * minuteMs &&
-      entries.some(({ unixMs, durationMs }) => durationMs < entry.durationMs && isIn(unixMs, entry))
+      entries.some(({ unixMs, durationMs }) => durationMs < entry.durationMs && isWithin(unixMs, entry))
     const beginMs = Math.floor(entry.unixMs / widthMs) * widthMs
     if (isHidden || beginMs + widthMs <= fromMs || beginMs >= toMs) continue
     const bar = bars.get(beginMs)
@@ -45,20 +45,20 @@ export function utilizationBars(entries: readonly StoredProfile[], { fromMs, toM
     return {
       fromMs: beginMs,
       toMs: endMs,
-      busy: loads.length === 0 ? undefined : Math.max(...loads.map(({ utilization }) => utilization)),
+      utilization: loads.length === 0 ? undefined : Math.max(...loads.map(({ utilization }) => utilization)),
       delayMs: Math.max(0, ...loads.map(({ delayP99Ms }) => delayP99Ms)),
-      problem: profiles.find(({ state }) => state !== 'finished')?.reason,
+      missingReason: profiles.find(({ state }) => state !== 'finished')?.reason,
     }
   }).sort((left, right) => left.fromMs - right.fromMs)
 }
 
-function isIn(unixMs: number, { unixMs: beginMs, durationMs }: StoredProfile): boolean {
+function isWithin(unixMs: number, { unixMs: beginMs, durationMs }: StoredProfile): boolean {
   return unixMs >= beginMs && unixMs < beginMs + durationMs
 }
 
 /** Sorts bars by severity: high event loop delay, then missing profiles, then high utilization. */
-export function worstFirst<T extends UtilizationBar>(times: readonly T[]): T[] {
-  const weight = ({ busy = 0, delayMs, problem }: UtilizationBar) =>
-    (delayMs >= highDelayMs ? 2 + delayMs : 0) + (problem === undefined ? 0 : 1) + busy
-  return times.toSorted((left, right) => weight(right) - weight(left) || right.fromMs - left.fromMs)
+export function sortBySeverity<T extends UtilizationBar>(bars: readonly T[]): T[] {
+  const weight = ({ utilization = 0, delayMs, missingReason }: UtilizationBar) =>
+    (delayMs >= highDelayMs ? 2 + delayMs : 0) + (missingReason === undefined ? 0 : 1) + utilization
+  return bars.toSorted((left, right) => weight(right) - weight(left) || right.fromMs - left.fromMs)
 }

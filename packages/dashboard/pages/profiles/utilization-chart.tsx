@@ -7,7 +7,7 @@ import { Table } from '../ui/table.tsx'
 import type { StoreEntries } from './profile-data.ts'
 import { formatPercent } from './profile-format.ts'
 import type { ProfileSelection, TimeRange } from './profile-view.ts'
-import { highDelayMs, type UtilizationBar, utilizationBars, worstFirst } from './utilization-bars.ts'
+import { highDelayMs, sortBySeverity, type UtilizationBar, utilizationBars } from './utilization-bars.ts'
 
 interface UtilizationChartProps {
   readonly stores: readonly StoreEntries[]
@@ -22,52 +22,46 @@ const maxTickCount = 6
  * the table below is the accessible equivalent.
  */
 export function UtilizationChart({ stores, range, selected }: UtilizationChartProps) {
-  const rows = stores.map((store) => ({ ...store, times: utilizationBars(store.entries, range) }))
+  const rows = stores.map((store) => ({ ...store, bars: utilizationBars(store.entries, range) }))
   const ticks = timeTicks(range.fromMs, range.toMs, maxTickCount, new Date().getTimezoneOffset())
   return (
     <>
       <div class="busy">
-        {rows.map(({ storeId, times, error }) => (
-          <UtilizationRow
-            key={storeId}
-            storeId={storeId}
-            times={times}
-            error={error}
-            range={range}
-            selected={selected}
-          />
+        {rows.map(({ storeId, bars, error }) => (
+          <UtilizationRow key={storeId} storeId={storeId} bars={bars} error={error} range={range} selected={selected} />
         ))}
         <div class="busy-axis" aria-hidden="true">
-          {ticks.map(({ at, text }) => (
-            <span key={at} style={{ left: `${at * 100}%` }}>
+          {ticks.map(({ position, text }) => (
+            <span key={position} style={{ left: `${position * 100}%` }}>
               {text}
             </span>
           ))}
         </div>
       </div>
-      <WorstTimes times={rows.flatMap(({ storeId, times }) => times.map((time) => ({ ...time, storeId })))} />
+      <UtilizationTable bars={rows.flatMap(({ storeId, bars }) => bars.map((bar) => ({ ...bar, storeId })))} />
     </>
   )
 }
 
 interface UtilizationRowProps extends Omit<UtilizationChartProps, 'stores'> {
   readonly storeId: number
-  readonly times: readonly UtilizationBar[]
+  readonly bars: readonly UtilizationBar[]
   readonly error: string | undefined
 }
 
-function UtilizationRow({ storeId, times, error, range, selected }: UtilizationRowProps) {
+function UtilizationRow({ storeId, bars, error, range, selected }: UtilizationRowProps) {
   const [drag, setDrag] = useState<{ readonly beginMs: number; readonly endMs: number }>()
   const lengthMs = range.toMs - range.fromMs
   const timeAt = ({ currentTarget, clientX }: PointerEvent) => {
     const { left, width } = (currentTarget as Element).getBoundingClientRect()
-    const part = Math.min(1, Math.max(0, (clientX - left) / width))
-    return range.fromMs + part * lengthMs
+    const fraction = Math.min(1, Math.max(0, (clientX - left) / width))
+    return range.fromMs + fraction * lengthMs
   }
   const select = (beginMs: number, endMs: number) => {
     const [fromMs, toMs] = [Math.min(beginMs, endMs), Math.max(beginMs, endMs)]
-    const touched = times.filter((time) => time.fromMs <= toMs && time.toMs > fromMs)
-    if (touched.length > 0) updateUrl(selectTime(storeId, { fromMs: touched[0]!.fromMs, toMs: touched.at(-1)!.toMs }))
+    const selectedBars = bars.filter((bar) => bar.fromMs <= toMs && bar.toMs > fromMs)
+    if (selectedBars.length > 0)
+      updateUrl(selectTime(storeId, { fromMs: selectedBars[0]!.fromMs, toMs: selectedBars.at(-1)!.toMs }))
   }
   const isSelected = selected.storeId === undefined || selected.storeId === storeId
   const marked = drag
@@ -103,20 +97,20 @@ function UtilizationRow({ storeId, times, error, range, selected }: UtilizationR
               height="100"
             />
           )}
-          {times.map((time) => {
-            const height = time.problem === undefined ? Math.max(4, (time.busy ?? 0.1) * 100) : 100
+          {bars.map((bar) => {
+            const height = bar.missingReason === undefined ? Math.max(4, (bar.utilization ?? 0.1) * 100) : 100
             const className =
-              time.problem === undefined ? (time.delayMs >= highDelayMs ? 'busy-late' : '') : 'busy-missing'
+              bar.missingReason === undefined ? (bar.delayMs >= highDelayMs ? 'busy-late' : '') : 'busy-missing'
             return (
               <rect
-                key={time.fromMs}
+                key={bar.fromMs}
                 class={className}
-                x={toX(time.fromMs)}
+                x={toX(bar.fromMs)}
                 y={100 - height}
-                width={Math.max(1, (toX(time.toMs) - toX(time.fromMs)) * 0.85)}
+                width={Math.max(1, (toX(bar.toMs) - toX(bar.fromMs)) * 0.85)}
                 height={height}
               >
-                <title>{`${formatTimeRange(time.fromMs, time.toMs)}: ${describeBar(time)}`}</title>
+                <title>{`${formatTimeRange(bar.fromMs, bar.toMs)}: ${describeBar(bar)}`}</title>
               </rect>
             )
           })}
@@ -136,15 +130,15 @@ function selectTime(storeId: number, { fromMs, toMs }: TimeRange): UrlChange {
   return { node: storeId, from: fromMs, to: toMs, zoom: undefined }
 }
 
-function describeBar({ busy, delayMs, problem }: UtilizationBar): string {
-  if (problem !== undefined) return `no profile: ${problem}`
-  if (busy === undefined) return 'hourly aggregate'
-  return `utilization ${formatPercent(busy)}${delayMs >= highDelayMs ? `, event loop delay ${delayMs} ms` : ''}`
+function describeBar({ utilization, delayMs, missingReason }: UtilizationBar): string {
+  if (missingReason !== undefined) return `no profile: ${missingReason}`
+  if (utilization === undefined) return 'hourly aggregate'
+  return `utilization ${formatPercent(utilization)}${delayMs >= highDelayMs ? `, event loop delay ${delayMs} ms` : ''}`
 }
 
 const initialRowCount = 12
 
-function WorstTimes({ times }: { readonly times: readonly (UtilizationBar & { readonly storeId: number })[] }) {
+function UtilizationTable({ bars }: { readonly bars: readonly (UtilizationBar & { readonly storeId: number })[] }) {
   const [count, setCount] = useState(initialRowCount)
   return (
     <details class="busy-table">
@@ -159,15 +153,19 @@ function WorstTimes({ times }: { readonly times: readonly (UtilizationBar & { re
             ),
           },
           { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
-          { title: 'Utilization', cell: ({ busy }) => (busy === undefined ? '' : formatPercent(busy)), isNumber: true },
+          {
+            title: 'Utilization',
+            cell: ({ utilization }) => (utilization === undefined ? '' : formatPercent(utilization)),
+            isNumber: true,
+          },
           { title: 'Event loop delay', cell: ({ delayMs }) => `${delayMs} ms`, isNumber: true },
-          { title: 'Profile', cell: ({ problem }) => problem ?? 'available' },
+          { title: 'Profile', cell: ({ missingReason }) => missingReason ?? 'available' },
         ]}
-        rows={worstFirst(times).slice(0, count)}
+        rows={sortBySeverity(bars).slice(0, count)}
         keyOf={({ storeId, fromMs }) => `${storeId} ${fromMs}`}
-        empty="No profiles in this time range. The first one appears a minute after a store starts."
+        emptyText="No profiles in this time range. The first one appears a minute after a store starts."
       />
-      {times.length > count && (
+      {bars.length > count && (
         <button type="button" onClick={() => setCount(count * 4)}>
           Show more
         </button>

@@ -7,12 +7,12 @@ import { currentPage } from './url-state.ts'
 export function App() {
   const page = pages.find(({ name }) => name === currentPage.value) ?? pages[0]!
   const heading = useRef<HTMLHeadingElement>(null)
-  const before = useRef(page)
+  const previousPage = useRef(page)
   useLayoutEffect(() => {
     document.title = `${page.title} · StrataKV`
     // Moving the focus announces the new page to screen readers. The browser announces the first page itself.
-    if (before.current !== page) heading.current?.focus()
-    before.current = page
+    if (previousPage.current !== page) heading.current?.focus()
+    previousPage.current = page
   }, [page])
   return (
     <>

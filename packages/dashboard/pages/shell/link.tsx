@@ -10,13 +10,13 @@ interface LinkProps {
 
 /** A link within the dashboard. It navigates without a page load, unless the user opens it in a new tab. */
 export function Link({ to, isCurrent, children }: LinkProps) {
-  const follow = (event: MouseEvent) => {
+  const onClick = (event: MouseEvent) => {
     if (event.button !== 0 || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey) return
     event.preventDefault()
     navigate(to)
   }
   return (
-    <a href={to} aria-current={isCurrent ? 'page' : undefined} onClick={follow}>
+    <a href={to} aria-current={isCurrent ? 'page' : undefined} onClick={onClick}>
       {children}
     </a>
   )

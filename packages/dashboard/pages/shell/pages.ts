@@ -3,7 +3,7 @@ import { keyVisualizerPage } from '../key-visualizer/key-visualizer-page.tsx'
 import { dataPage } from '../keys/data-page.tsx'
 import { overviewPage } from '../overview/overview-page.tsx'
 import { profilesPage } from '../profiles/profiles-page.tsx'
-import { slowPage } from '../slow/slow-page.tsx'
+import { slowLogPage } from '../slow/slow-log-page.tsx'
 import { storesPage } from '../stores/stores-page.tsx'
 import { transactionsPage } from '../transactions/transactions-page.tsx'
 import type { Page } from './page.ts'
@@ -13,7 +13,7 @@ export const pages: readonly Page[] = [
   overviewPage,
   storesPage,
   keyVisualizerPage,
-  slowPage,
+  slowLogPage,
   profilesPage,
   transactionsPage,
   flowControlPage,

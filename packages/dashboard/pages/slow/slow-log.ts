@@ -1,7 +1,7 @@
 import { formatDuration } from '../ui/time-format.ts'
 
 /** The time that a write spent in each stage, in milliseconds. */
-export interface Waits {
+export interface StageDurations {
   readonly latches_ms: number
   readonly snapshot_ms: number
   readonly read_ms: number
@@ -18,7 +18,7 @@ export interface SlowLogResponse {
     readonly command: string
     readonly region_id: number
     readonly duration_ms: number
-    readonly waits: Waits | null
+    readonly waits: StageDurations | null
   }[]
   readonly stalls: readonly { readonly unix_ms: number; readonly duration_ms: number }[]
 }
@@ -33,7 +33,7 @@ export interface SlowLogEntry {
   readonly command: string
   readonly regionId: number | undefined
   /** A readable breakdown of the duration. */
-  readonly reason: string
+  readonly breakdown: string
 }
 
 /** Returns all slow log entries of a store. */
@@ -46,7 +46,7 @@ export function slowLogEntries({ commands, stalls }: SlowLogResponse): readonly 
         durationMs: duration_ms,
         command,
         regionId: region_id === 0 ? undefined : region_id,
-        reason: reasonOf(command, duration_ms, waits),
+        breakdown: formatBreakdown(command, duration_ms, waits),
       }),
     ),
     ...stalls.map(
@@ -56,13 +56,13 @@ export function slowLogEntries({ commands, stalls }: SlowLogResponse): readonly 
         durationMs: duration_ms,
         command: '',
         regionId: undefined,
-        reason: 'blocking code, or other processes using the CPU',
+        breakdown: 'blocking code, or other processes using the CPU',
       }),
     ),
   ]
 }
 
-const stageNames: Readonly<Record<keyof Waits, string>> = {
+const stageNames: Readonly<Record<keyof StageDurations, string>> = {
   latches_ms: 'latches',
   snapshot_ms: 'the region snapshot',
   read_ms: 'reads',
@@ -77,14 +77,14 @@ const minShare = 0.05
  * Breaks a duration down by stage, longest first. The remainder is time spent on the CPU or waiting for it, except for
  * pessimistic lock requests, where it is time waiting for other transactions.
  */
-function reasonOf(command: string, durationMs: number, waits: Waits | null): string {
+function formatBreakdown(command: string, durationMs: number, waits: StageDurations | null): string {
   const isLocking = command === 'kv_pessimistic_lock'
   if (waits === null) return isLocking ? 'lock waits' : 'reads, or waiting for the CPU'
-  const parts = Object.entries(stageNames).map(([part, name]) => ({ name, ms: waits[part as keyof Waits] }))
-  const waitedMs = parts.reduce((sum, { ms }) => sum + ms, 0)
-  return [...parts, { name: isLocking ? 'lock waits' : 'CPU', ms: durationMs - waitedMs }]
+  const stages = Object.entries(stageNames).map(([stage, name]) => ({ name, ms: waits[stage as keyof StageDurations] }))
+  const waitedMs = stages.reduce((sum, { ms }) => sum + ms, 0)
+  return [...stages, { name: isLocking ? 'lock waits' : 'CPU', ms: durationMs - waitedMs }]
     .filter(({ ms }) => ms >= durationMs * minShare)
-    .sort((one, other) => other.ms - one.ms)
+    .sort((left, right) => right.ms - left.ms)
     .map(({ name, ms }) => `${formatDuration(ms)} for ${name}`)
     .join(', ')
 }

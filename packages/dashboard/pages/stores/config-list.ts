@@ -6,11 +6,11 @@ export interface ConfigEntry {
 }
 
 /** Flattens the response of `GET /config` into a list, keeping the entries whose key or value contains `search`. */
-export function configList(config: unknown, search: string, prefix = ''): ConfigEntry[] {
+export function flattenConfig(config: unknown, search: string, prefix = ''): ConfigEntry[] {
   return Object.entries(Object(config)).flatMap(([name, value]) => {
     const key = `${prefix}${name}`
     if (typeof value === 'object' && value !== null && !Array.isArray(value))
-      return configList(value, search, `${key}.`)
+      return flattenConfig(value, search, `${key}.`)
     const text = typeof value === 'string' ? value : JSON.stringify(value)
     return `${key} ${text}`.toLowerCase().includes(search.toLowerCase()) ? [{ key, value: text }] : []
   })

@@ -1,5 +1,5 @@
 import type { ClusterStatus } from '../../src/cluster-status.ts'
-import { busiestCommands, seriesByCommand, storeAt } from '../charts/series.ts'
+import { busiestCommands, findPeakStore, seriesByCommand } from '../charts/series.ts'
 import { StoreCharts } from '../charts/store-charts.tsx'
 import { parseTimeRange, spans } from '../charts/time-range.ts'
 import { TimeRangePicker } from '../charts/time-range-picker.tsx'
@@ -11,7 +11,7 @@ import { updateUrl, urlParam } from '../shell/url-state.ts'
 import { formatCount, formatMs } from '../ui/number-format.ts'
 import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
-import { configList } from './config-list.ts'
+import { flattenConfig } from './config-list.ts'
 
 /** Part of PD's response to `GET /pd/api/v1/regions/store/{id}`. */
 interface RegionList {
@@ -74,10 +74,10 @@ export function StorePanels({
         }}
       </Panel>
       <Panel title="Metrics" data={histories}>
-        {(known) => (
+        {(storeHistories) => (
           <>
             <TimeRangePicker time={time} />
-            <Metrics histories={known} />
+            <Metrics histories={storeHistories} />
           </>
         )}
       </Panel>
@@ -91,23 +91,23 @@ function Metrics({ histories }: { readonly histories: readonly StoreHistory[] })
   const error = histories[0]?.error
   if (error !== undefined) return <p class="failure">The store is unreachable: {error}</p>
   const kinds = busiestCommands(histories)
-  const explain = (metric: string) => (timeMs: number) => storeAt(histories, metric, timeMs)
+  const peakStoreFinder = (metric: string) => (timeMs: number) => findPeakStore(histories, metric, timeMs)
   const empty = 'No requests in this time range.'
   return (
     <div class="chart-grid">
       <TimeSeriesChart
         title="Requests per second"
-        set={seriesByCommand(histories, kinds, 'rate')}
+        seriesSet={seriesByCommand(histories, kinds, 'rate')}
         format={formatCount}
-        storeAt={explain('rate:')}
-        empty={empty}
+        getProfileStore={peakStoreFinder('rate:')}
+        emptyText={empty}
       />
       <TimeSeriesChart
         title="P99 latency"
-        set={seriesByCommand(histories, kinds, 'p99_ms')}
+        seriesSet={seriesByCommand(histories, kinds, 'p99_ms')}
         format={formatMs}
-        storeAt={explain('p99_ms:')}
-        empty={empty}
+        getProfileStore={peakStoreFinder('p99_ms:')}
+        emptyText={empty}
       />
       <StoreCharts histories={histories} />
     </div>
@@ -134,7 +134,7 @@ function Regions({ storeId }: { readonly storeId: number }) {
             ]}
             rows={(list ?? []).slice(0, maxRegions)}
             keyOf={({ id }) => id}
-            empty="No regions."
+            emptyText="No regions."
           />
           {count > maxRegions && <p class="muted">and {count - maxRegions} more</p>}
         </>
@@ -165,9 +165,9 @@ function Configuration({ storeId }: { readonly storeId: number }) {
                 { title: 'Key', cell: ({ key }) => <code>{key}</code> },
                 { title: 'Value', cell: ({ value }) => value },
               ]}
-              rows={configList(values, search)}
+              rows={flattenConfig(values, search)}
               keyOf={({ key }) => key}
-              empty="No matching keys or values."
+              emptyText="No matching keys or values."
             />
           </div>
         </>

@@ -8,7 +8,7 @@ import { Panel } from '../ui/panel.tsx'
 import { Table } from '../ui/table.tsx'
 import { formatRemaining, parseOperator } from './operator.ts'
 import { StorePanels } from './store-panels.tsx'
-import { type TopologyNode, topologyOf } from './topology.ts'
+import { buildTopology, type TopologyNode } from './topology.ts'
 
 export const storesPage: Page = { name: 'stores', title: 'Stores', Content: Stores }
 
@@ -52,7 +52,7 @@ function Stores() {
             ]}
             rows={stores}
             keyOf={({ id }) => id}
-            empty="No store has joined yet."
+            emptyText="No store has joined yet."
           />
         )}
       </Panel>
@@ -75,7 +75,7 @@ function Topology({ stores }: { readonly stores: readonly StoreStatus[] }) {
     <Panel title="Topology" data={replication}>
       {({ 'location-labels': text = '' }) => {
         const labels = text.split(',').filter(Boolean)
-        if (labels.length > 0) return <TopologyList {...topologyOf(stores, labels)} />
+        if (labels.length > 0) return <TopologyList {...buildTopology(stores, labels)} />
         return (
           <p class="muted">
             No location labels are configured. List them in <code>replication.location-labels</code>, such as zone and
@@ -124,7 +124,7 @@ function Operators() {
             ]}
             rows={texts.slice(0, maxOperators).flatMap((text) => parseOperator(text) ?? [])}
             keyOf={({ regionId }) => regionId}
-            empty="No running operators: the cluster is balanced, or scheduling is blocked. See the schedulers below."
+            emptyText="No running operators: the cluster is balanced, or scheduling is blocked. See the schedulers below."
           />
           {texts.length > maxOperators && <p class="muted">and {texts.length - maxOperators} more</p>}
         </>
@@ -150,7 +150,7 @@ function Schedulers({ schedulers }: Pick<ClusterStatus, 'schedulers'>) {
       ]}
       rows={schedulers}
       keyOf={({ name }) => name}
-      empty="No schedulers are enabled."
+      emptyText="No schedulers are enabled."
     />
   )
 }

@@ -10,7 +10,7 @@ export interface TopologyNode {
 }
 
 /** Groups stores into a tree by their location labels, broadest first, such as `zone`, `rack`, `host`. */
-export function topologyOf(stores: readonly StoreStatus[], labels: readonly string[], name = ''): TopologyNode {
+export function buildTopology(stores: readonly StoreStatus[], labels: readonly string[], name = ''): TopologyNode {
   const [label, ...rest] = labels
   if (label === undefined) return { name, children: [], stores }
   const byValue = new Map<string, StoreStatus[]>()
@@ -18,10 +18,10 @@ export function topologyOf(stores: readonly StoreStatus[], labels: readonly stri
     const value = store.labels[label]
     if (value !== undefined) byValue.set(value, [...(byValue.get(value) ?? []), store])
   }
-  const children = [...byValue].sort(([one], [other]) => (one < other ? -1 : 1))
+  const children = [...byValue].sort(([left], [right]) => (left < right ? -1 : 1))
   return {
     name,
-    children: children.map(([value, found]) => topologyOf(found, rest, `${label} ${value}`)),
+    children: children.map(([value, found]) => buildTopology(found, rest, `${label} ${value}`)),
     stores: stores.filter((store) => store.labels[label] === undefined),
   }
 }

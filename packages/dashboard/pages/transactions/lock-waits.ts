@@ -1,4 +1,4 @@
-import type { RunningWaitReport } from '../../src/locks-report.ts'
+import type { ActiveWaitReport } from '../../src/locks-report.ts'
 
 /** A root blocker: a transaction that others wait for but that is not waiting itself. */
 export interface Blocker {
@@ -11,11 +11,11 @@ export interface Blocker {
 }
 
 /** Finds the root blockers, ordered by the number of transactions that they block. */
-export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocker[] {
+export function findRootBlockers(waits: readonly ActiveWaitReport[]): readonly Blocker[] {
   const waitsFor = new Map(waits.map((wait) => [wait.start_ts, wait.waits_for_ts]))
-  const groups = new Map<string, RunningWaitReport[]>()
+  const groups = new Map<string, ActiveWaitReport[]>()
   for (const wait of waits) {
-    const blocker = rootBlockerOf(wait.waits_for_ts, waitsFor)
+    const blocker = findRootBlocker(wait.waits_for_ts, waitsFor)
     groups.set(blocker, [...(groups.get(blocker) ?? []), wait])
   }
   return [...groups]
@@ -25,22 +25,22 @@ export function blockersOf(waits: readonly RunningWaitReport[]): readonly Blocke
       maxWaitedMs: Math.max(...blocked.map(({ waited_ms }) => waited_ms)),
       keys: [...new Set(blocked.filter((wait) => wait.waits_for_ts === startTs).map(({ key }) => key))],
     }))
-    .sort((one, other) => other.blockedCount - one.blockedCount || other.maxWaitedMs - one.maxWaitedMs)
+    .sort((left, right) => right.blockedCount - left.blockedCount || right.maxWaitedMs - left.maxWaitedMs)
 }
 
 /**
  * Follows the wait-for edges to a transaction that is not waiting. If the edges form a cycle (a deadlock that has not
  * been broken yet), returns the oldest transaction in the cycle.
  */
-function rootBlockerOf(start: string, waitsFor: ReadonlyMap<string, string>): string {
+function findRootBlocker(start: string, waitsFor: ReadonlyMap<string, string>): string {
   const seen = new Set<string>()
-  let at = start
-  while (!seen.has(at)) {
-    seen.add(at)
-    const next = waitsFor.get(at)
-    if (next === undefined) return at
-    at = next
+  let current = start
+  while (!seen.has(current)) {
+    seen.add(current)
+    const next = waitsFor.get(current)
+    if (next === undefined) return current
+    current = next
   }
-  const cycle = [...seen].slice([...seen].indexOf(at))
-  return cycle.reduce((one, other) => (BigInt(one) <= BigInt(other) ? one : other))
+  const cycle = [...seen].slice([...seen].indexOf(current))
+  return cycle.reduce((left, right) => (BigInt(left) <= BigInt(right) ? left : right))
 }

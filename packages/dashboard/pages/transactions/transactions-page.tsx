@@ -1,17 +1,17 @@
 import { expiredLocks, type LocksReport } from '../../src/locks-report.ts'
 import type { Polled } from '../data/polled.ts'
-import { entriesOf, type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
+import { collectEntries, type StoreResponse, useStoreResponses } from '../data/store-responses.ts'
 import type { Page } from '../shell/page.ts'
 import { Panel } from '../ui/panel.tsx'
 import { ProfileLink } from '../ui/profile-link.tsx'
 import { Table } from '../ui/table.tsx'
 import { formatDuration, formatTime, timestampMs } from '../ui/time-format.ts'
 import { UnreachableStores } from '../ui/unreachable-stores.tsx'
-import { formatLockType } from './held-lock.ts'
-import { blockersOf } from './lock-waits.ts'
+import { formatLockType } from './lock-type.ts'
+import { findRootBlockers } from './lock-waits.ts'
 import { LockedKey } from './locked-key.tsx'
 
-type AllLocks = Polled<readonly StoreResponse<LocksReport>[]>
+type PolledLocks = Polled<readonly StoreResponse<LocksReport>[]>
 
 /** Maximum number of rows per table. */
 const maxShownCount = 200
@@ -19,7 +19,7 @@ const maxShownCount = 200
 export const transactionsPage: Page = { name: 'transactions', title: 'Transactions', Content: Transactions }
 
 function Transactions() {
-  const locks: AllLocks = useStoreResponses<LocksReport>('locks', 2000)
+  const locks: PolledLocks = useStoreResponses<LocksReport>('locks', 2000)
   return (
     <>
       <Blockers locks={locks} />
@@ -30,7 +30,7 @@ function Transactions() {
   )
 }
 
-function Blockers({ locks }: { readonly locks: AllLocks }) {
+function Blockers({ locks }: { readonly locks: PolledLocks }) {
   return (
     <Panel title="Blocking transactions" data={locks}>
       {(responses) => (
@@ -56,9 +56,9 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
                 ),
               },
             ]}
-            rows={blockersOf(entriesOf(responses, ({ waits }) => waits)).slice(0, maxShownCount)}
+            rows={findRootBlockers(collectEntries(responses, ({ waits }) => waits)).slice(0, maxShownCount)}
             keyOf={({ startTs }) => startTs}
-            empty="No lock waits."
+            emptyText="No lock waits."
           />
         </>
       )}
@@ -66,7 +66,7 @@ function Blockers({ locks }: { readonly locks: AllLocks }) {
   )
 }
 
-function Waits({ locks }: { readonly locks: AllLocks }) {
+function Waits({ locks }: { readonly locks: PolledLocks }) {
   return (
     <Panel title="Lock waits" data={locks}>
       {(responses) => (
@@ -79,28 +79,29 @@ function Waits({ locks }: { readonly locks: AllLocks }) {
             { title: 'Wait time', cell: ({ waited_ms }) => formatDuration(waited_ms), isNumber: true },
             { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
           ]}
-          rows={entriesOf(responses, ({ waits }) => waits)
-            .sort((one, other) => other.waited_ms - one.waited_ms)
+          rows={collectEntries(responses, ({ waits }) => waits)
+            .sort((left, right) => right.waited_ms - left.waited_ms)
             .slice(0, maxShownCount)}
           keyOf={({ storeId, start_ts, key }) => `${storeId} ${start_ts} ${key}`}
-          empty="No lock waits."
+          emptyText="No lock waits."
         />
       )}
     </Panel>
   )
 }
 
-function HeldLocks({ locks }: { readonly locks: AllLocks }) {
+function HeldLocks({ locks }: { readonly locks: PolledLocks }) {
   return (
     <Panel title="Locked keys" data={locks}>
       {(responses) => {
-        const all = entriesOf(responses, (value) => value.locks).sort((one, other) => other.age_ms - one.age_ms)
+        const all = collectEntries(responses, (value) => value.locks).sort((left, right) => right.age_ms - left.age_ms)
         const expired = expiredLocks(all)
         return (
           <>
             <p class="muted">
               {truncationNote(responses.flatMap(({ value }) => value ?? []))} A lock expires when its transaction has
-              sent no heartbeat within the lock's TTL. The next transaction that needs the key then resolves the lock.
+              sent no heartbeat within the lock's TTL. The store, or the next transaction that needs the key, then
+              resolves it.
             </p>
             <Table
               caption="Locked keys, oldest transaction first"
@@ -124,7 +125,7 @@ function HeldLocks({ locks }: { readonly locks: AllLocks }) {
               ]}
               rows={all.slice(0, maxShownCount)}
               keyOf={({ storeId, place, key }) => `${storeId} ${place} ${key}`}
-              empty="No locks."
+              emptyText="No locks."
             />
           </>
         )
@@ -141,7 +142,7 @@ function truncationNote(stores: readonly LocksReport[]): string {
   return `Showing the oldest ${maxShownCount} of ${more}${count} locks.`
 }
 
-function Deadlocks({ locks }: { readonly locks: AllLocks }) {
+function Deadlocks({ locks }: { readonly locks: PolledLocks }) {
   return (
     <Panel title="Deadlocks" data={locks}>
       {(responses) => (
@@ -170,11 +171,11 @@ function Deadlocks({ locks }: { readonly locks: AllLocks }) {
               ),
             },
           ]}
-          rows={entriesOf(responses, ({ deadlocks }) => deadlocks)
-            .sort((one, other) => Date.parse(other.time) - Date.parse(one.time))
+          rows={collectEntries(responses, ({ deadlocks }) => deadlocks)
+            .sort((left, right) => Date.parse(right.time) - Date.parse(left.time))
             .slice(0, maxShownCount)}
           keyOf={({ storeId, time, chain }) => `${storeId} ${time} ${chain[0]?.start_ts}`}
-          empty="No deadlocks since the stores started."
+          emptyText="No deadlocks since the stores started."
         />
       )}
     </Panel>

@@ -36,7 +36,7 @@ export function UrlSelect({ label, value, options, change }: UrlSelectProps) {
 }
 
 /** Converts a record of titled items to the options of a {@link UrlSelect}. */
-export function titlesOf(
+export function toSelectOptions(
   items: Readonly<Record<string, { readonly title: string }>>,
 ): [value: string, title: string][] {
   return Object.entries(items).map(([name, { title }]) => [name, title])

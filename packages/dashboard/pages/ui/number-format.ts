@@ -3,12 +3,12 @@ const decimalUnits = ['', 'k', 'M', 'G', 'T', 'P']
 
 /** Formats a byte count: `3.4 MiB`. */
 export function formatBytes(bytes: number): string {
-  return scaled(bytes, 1024, binaryUnits)
+  return formatScaled(bytes, 1024, binaryUnits)
 }
 
 /** Formats a large number: `3.4 M`. */
 export function formatCount(count: number): string {
-  return scaled(count, 1000, decimalUnits)
+  return formatScaled(count, 1000, decimalUnits)
 }
 
 /** Formats milliseconds: `3.4 ms`, `1.2 s`. */
@@ -18,7 +18,7 @@ export function formatMs(ms: number): string {
 }
 
 /** Scales to the largest fitting unit, with three significant digits. */
-function scaled(amount: number, base: number, units: readonly string[]): string {
+function formatScaled(amount: number, base: number, units: readonly string[]): string {
   let value = amount
   let unit = 0
   while (value >= base * 0.9995 && unit < units.length - 1) {

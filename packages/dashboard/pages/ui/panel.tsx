@@ -12,13 +12,14 @@ interface PanelProps<T> {
  * A page section with its own data. If a request fails, the panel shows the error and keeps its last data; other panels
  * are unaffected.
  */
-export function Panel<T>({ title, data: { value, at, error }, children }: PanelProps<T>) {
+export function Panel<T>({ title, data: { value, receivedAtMs, error }, children }: PanelProps<T>) {
   return (
     <section class="panel" aria-label={title}>
       <h2>{title}</h2>
       {error !== undefined && (
         <p class="failure" role="status">
-          {at === undefined ? 'No data' : `No new data since ${new Date(at).toLocaleTimeString()}`}: {error}
+          {receivedAtMs === undefined ? 'No data' : `No new data since ${new Date(receivedAtMs).toLocaleTimeString()}`}:{' '}
+          {error}
         </p>
       )}
       {value === undefined ? error === undefined && <p class="muted">Loading…</p> : children(value)}

@@ -14,12 +14,12 @@ interface TableProps<Row> {
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string | number
   /** Text shown instead of the table if there are no rows. */
-  readonly empty: string
+  readonly emptyText: string
 }
 
 /** A table whose first column is the row header. On a narrow screen the table scrolls instead of the page. */
-export function Table<Row>({ caption, columns, rows, keyOf, empty }: TableProps<Row>) {
-  if (rows.length === 0) return <p class="muted">{empty}</p>
+export function Table<Row>({ caption, columns, rows, keyOf, emptyText }: TableProps<Row>) {
+  if (rows.length === 0) return <p class="muted">{emptyText}</p>
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll it
     <section class="scroll" aria-label={caption} tabIndex={0}>

@@ -404,8 +404,10 @@ impl NativeDisk {
     #[napi(catch_unwind)]
     pub fn inject_panic(&self, slot: Option<u32>) -> Result<()> {
         match slot {
-            Some(slot) => self.engine.pool.submit(slot, Operation::Write, Box::new(|| panic!("provoked on a thread"))),
-            None => panic!("provoked in a call"),
+            Some(slot) => {
+                self.engine.pool.submit(slot, Operation::Write, Box::new(|| panic!("injected panic on a pool thread")))
+            }
+            None => panic!("injected panic in a call"),
         }
         Ok(())
     }

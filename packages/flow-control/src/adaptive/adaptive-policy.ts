@@ -1,13 +1,13 @@
 import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
 import {
+  type FlowAction,
   type FlowDecision,
   type FlowObservation,
   type FlowPolicy,
-  type FlowStep,
   flowObservationCheck,
 } from '../flow-policy.ts'
 import { ClientDemand } from './client-demand.ts'
-import { TreeLoad } from './tree-load.ts'
+import { CompactionEstimator } from './compaction-estimator.ts'
 
 export interface AdaptiveThresholds {
   /** Throttling starts at this compaction backlog, measured in L0 files. Pending work at deeper levels is included. */
@@ -33,11 +33,11 @@ const smallBacklogRatio = 0.75
  */
 const growthPerSecond = 0.03
 /** Minimum factor by which the limit must change for the change to be reported. */
-const notableChange = 1.25
+const minReportedChange = 1.25
 
-interface Tree {
+interface LsmTree {
   readonly cf: string
-  readonly load: TreeLoad
+  readonly estimator: CompactionEstimator
 }
 
 const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
@@ -58,7 +58,7 @@ export class AdaptivePolicy implements FlowPolicy {
   /** May be replaced at any time. */
   thresholds: AdaptiveThresholds
   readonly #demand = new ClientDemand()
-  readonly #trees: Tree[] = []
+  readonly #trees: LsmTree[] = []
   #limit = unlimited
   #at: Instant = 0
   /** The client write rate just before throttling began. */
@@ -75,69 +75,74 @@ export class AdaptivePolicy implements FlowPolicy {
   observe(observation: FlowObservation): FlowDecision {
     checkArgument('observation', observation, flowObservationCheck)
     const { backlogs, now } = observation
-    const ms = now - this.#at
+    const elapsedMs = now - this.#at
     this.#at = now
     this.#demand.observe(observation)
     for (const [at, backlog] of backlogs.entries()) {
-      const load = this.#loadOf(at, backlog)
-      load.observe(observation, backlog, this.#limit < unlimited)
+      const estimator = this.#estimatorFor(at, backlog)
+      estimator.observe(observation, backlog, this.#limit < unlimited)
     }
-    const before = this.#limit
+    const previousLimit = this.#limit
     if (this.#shouldUnthrottle) this.#limit = unlimited
     else {
-      if (before === unlimited) this.#unthrottledBytesPerSecond = this.#demand.bytesPerSecond
-      this.#growth = this.#isBacklogBelow(smallBacklogRatio) ? this.#growth * (1 + (growthPerSecond * ms) / 1000) : 1
+      if (previousLimit === unlimited) this.#unthrottledBytesPerSecond = this.#demand.bytesPerSecond
+      this.#growth = this.#isBacklogBelow(smallBacklogRatio)
+        ? this.#growth * (1 + (growthPerSecond * elapsedMs) / 1000)
+        : 1
       this.#limit = Math.min(...this.#trees.map((tree) => this.#limitFor(tree)))
     }
-    return { limits: { bytesPerSecond: this.#limit, discardRatio: 0 }, steps: this.#steps(before) }
+    return { limits: { bytesPerSecond: this.#limit, discardRatio: 0 }, actions: this.#actions(previousLimit) }
   }
 
-  #loadOf(at: number, { columnFamilies }: CompactionBacklog): TreeLoad {
+  #estimatorFor(at: number, { columnFamilies }: CompactionBacklog): CompactionEstimator {
     this.#trees[at] ??= {
       cf: columnFamilies[0]!,
-      load: new TreeLoad(this.thresholds.throttleStartFiles * smallBacklogRatio),
+      estimator: new CompactionEstimator(this.thresholds.throttleStartFiles * smallBacklogRatio),
     }
-    return this.#trees[at].load
+    return this.#trees[at].estimator
   }
 
   get #shouldUnthrottle(): boolean {
     if (this.#demand.isIdle) return true
     return this.#limit === unlimited
       ? this.#isBacklogBelow(1)
-      : this.#isBacklogBelow(smallBacklogRatio) && this.#demand.isMet
+      : this.#isBacklogBelow(smallBacklogRatio) && this.#demand.isSatisfied
   }
 
-  #isBacklogBelow(share: number): boolean {
-    const limitFiles = this.thresholds.throttleStartFiles * share
-    return this.#trees.every(({ load }) => Math.max(load.level0Files, load.backlogFiles) < limitFiles)
+  #isBacklogBelow(ratio: number): boolean {
+    const limitFiles = this.thresholds.throttleStartFiles * ratio
+    return this.#trees.every(({ estimator }) => Math.max(estimator.level0Files, estimator.backlogFiles) < limitFiles)
   }
 
-  #limitFor({ load }: Tree): number {
+  #limitFor({ estimator }: LsmTree): number {
     const { throttleStartFiles, maxLevel0Files } = this.thresholds
-    const { drainedBytesPerSecond, filledFiles, lastPeakFiles } = load
-    if (drainedBytesPerSecond === undefined) {
+    const { compactedBytesPerSecond, fractionalLevel0Files, lastPeakFiles } = estimator
+    if (compactedBytesPerSecond === undefined) {
       // Until compaction throughput is measured, clients may use the remaining L0 headroom, and are slowed as it
       // shrinks.
-      const headroom = (maxLevel0Files + 1 - filledFiles) / (maxLevel0Files + 1 - throttleStartFiles)
+      const headroom = (maxLevel0Files + 1 - fractionalLevel0Files) / (maxLevel0Files + 1 - throttleStartFiles)
       return Math.max(
         minBytesPerSecond,
         this.#unthrottledBytesPerSecond * Math.min(1, Math.max(minSlowdownRatio, headroom)),
       )
     }
     const correction = 1 + (maxLevel0Files - lastPeakFiles) / maxLevel0Files
-    const slowdown = Math.min(1, Math.max(minSlowdownRatio, (maxLevel0Files + 1.5 - filledFiles) / slowdownFiles))
-    return Math.max(minBytesPerSecond, drainedBytesPerSecond * correction * slowdown * this.#growth)
+    const slowdown = Math.min(
+      1,
+      Math.max(minSlowdownRatio, (maxLevel0Files + 1.5 - fractionalLevel0Files) / slowdownFiles),
+    )
+    return Math.max(minBytesPerSecond, compactedBytesPerSecond * correction * slowdown * this.#growth)
   }
 
-  #steps(before: number): FlowStep[] {
-    const change = this.#limit === before ? 1 : this.#limit / this.#reportedLimit
-    if (change < notableChange && change > 1 / notableChange) return []
+  #actions(previousLimit: number): FlowAction[] {
+    const change = this.#limit === previousLimit ? 1 : this.#limit / this.#reportedLimit
+    if (change < minReportedChange && change > 1 / minReportedChange) return []
     this.#reportedLimit = this.#limit
-    const { cf, load } = this.#trees.reduce((worst, tree) =>
-      tree.load.backlogFiles > worst.load.backlogFiles ? tree : worst,
+    const { cf, estimator } = this.#trees.reduce((worst, tree) =>
+      tree.estimator.backlogFiles > worst.estimator.backlogFiles ? tree : worst,
     )
-    const backlog = `${load.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(load.backlogFiles)} files`
-    if (before === unlimited) return [{ action: 'begin', cause: backlog, cf }]
+    const backlog = `${estimator.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(estimator.backlogFiles)} files`
+    if (previousLimit === unlimited) return [{ action: 'begin', cause: backlog, cf }]
     if (this.#limit < unlimited) return [{ action: change > 1 ? 'faster' : 'slower', cause: backlog, cf }]
     return [{ action: 'end', cause: `write demand is within compaction throughput: ${backlog}`, cf }]
   }

@@ -9,25 +9,27 @@ const idleMs = 10_000
 export class ClientDemand {
   /** Moving average of the client write rate. */
   bytesPerSecond = 0
-  #at: Instant | undefined
+  #lastObservedAt: Instant | undefined
   #writtenAt: Instant = Number.NEGATIVE_INFINITY
   #limitReachedAt: Instant = Number.NEGATIVE_INFINITY
 
   observe({ now, chargedBytes, wasLimitReached }: FlowObservation): void {
     if (chargedBytes > 0 || wasLimitReached) this.#writtenAt = now
     if (wasLimitReached) this.#limitReachedAt = now
-    const ms = now - (this.#at ?? now)
-    this.#at = now
-    if (ms > 0) this.bytesPerSecond += ((chargedBytes * 1000) / ms - this.bytesPerSecond) * Math.min(1, ms / windowMs)
+    const elapsedMs = now - (this.#lastObservedAt ?? now)
+    this.#lastObservedAt = now
+    if (elapsedMs > 0)
+      this.bytesPerSecond +=
+        ((chargedBytes * 1000) / elapsedMs - this.bytesPerSecond) * Math.min(1, elapsedMs / windowMs)
   }
 
   /** True if no client has written for `idleMs`, for example because the store has only followers. */
   get isIdle(): boolean {
-    return this.#at !== undefined && this.#at - this.#writtenAt > idleMs
+    return this.#lastObservedAt !== undefined && this.#lastObservedAt - this.#writtenAt > idleMs
   }
 
   /** True if no write was delayed or rejected in the last `idleMs`, so the limit satisfies the demand. */
-  get isMet(): boolean {
-    return this.#at !== undefined && this.#at - this.#limitReachedAt > idleMs
+  get isSatisfied(): boolean {
+    return this.#lastObservedAt !== undefined && this.#lastObservedAt - this.#limitReachedAt > idleMs
   }
 }

@@ -17,18 +17,18 @@ import {
   writePurposeCheck,
 } from '@stratakv/core'
 import {
+  type FlowAction,
   type FlowLimits,
   type FlowPolicy,
-  type FlowStep,
   flowPolicyCheck,
   noLimits,
   observationIntervalMs,
 } from '../flow-policy.ts'
-import { flowMetrics } from './flow-metrics.ts'
+import { createFlowMetrics } from './flow-metrics.ts'
 import { rejectionFor, WriteRateLimiter } from './write-rate-limiter.ts'
 
 /** A policy action, with the resulting limits. */
-export interface RecordedFlowStep extends FlowStep {
+export interface RecordedFlowAction extends FlowAction {
   /** Wall clock, milliseconds since the Unix epoch. */
   readonly unixMs: number
   readonly limits: FlowLimits
@@ -42,7 +42,7 @@ export interface FlowControllerDeps {
   /** Default: none. */
   readonly telemetry?: Telemetry
   /** Called for each policy action. Must not throw. */
-  readonly onStep?: (step: RecordedFlowStep) => void
+  readonly onAction?: (action: RecordedFlowAction) => void
 }
 
 /** Maximum time that a write may wait for the rate limiter. After that it is rejected, which releases its latches. */
@@ -51,9 +51,9 @@ const maxWaitMs = 1_000
  * Maximum wait under sustained overload, that is, once writes have been queuing for {@link overloadAfterMs}. Commands
  * that would wait longer are rejected.
  */
-const standingWaitMs = 100
-const standingAfterMs = 1_000
-const maxRecordedSteps = 1_000
+const maxOverloadWaitMs = 100
+const overloadAfterMs = 1_000
+const maxRecordedActions = 1_000
 const metricsIntervalMs = 1_000
 
 const flowControllerDepsCheck = is.having<FlowControllerDeps>({
@@ -61,7 +61,7 @@ const flowControllerDepsCheck = is.having<FlowControllerDeps>({
   clock: is.clock,
   random: is.random,
   telemetry: is.optional(is.telemetry),
-  onStep: is.optional(is.function),
+  onAction: is.optional(is.function),
 })
 
 /**
@@ -73,8 +73,8 @@ const flowControllerDepsCheck = is.having<FlowControllerDeps>({
 export class FlowController implements WriteAdmission {
   readonly #deps: FlowControllerDeps
   readonly #limiter: WriteRateLimiter
-  readonly #metrics: ReturnType<typeof flowMetrics>
-  readonly #steps: RecordedFlowStep[] = []
+  readonly #metrics: ReturnType<typeof createFlowMetrics>
+  readonly #actions: RecordedFlowAction[] = []
   #policy: FlowPolicy | undefined
   #limits: FlowLimits = noLimits
   #writtenBytes = 0
@@ -82,7 +82,7 @@ export class FlowController implements WriteAdmission {
   #chargedBytes = 0
   #wasLimitReached = false
   /** Last time at which a write did not have to wait. */
-  #freeAt: Instant
+  #lastNoWaitAt: Instant
   #reportedAt: Instant
   #bytesSinceReport = 0
   #timer: Timer | undefined
@@ -93,10 +93,10 @@ export class FlowController implements WriteAdmission {
     if (policy !== undefined) checkArgument('policy', policy, flowPolicyCheck)
     this.#deps = deps
     this.#limiter = new WriteRateLimiter(deps, { maxWaitMs })
-    this.#metrics = flowMetrics(deps.telemetry ?? noTelemetry())
+    this.#metrics = createFlowMetrics(deps.telemetry ?? noTelemetry())
     this.#policy = policy
-    this.#freeAt = deps.clock.now()
-    this.#reportedAt = this.#freeAt
+    this.#lastNoWaitAt = deps.clock.now()
+    this.#reportedAt = this.#lastNoWaitAt
     this.#schedule()
   }
 
@@ -137,20 +137,20 @@ export class FlowController implements WriteAdmission {
   }
 
   /** The last 1,000 policy actions, oldest first. */
-  get steps(): readonly RecordedFlowStep[] {
-    return this.#steps
+  get actions(): readonly RecordedFlowAction[] {
+    return this.#actions
   }
 
-  admit(): 'go' | AdmissionRejection {
-    if (this.#limits === noLimits) return 'go'
+  admit(): 'admitted' | AdmissionRejection {
+    if (this.#limits === noLimits) return 'admitted'
     const { waitMs } = this.#limiter
     const now = this.#deps.clock.now()
-    if (waitMs === 0) this.#freeAt = now
-    const isStanding = now - this.#freeAt > standingAfterMs
-    const isTooLong = waitMs > (isStanding ? standingWaitMs : maxWaitMs)
-    if (!isTooLong && !this.#shouldDiscard()) return 'go'
+    if (waitMs === 0) this.#lastNoWaitAt = now
+    const isOverloaded = now - this.#lastNoWaitAt > overloadAfterMs
+    const isTooLong = waitMs > (isOverloaded ? maxOverloadWaitMs : maxWaitMs)
+    if (!isTooLong && !this.#shouldDiscard()) return 'admitted'
     this.#wasLimitReached = true
-    return rejectionFor(Math.max(standingWaitMs, waitMs))
+    return rejectionFor(Math.max(maxOverloadWaitMs, waitMs))
   }
 
   charge(
@@ -162,22 +162,22 @@ export class FlowController implements WriteAdmission {
     checkArgument('deadline', deadline, is.anyNumber)
     checkArgument('purpose', purpose, writePurposeCheck)
     if (purpose === 'release') {
-      this.#limiter.take(writeBytes)
+      this.#limiter.consume(writeBytes)
       this.#chargedBytes += writeBytes
       return 'charged'
     }
-    const verdict = this.#limiter.acquire(writeBytes, deadline)
-    if (verdict === 'charged') {
+    const result = this.#limiter.acquire(writeBytes, deadline)
+    if (result === 'charged') {
       this.#chargedBytes += writeBytes
-      return verdict
+      return result
     }
     this.#wasLimitReached = true
-    return this.#awaitCharge(writeBytes, verdict)
+    return this.#awaitCharge(writeBytes, result)
   }
 
   refund(writeBytes: number): void {
     checkArgument('writeBytes', writeBytes, is.anyNumber)
-    this.#limiter.take(-writeBytes)
+    this.#limiter.consume(-writeBytes)
     this.#chargedBytes -= writeBytes
   }
 
@@ -189,11 +189,11 @@ export class FlowController implements WriteAdmission {
 
   async #awaitCharge(
     writeBytes: number,
-    verdict: MaybePromise<'charged' | 'deadline' | AdmissionRejection>,
+    result: MaybePromise<'charged' | 'deadline' | AdmissionRejection>,
   ): Promise<'charged' | 'deadline' | AdmissionRejection> {
-    const found = await verdict
-    if (found === 'charged') this.#chargedBytes += writeBytes
-    return found
+    const settled = await result
+    if (settled === 'charged') this.#chargedBytes += writeBytes
+    return settled
   }
 
   #shouldDiscard(): boolean {
@@ -220,9 +220,15 @@ export class FlowController implements WriteAdmission {
     this.#bytesSinceReport += chargedBytes
     if (this.#policy !== undefined && backlogs.length > 0) {
       const isDeletingRange = signals.rangeDeletionCount > 0
-      const { limits, steps } = this.#policy.observe({ now, backlogs, isDeletingRange, chargedBytes, wasLimitReached })
+      const { limits, actions } = this.#policy.observe({
+        now,
+        backlogs,
+        isDeletingRange,
+        chargedBytes,
+        wasLimitReached,
+      })
       this.#apply(limits)
-      for (const step of steps) this.#record({ ...step, unixMs: clock.unixMs(), limits, backlogs })
+      for (const action of actions) this.#record({ ...action, unixMs: clock.unixMs(), limits, backlogs })
     }
     if (now - this.#reportedAt < metricsIntervalMs) return
     this.#metrics.report(backlogs, this.#limits, (this.#bytesSinceReport / (now - this.#reportedAt)) * 1000)
@@ -231,15 +237,15 @@ export class FlowController implements WriteAdmission {
   }
 
   #apply(limits: FlowLimits): void {
-    if (this.#limits === noLimits) this.#freeAt = this.#deps.clock.now()
+    if (this.#limits === noLimits) this.#lastNoWaitAt = this.#deps.clock.now()
     this.#limits = limits.bytesPerSecond === Number.POSITIVE_INFINITY && limits.discardRatio === 0 ? noLimits : limits
     if (limits.bytesPerSecond !== this.#limiter.bytesPerSecond) this.#limiter.bytesPerSecond = limits.bytesPerSecond
   }
 
-  #record(step: RecordedFlowStep): void {
-    if (this.#steps.length === maxRecordedSteps) this.#steps.shift()
-    this.#steps.push(step)
-    this.#metrics.count(step)
-    this.#deps.onStep?.(step)
+  #record(action: RecordedFlowAction): void {
+    if (this.#actions.length === maxRecordedActions) this.#actions.shift()
+    this.#actions.push(action)
+    this.#metrics.count(action)
+    this.#deps.onAction?.(action)
   }
 }

@@ -1,17 +1,17 @@
 import type { CompactionBacklog, Telemetry } from '@stratakv/core'
-import type { FlowLimits, FlowStep } from '../flow-policy.ts'
+import type { FlowAction, FlowLimits } from '../flow-policy.ts'
 
 /** TiKV stores some gauges as integers, multiplied by this. */
-const fixedPoint = 1e7
+const fixedPointScale = 1e7
 
 export interface FlowMetrics {
   /** Updates the gauges. `writtenBytesPerSecond` is the rate of bytes charged to clients. */
   report(backlogs: readonly CompactionBacklog[], limits: FlowLimits, writtenBytesPerSecond: number): void
-  count(step: FlowStep): void
+  count(action: FlowAction): void
 }
 
 /** Metrics with the names and units of TiKV (`src/storage/metrics.rs`), so that its dashboards show them. */
-export function flowMetrics(telemetry: Telemetry): FlowMetrics {
+export function createFlowMetrics(telemetry: Telemetry): FlowMetrics {
   const throttleFlow = telemetry.gauge({
     name: 'tikv_scheduler_throttle_flow',
     help: 'Write rate limit in bytes per second; 0 if unlimited',
@@ -44,12 +44,12 @@ export function flowMetrics(telemetry: Telemetry): FlowMetrics {
     report(backlogs, { bytesPerSecond, discardRatio }, writtenBytesPerSecond) {
       throttleFlow.set(bytesPerSecond === Number.POSITIVE_INFINITY ? 0 : bytesPerSecond)
       writeFlow.set(writtenBytesPerSecond)
-      discardRatioGauge.set(Math.round(discardRatio * fixedPoint))
+      discardRatioGauge.set(Math.round(discardRatio * fixedPointScale))
       for (const backlog of backlogs) {
         const cf = backlog.columnFamilies[0]!
         level0Files.set(backlog.level0Files, cf)
         memtables.set(backlog.waitingMemtables, cf)
-        pendingBytes.set(Math.round(Math.log2(Math.max(1, backlog.pendingCompactionBytes)) * fixedPoint), cf)
+        pendingBytes.set(Math.round(Math.log2(Math.max(1, backlog.pendingCompactionBytes)) * fixedPointScale), cf)
       }
     },
     count: ({ cf, action }) => actions.add(1, cf, action),

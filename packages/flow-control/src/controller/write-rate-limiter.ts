@@ -5,12 +5,12 @@ export interface WriteRateLimiterOptions {
   readonly maxWaitMs: number
 }
 
-type Verdict = 'charged' | 'deadline' | AdmissionRejection
+type AcquireResult = 'charged' | 'deadline' | AdmissionRejection
 
-interface Waiting {
+interface Waiter {
   readonly bytes: number
   readonly timer: Timer
-  readonly end: (verdict: Verdict) => void
+  readonly settle: (result: AcquireResult) => void
 }
 
 /** Upper bound on the retry delay given to clients. By then the rate has usually changed. */
@@ -36,17 +36,17 @@ export class WriteRateLimiter {
   readonly #maxWaitMs: number
   #bytesPerSecond = Number.POSITIVE_INFINITY
   /** The token balance in bytes. Negative when overdrawn. */
-  #creditBytes = 0
-  #creditAt: Instant
+  #balanceBytes = 0
+  #lastRefillAt: Instant
   /** Oldest first. Writes that time out are removed immediately. */
-  readonly #queue = new Set<Waiting>()
+  readonly #queue = new Set<Waiter>()
   #queuedBytes = 0
-  #next: Timer | undefined
+  #releaseTimer: Timer | undefined
 
   constructor(deps: { readonly clock: Clock }, options: WriteRateLimiterOptions) {
     this.#clock = deps.clock
     this.#maxWaitMs = options.maxWaitMs
-    this.#creditAt = deps.clock.now()
+    this.#lastRefillAt = deps.clock.now()
   }
 
   get bytesPerSecond(): number {
@@ -57,9 +57,9 @@ export class WriteRateLimiter {
   set bytesPerSecond(rate: number) {
     this.#refill()
     // A deficit carries over to the new rate, but the balance is reset after an unlimited period.
-    if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) this.#creditBytes = 0
+    if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) this.#balanceBytes = 0
     this.#bytesPerSecond = rate
-    this.#next?.cancel()
+    this.#releaseTimer?.cancel()
     this.#release()
   }
 
@@ -67,13 +67,13 @@ export class WriteRateLimiter {
   get waitMs(): number {
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) return 0
     this.#refill()
-    return Math.max(0, ((this.#queuedBytes - this.#creditBytes) / this.#bytesPerSecond) * 1000)
+    return Math.max(0, ((this.#queuedBytes - this.#balanceBytes) / this.#bytesPerSecond) * 1000)
   }
 
-  acquire(bytes: number, deadline: Instant): MaybePromise<Verdict> {
+  acquire(bytes: number, deadline: Instant): MaybePromise<AcquireResult> {
     const { waitMs } = this
     if (waitMs === 0 && this.#queue.size === 0) {
-      this.take(bytes)
+      this.consume(bytes)
       return 'charged'
     }
     const now = this.#clock.now()
@@ -82,48 +82,48 @@ export class WriteRateLimiter {
     if (waitMs > maxWaitMs) return rejectionFor(waitMs)
     return new Promise((resolve) => {
       const isDeadline = deadline - now <= maxWaitMs
-      const onTimeout = () => waiting.end(isDeadline ? 'deadline' : rejectionFor(this.waitMs))
-      const end = (verdict: Verdict) => {
-        this.#queue.delete(waiting)
+      const onTimeout = () => waiter.settle(isDeadline ? 'deadline' : rejectionFor(this.waitMs))
+      const settle = (result: AcquireResult) => {
+        this.#queue.delete(waiter)
         this.#queuedBytes -= bytes
-        waiting.timer.cancel()
-        resolve(verdict)
+        waiter.timer.cancel()
+        resolve(result)
       }
       const timer = this.#clock.after(isDeadline ? deadline - now : maxWaitMs, onTimeout)
-      const waiting: Waiting = { bytes, timer, end }
-      this.#queue.add(waiting)
+      const waiter: Waiter = { bytes, timer, settle }
+      this.#queue.add(waiter)
       this.#queuedBytes += bytes
       if (this.#queue.size === 1) this.#schedule()
     })
   }
 
   /** Charges bytes without waiting. A negative number refunds them. */
-  take(bytes: number): void {
+  consume(bytes: number): void {
     this.#refill()
-    if (this.#bytesPerSecond < Number.POSITIVE_INFINITY) this.#creditBytes -= bytes
+    if (this.#bytesPerSecond < Number.POSITIVE_INFINITY) this.#balanceBytes -= bytes
   }
 
   #refill(): void {
     const now = this.#clock.now()
-    const refilled = (this.#bytesPerSecond * (now - this.#creditAt)) / 1000
-    this.#creditAt = now
+    const refilled = (this.#bytesPerSecond * (now - this.#lastRefillAt)) / 1000
+    this.#lastRefillAt = now
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) return
-    this.#creditBytes = Math.min((this.#bytesPerSecond * burstMs) / 1000, this.#creditBytes + refilled)
+    this.#balanceBytes = Math.min((this.#bytesPerSecond * burstMs) / 1000, this.#balanceBytes + refilled)
   }
 
   #release(): void {
-    this.#next = undefined
+    this.#releaseTimer = undefined
     this.#refill()
-    for (const waiting of this.#queue) {
-      if (this.#creditBytes < 0 && this.#bytesPerSecond < Number.POSITIVE_INFINITY) break
-      this.take(waiting.bytes)
-      waiting.end('charged')
+    for (const waiter of this.#queue) {
+      if (this.#balanceBytes < 0 && this.#bytesPerSecond < Number.POSITIVE_INFINITY) break
+      this.consume(waiter.bytes)
+      waiter.settle('charged')
     }
     if (this.#queue.size > 0) this.#schedule()
   }
 
   #schedule(): void {
-    const deficitMs = (-this.#creditBytes / this.#bytesPerSecond) * 1000
-    this.#next = this.#clock.after(Math.max(1, Math.ceil(deficitMs)), () => this.#release())
+    const deficitMs = (-this.#balanceBytes / this.#bytesPerSecond) * 1000
+    this.#releaseTimer = this.#clock.after(Math.max(1, Math.ceil(deficitMs)), () => this.#release())
   }
 }

@@ -6,7 +6,7 @@ export type BacklogEvent =
   | { readonly type: 'flush' | 'level0-compaction' | 'compaction'; readonly tree: CompactionBacklog }
   | { readonly type: 'range-deletion-begins' | 'range-deletion-ends' }
 
-type Seen = Pick<FlowObservation, 'backlogs' | 'isDeletingRange'>
+type BacklogState = Pick<FlowObservation, 'backlogs' | 'isDeletingRange'>
 
 /** The name of an LSM tree, which is the name of its first column family. */
 export function treeName(tree: CompactionBacklog): string {
@@ -17,7 +17,7 @@ export function treeName(tree: CompactionBacklog): string {
  * Infers the events between two observations. Multiple flushes are reported as one, as are multiple compactions. A tree
  * seen for the first time has no events.
  */
-export function backlogEvents(before: Seen | undefined, after: Seen): BacklogEvent[] {
+export function backlogEvents(before: BacklogState | undefined, after: BacklogState): BacklogEvent[] {
   const wasDeletingRange = before?.isDeletingRange ?? false
   const events: BacklogEvent[] = []
   // A range deletion makes the backlog jump. Its begin and end events are placed around the other events, so that the

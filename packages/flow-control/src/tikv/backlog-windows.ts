@@ -6,13 +6,13 @@ export class BacklogWindows {
   readonly #options: SmootherOptions
   readonly #windows = new Map<string, Smoother>()
   /** Trees that have passed the startup check; see `isPastStartup`. */
-  readonly #started = new Set<string>()
+  readonly #pastStartup = new Set<string>()
 
   constructor(options: SmootherOptions) {
     this.#options = options
   }
 
-  of(tree: string): Smoother {
+  windowFor(tree: string): Smoother {
     const window = this.#windows.get(tree) ?? new Smoother(this.#options)
     this.#windows.set(tree, window)
     return window
@@ -23,17 +23,17 @@ export class BacklogWindows {
    * because after a restart the backlog can be high before any client has written, and a limit based on the measured
    * write rate would be tiny.
    */
-  hasStarted(tree: string, threshold: number, now: Instant): boolean {
-    if (this.#started.has(tree)) return true
-    const window = this.of(tree)
-    const hasStarted = window.recent < threshold || window.trend(now) === 'increasing'
-    if (hasStarted) this.#started.add(tree)
-    return hasStarted
+  isPastStartup(tree: string, threshold: number, now: Instant): boolean {
+    if (this.#pastStartup.has(tree)) return true
+    const window = this.windowFor(tree)
+    const isPastStartup = window.recent < threshold || window.trend(now) === 'increasing'
+    if (isPastStartup) this.#pastStartup.add(tree)
+    return isPastStartup
   }
 
   /** True if no other tree has a higher value of this metric. */
   isWorst(tree: string): boolean {
-    const { recent } = this.of(tree)
+    const { recent } = this.windowFor(tree)
     return [...this.#windows.values()].every((other) => other.recent <= recent)
   }
 

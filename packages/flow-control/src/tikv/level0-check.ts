@@ -1,16 +1,16 @@
 import type { CompactionBacklog, Instant } from '@stratakv/core'
-import type { FlowStep } from '../flow-policy.ts'
+import type { FlowAction } from '../flow-policy.ts'
 import { treeName } from './backlog-events.ts'
 import { BacklogWindows } from './backlog-windows.ts'
 import { maxBytesPerSecond, type SpeedLimit } from './speed-limit.ts'
 import type { WriteFlow } from './write-flow.ts'
 
-const slowdown = 0.8
+const slowdownFactor = 0.8
 /**
  * Number of additional L0 files that another tree must have before it takes control of the limit. The margin avoids
  * flapping.
  */
-const takeOverFileCount = 4
+const switchTreeMarginFiles = 4
 
 /**
  * Lowers the speed limit at each flush or compaction that leaves L0 above the threshold, and removes the limit as soon
@@ -29,33 +29,33 @@ export class Level0Check {
   }
 
   /** Called after a flush, and after a compaction of level 0. */
-  check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowStep[] {
+  check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowAction[] {
     const tree = treeName(backlog)
     const count = backlog.level0Files
-    this.#files.of(tree).observe(count, now)
-    if (!this.#files.hasStarted(tree, threshold, now)) return []
-    const steps: FlowStep[] = []
+    this.#files.windowFor(tree).observe(count, now)
+    if (!this.#files.isPastStartup(tree, threshold, now)) return []
+    const actions: FlowAction[] = []
     const throttlingTree = this.#limit.tree
     if (throttlingTree !== undefined && throttlingTree !== tree) {
-      const { max } = this.#files.of(throttlingTree)
-      if (count <= max + takeOverFileCount) return []
-      steps.push(this.#limit.switchTree(tree, `${count} files at level 0, and at most ${max} in ${throttlingTree}`))
+      const { max } = this.#files.windowFor(throttlingTree)
+      if (count <= max + switchTreeMarginFiles) return []
+      actions.push(this.#limit.switchTree(tree, `${count} files at level 0, and at most ${max} in ${throttlingTree}`))
     }
-    if (!this.#limit.isFromMemtables) steps.push(...this.#adjust(tree, count, threshold))
-    return steps
+    if (!this.#limit.isMemtableTriggered) actions.push(...this.#adjust(tree, count, threshold))
+    return actions
   }
 
-  #adjust(tree: string, count: number, threshold: number): FlowStep[] {
+  #adjust(tree: string, count: number, threshold: number): FlowAction[] {
     const limit = this.#limit
     if (count > threshold) {
       const cause = `${count} files at level 0, more than ${threshold}`
-      if (limit.isOn) return limit.change(tree, limit.bytesPerSecond * slowdown, cause)
-      return limit.begin('init', tree, this.#nextBytesPerSecond || this.#flow.usualBytesPerSecond, cause)
+      if (limit.isActive) return limit.change(tree, limit.bytesPerSecond * slowdownFactor, cause)
+      return limit.activate('init', tree, this.#nextBytesPerSecond || this.#flow.p90BytesPerSecond, cause)
     }
-    if (!limit.isOn) return []
+    if (!limit.isActive) return []
     // Cap the next limit. TiKV does not, so its value can exceed the maximum, after which every new limit is lifted as
     // soon as it starts.
-    this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdown, maxBytesPerSecond)
+    this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdownFactor, maxBytesPerSecond)
     return limit.change(tree, Number.POSITIVE_INFINITY, `${count} files at level 0, not more than ${threshold}`)
   }
 }

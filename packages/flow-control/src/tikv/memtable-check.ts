@@ -1,5 +1,5 @@
 import { type CompactionBacklog, type Instant, MiB } from '@stratakv/core'
-import type { FlowStep } from '../flow-policy.ts'
+import type { FlowAction } from '../flow-policy.ts'
 import { treeName } from './backlog-events.ts'
 import { BacklogWindows } from './backlog-windows.ts'
 import type { SpeedLimit } from './speed-limit.ts'
@@ -24,25 +24,25 @@ export class MemtableCheck {
   }
 
   /** Called after a flush. */
-  check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowStep[] {
+  check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowAction[] {
     const tree = treeName(backlog)
     const count = backlog.waitingMemtables
-    const window = this.#memtables.of(tree)
+    const window = this.#memtables.windowFor(tree)
     const before = window.recent
     window.observe(count, now)
-    if (!this.#memtables.hasStarted(tree, threshold, now) || !this.#memtables.isWorst(tree)) return []
+    if (!this.#memtables.isPastStartup(tree, threshold, now) || !this.#memtables.isWorst(tree)) return []
     const limit = this.#limit
     const { average } = window
-    const isTooMany = average > threshold
+    const isOverThreshold = average > threshold
     const counts = `${count} now, ${before} before, ${Number(average.toFixed(2))} on average`
     const cause = `full memtables: ${counts}, ${threshold} allowed`
-    if (!limit.isOn) {
+    if (!limit.isActive) {
       this.#stepsDown.delete(tree)
-      return isTooMany ? limit.begin('memtable_init', tree, this.#flow.usualBytesPerSecond, cause) : []
+      return isOverThreshold ? limit.activate('memtable_init', tree, this.#flow.p90BytesPerSecond, cause) : []
     }
     const stepsDown = this.#stepsDown.get(tree) ?? 0
-    if (!isTooMany || count < threshold) {
-      if (limit.isFromMemtables) return limit.change(tree, Number.POSITIVE_INFINITY, cause)
+    if (!isOverThreshold || count < threshold) {
+      if (limit.isMemtableTriggered) return limit.change(tree, Number.POSITIVE_INFINITY, cause)
       this.#stepsDown.delete(tree)
       return limit.change(tree, limit.bytesPerSecond + stepsDown * stepBytesPerSecond, cause)
     }

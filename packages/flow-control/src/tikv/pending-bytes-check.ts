@@ -1,5 +1,5 @@
 import type { CompactionBacklog, Instant } from '@stratakv/core'
-import type { FlowStep } from '../flow-policy.ts'
+import type { FlowAction } from '../flow-policy.ts'
 import { formatBytes } from '../format-bytes.ts'
 import type { FlowThresholds } from '../thresholds.ts'
 import { treeName } from './backlog-events.ts'
@@ -9,17 +9,17 @@ import { BacklogWindows } from './backlog-windows.ts'
  * Weight of the previous discard ratio in the exponential moving average, which smooths the noisy estimate of pending
  * bytes.
  */
-const inertia = 0.6
+const emaFactor = 0.6
 const maxInitialRatio = 0.01
 /** Fixed-point scale of the discard ratio. Truncating to it lets a decaying ratio reach 0. */
-const ratioUnits = 10_000_000
+const ratioScale = 10_000_000
 
 /**
  * Pending bytes vary by orders of magnitude, so they are compared on a log scale. The input is clamped to 1, because
  * log2(0) would make every average infinite.
  */
-const scaled = (bytes: number) => Math.log2(Math.max(bytes, 1))
-const softLimit = (thresholds: FlowThresholds) => scaled(thresholds.softPendingCompactionBytesLimit)
+const logScale = (bytes: number) => Math.log2(Math.max(bytes, 1))
+const softLimit = (thresholds: FlowThresholds) => logScale(thresholds.softPendingCompactionBytesLimit)
 
 /**
  * Computes the discard ratio from the pending compaction bytes. It is 0 below the soft limit and rises to 1 at the hard
@@ -40,14 +40,14 @@ export class PendingBytesCheck {
   }
 
   /** Called after a compaction. */
-  check(backlog: CompactionBacklog, thresholds: FlowThresholds, now: Instant): FlowStep[] {
+  check(backlog: CompactionBacklog, thresholds: FlowThresholds, now: Instant): FlowAction[] {
     const tree = treeName(backlog)
     const soft = softLimit(thresholds)
-    this.#bytes.of(tree).observe(scaled(backlog.pendingCompactionBytes), now)
-    if (!this.#bytes.hasStarted(tree, soft, now)) return []
-    if (!this.#isDeletingRange && this.#isBelow(backlog, soft)) this.#exempt.delete(tree)
+    this.#bytes.windowFor(tree).observe(logScale(backlog.pendingCompactionBytes), now)
+    if (!this.#bytes.isPastStartup(tree, soft, now)) return []
+    if (!this.#isDeletingRange && this.#isBelowSoftLimit(backlog, soft)) this.#exempt.delete(tree)
     if (!this.#bytes.isWorst(tree)) return []
-    const { average } = this.#bytes.of(tree)
+    const { average } = this.#bytes.windowFor(tree)
     const isExempt = this.#exempt.has(tree)
     const ratio = average < soft || isExempt ? 0 : this.#nextRatio(average, thresholds)
     const cause = isExempt
@@ -56,32 +56,32 @@ export class PendingBytesCheck {
     return this.#setDiscardRatio(ratio, tree, cause)
   }
 
-  rangeDeletionBegins(backlogs: readonly CompactionBacklog[], thresholds: FlowThresholds): void {
+  onRangeDeletionStart(backlogs: readonly CompactionBacklog[], thresholds: FlowThresholds): void {
     this.#isDeletingRange = true
     const soft = softLimit(thresholds)
     for (const tree of backlogs.map(treeName)) {
-      if (this.#bytes.of(tree).average <= soft) this.#exempt.add(tree)
+      if (this.#bytes.windowFor(tree).average <= soft) this.#exempt.add(tree)
     }
   }
 
-  rangeDeletionEnds(backlogs: readonly CompactionBacklog[], thresholds: FlowThresholds): FlowStep[] {
+  onRangeDeletionEnd(backlogs: readonly CompactionBacklog[], thresholds: FlowThresholds): FlowAction[] {
     this.#isDeletingRange = false
     const soft = softLimit(thresholds)
-    const steps: FlowStep[] = []
+    const actions: FlowAction[] = []
     for (const backlog of backlogs.filter((each) => this.#exempt.has(treeName(each)))) {
       const cf = treeName(backlog)
-      if (this.#isBelow(backlog, soft)) {
+      if (this.#isBelowSoftLimit(backlog, soft)) {
         this.#exempt.delete(cf)
         continue
       }
       const cause = `ignoring ${formatBytes(backlog.pendingCompactionBytes)} of pending compaction bytes after a range deletion`
-      steps.push({ action: 'pending_bytes_jump', cause, cf })
+      actions.push({ action: 'pending_bytes_jump', cause, cf })
     }
-    return steps
+    return actions
   }
 
   /** Resets the check and discards its samples. */
-  clear(tree: string, cause: string): FlowStep[] {
+  clear(tree: string, cause: string): FlowAction[] {
     this.#bytes.clear()
     if (!this.#isDeletingRange) this.#exempt.clear()
     return this.#setDiscardRatio(0, tree, cause)
@@ -93,21 +93,21 @@ export class PendingBytesCheck {
    * average. TiKV instead compares with the average from before the deletion; that can be 0, and the tree would then be
    * exempt forever.
    */
-  #isBelow(backlog: CompactionBacklog, soft: number): boolean {
-    return scaled(backlog.pendingCompactionBytes) < soft && this.#bytes.of(treeName(backlog)).average < soft
+  #isBelowSoftLimit(backlog: CompactionBacklog, soft: number): boolean {
+    return logScale(backlog.pendingCompactionBytes) < soft && this.#bytes.windowFor(treeName(backlog)).average < soft
   }
 
   #nextRatio(average: number, thresholds: FlowThresholds): number {
     const soft = softLimit(thresholds)
-    const hard = scaled(thresholds.hardPendingCompactionBytesLimit)
+    const hard = logScale(thresholds.hardPendingCompactionBytesLimit)
     const target = hard > soft ? (average - soft) / (hard - soft) : 1
     if (this.#discardRatio === 0) return Math.min(target, maxInitialRatio)
-    return Math.min(inertia * this.#discardRatio + (1 - inertia) * target, 1)
+    return Math.min(emaFactor * this.#discardRatio + (1 - emaFactor) * target, 1)
   }
 
-  #setDiscardRatio(ratio: number, cf: string, cause: string): FlowStep[] {
+  #setDiscardRatio(ratio: number, cf: string, cause: string): FlowAction[] {
     const before = this.#discardRatio
-    this.#discardRatio = Math.floor(ratio * ratioUnits) / ratioUnits
+    this.#discardRatio = Math.floor(ratio * ratioScale) / ratioScale
     if (this.#discardRatio === before) return []
     if (this.#discardRatio === 0) return [{ action: 'discard_none', cause, cf }]
     return [{ action: this.#discardRatio > before ? 'discard_more' : 'discard_less', cause, cf }]

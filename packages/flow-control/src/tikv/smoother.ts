@@ -10,7 +10,7 @@ export interface SmootherOptions {
 }
 
 /** Maximum age of a sample. Older samples are dropped, except that the last two are always kept. */
-const staleMs = 300_000
+const maxSampleAgeMs = 300_000
 /**
  * Difference between the two half-window averages that must be exceeded to count as a trend, in the unit of the
  * samples.
@@ -19,7 +19,7 @@ const trendTolerance = 2
 
 /** A sliding window of samples of one value. All statistics are 0 while it is empty. */
 export class Smoother {
-  readonly #records: { readonly value: number; readonly at: Instant }[] = []
+  readonly #samples: { readonly value: number; readonly at: Instant }[] = []
   readonly #capacity: number
   readonly #minTrendSpanMs: number
 
@@ -29,45 +29,46 @@ export class Smoother {
   }
 
   observe(value: number, now: Instant): void {
-    if (this.#records.length === this.#capacity) this.#records.shift()
-    this.#records.push({ value, at: now })
-    while (this.#records.length > 2 && now - this.#records[0]!.at > staleMs) this.#records.shift()
+    if (this.#samples.length === this.#capacity) this.#samples.shift()
+    this.#samples.push({ value, at: now })
+    while (this.#samples.length > 2 && now - this.#samples[0]!.at > maxSampleAgeMs) this.#samples.shift()
   }
 
   get recent(): number {
-    return this.#records.at(-1)?.value ?? 0
+    return this.#samples.at(-1)?.value ?? 0
   }
 
   get average(): number {
-    return average(this.#records)
+    return average(this.#samples)
   }
 
   get max(): number {
-    return this.#records.reduce((max, { value }) => Math.max(max, value), 0)
+    return this.#samples.reduce((max, { value }) => Math.max(max, value), 0)
   }
 
   get percentile90(): number {
-    const sorted = this.#records.map(({ value }) => value).sort((left, right) => left - right)
+    const sorted = this.#samples.map(({ value }) => value).sort((left, right) => left - right)
     return sorted[Math.floor((sorted.length - 1) * 0.9)] ?? 0
   }
 
   /** Compares the average of the older half with that of the newer half. */
   trend(now: Instant): Trend {
-    const [oldest, newest] = [this.#records[0], this.#records.at(-1)]
-    if (oldest === undefined || newest === undefined || oldest === newest || now - newest.at > staleMs) return 'none'
+    const [oldest, newest] = [this.#samples[0], this.#samples.at(-1)]
+    if (oldest === undefined || newest === undefined || oldest === newest || now - newest.at > maxSampleAgeMs)
+      return 'none'
     const spanMs = newest.at - oldest.at
     if (spanMs < this.#minTrendSpanMs) return 'none'
     const middle =
       this.#minTrendSpanMs > 0
-        ? this.#records.findIndex(({ at }) => newest.at - at <= spanMs / 2)
-        : Math.floor(this.#records.length / 2)
-    const change = average(this.#records.slice(middle)) - average(this.#records.slice(0, middle))
+        ? this.#samples.findIndex(({ at }) => newest.at - at <= spanMs / 2)
+        : Math.floor(this.#samples.length / 2)
+    const change = average(this.#samples.slice(middle)) - average(this.#samples.slice(0, middle))
     if (change > trendTolerance) return 'increasing'
     return change < -trendTolerance ? 'decreasing' : 'none'
   }
 }
 
-function average(records: readonly { readonly value: number }[]): number {
-  if (records.length === 0) return 0
-  return records.reduce((total, { value }) => total + value, 0) / records.length
+function average(samples: readonly { readonly value: number }[]): number {
+  if (samples.length === 0) return 0
+  return samples.reduce((total, { value }) => total + value, 0) / samples.length
 }

@@ -1,5 +1,5 @@
 import { KiB, MiB } from '@stratakv/core'
-import type { FlowStep } from '../flow-policy.ts'
+import type { FlowAction } from '../flow-policy.ts'
 
 const minBytesPerSecond = KiB(16)
 /** A limit above this is treated as unlimited. */
@@ -9,14 +9,14 @@ export const maxBytesPerSecond = MiB(200)
 export class SpeedLimit {
   #bytesPerSecond = Number.POSITIVE_INFINITY
   #tree: string | undefined
-  #isFromMemtables = false
+  #isMemtableTriggered = false
 
   /** `Infinity`: no limit. */
   get bytesPerSecond(): number {
     return this.#bytesPerSecond
   }
 
-  get isOn(): boolean {
+  get isActive(): boolean {
     return this.#bytesPerSecond < Number.POSITIVE_INFINITY
   }
 
@@ -29,36 +29,36 @@ export class SpeedLimit {
    * True if the memtable check started the limit. L0 files then do not change it, and it ends when the memtables are
    * flushed.
    */
-  get isFromMemtables(): boolean {
-    return this.#isFromMemtables
+  get isMemtableTriggered(): boolean {
+    return this.#isMemtableTriggered
   }
 
   /**
    * Activates the limit. Does nothing if `bytesPerSecond` is 0, which means that no write flow has been measured, or is
    * above the maximum.
    */
-  begin(action: 'init' | 'memtable_init', tree: string, bytesPerSecond: number, cause: string): FlowStep[] {
+  activate(action: 'init' | 'memtable_init', tree: string, bytesPerSecond: number, cause: string): FlowAction[] {
     if (bytesPerSecond === 0 || bytesPerSecond > maxBytesPerSecond) return []
     this.#bytesPerSecond = Math.max(bytesPerSecond, minBytesPerSecond)
     this.#tree = tree
-    this.#isFromMemtables = action === 'memtable_init'
+    this.#isMemtableTriggered = action === 'memtable_init'
     return [{ action, cause, cf: tree }]
   }
 
   /** Lets another tree control the limit. */
-  switchTree(tree: string, cause: string): FlowStep {
+  switchTree(tree: string, cause: string): FlowAction {
     this.#tree = tree
-    this.#isFromMemtables = false
+    this.#isMemtableTriggered = false
     return { action: 'change_throttle_cf', cause, cf: tree }
   }
 
   /** Changes an active limit. A value above the maximum, such as `Infinity`, removes the limit. */
-  change(tree: string, bytesPerSecond: number, cause: string): FlowStep[] {
+  change(tree: string, bytesPerSecond: number, cause: string): FlowAction[] {
     const before = this.#bytesPerSecond
     if (bytesPerSecond > maxBytesPerSecond) {
       this.#bytesPerSecond = Number.POSITIVE_INFINITY
       this.#tree = undefined
-      this.#isFromMemtables = false
+      this.#isMemtableTriggered = false
       return [{ action: 'release', cause, cf: tree }]
     }
     this.#bytesPerSecond = Math.max(bytesPerSecond, minBytesPerSecond)

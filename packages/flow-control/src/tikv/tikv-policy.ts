@@ -1,5 +1,5 @@
 import { type CompactionBacklog, checkArgument, type Instant, is } from '@stratakv/core'
-import type { FlowDecision, FlowObservation, FlowPolicy, FlowStep } from '../flow-policy.ts'
+import type { FlowAction, FlowDecision, FlowObservation, FlowPolicy } from '../flow-policy.ts'
 import { type FlowThresholds, flowThresholds } from '../thresholds.ts'
 import { type BacklogEvent, backlogEvents, treeName } from './backlog-events.ts'
 import { Level0Check } from './level0-check.ts'
@@ -45,7 +45,7 @@ class EventDrivenPolicy implements TikvPolicy {
   readonly #level0 = new Level0Check(this.#limit, this.#flow)
   readonly #pendingBytes = new PendingBytesCheck()
   #thresholds: FlowThresholds
-  #before: FlowObservation | undefined
+  #previousObservation: FlowObservation | undefined
   #lastEventAt: Instant = 0
 
   constructor(thresholds: FlowThresholds) {
@@ -63,18 +63,18 @@ class EventDrivenPolicy implements TikvPolicy {
   observe(observation: FlowObservation): FlowDecision {
     const { now, chargedBytes } = observation
     this.#flow.add(chargedBytes, now)
-    const events = backlogEvents(this.#before, observation)
-    if (events.length > 0 || this.#before === undefined) this.#lastEventAt = now
-    this.#before = observation
-    const steps = events.flatMap((event) => this.#handle(event, observation))
-    if (now - this.#lastEventAt >= idleMs) steps.push(...this.#releaseIdle(observation.backlogs))
+    const events = backlogEvents(this.#previousObservation, observation)
+    if (events.length > 0 || this.#previousObservation === undefined) this.#lastEventAt = now
+    this.#previousObservation = observation
+    const actions = events.flatMap((event) => this.#handle(event, observation))
+    if (now - this.#lastEventAt >= idleMs) actions.push(...this.#releaseLimitsIfIdle(observation.backlogs))
     return {
       limits: { bytesPerSecond: this.#limit.bytesPerSecond, discardRatio: this.#pendingBytes.discardRatio },
-      steps,
+      actions,
     }
   }
 
-  #handle(event: BacklogEvent, { backlogs, now }: FlowObservation): FlowStep[] {
+  #handle(event: BacklogEvent, { backlogs, now }: FlowObservation): FlowAction[] {
     const { memtablesThreshold, l0FilesThreshold } = this.#thresholds
     switch (event.type) {
       case 'flush':
@@ -87,10 +87,10 @@ class EventDrivenPolicy implements TikvPolicy {
       case 'compaction':
         return this.#pendingBytes.check(event.tree, this.#thresholds, now)
       case 'range-deletion-begins':
-        this.#pendingBytes.rangeDeletionBegins(backlogs, this.#thresholds)
+        this.#pendingBytes.onRangeDeletionStart(backlogs, this.#thresholds)
         return []
       case 'range-deletion-ends':
-        return this.#pendingBytes.rangeDeletionEnds(backlogs, this.#thresholds)
+        return this.#pendingBytes.onRangeDeletionEnd(backlogs, this.#thresholds)
     }
   }
 
@@ -98,19 +98,19 @@ class EventDrivenPolicy implements TikvPolicy {
    * Removes the limits of an idle engine. Limits are otherwise lifted only by flush and compaction events, so they
    * would outlive the backlog.
    */
-  #releaseIdle(backlogs: readonly CompactionBacklog[]): FlowStep[] {
+  #releaseLimitsIfIdle(backlogs: readonly CompactionBacklog[]): FlowAction[] {
     const [first] = backlogs
-    if (first === undefined || backlogs.some((backlog) => this.#isTooMuch(backlog))) return []
+    if (first === undefined || backlogs.some((backlog) => this.#exceedsThresholds(backlog))) return []
     const cause = `no backlog is above its threshold, and the engine has not flushed or compacted for ${idleMs / 1000} s`
-    const steps: FlowStep[] = []
-    if (this.#limit.isOn) {
-      steps.push(...this.#limit.change(this.#limit.tree ?? treeName(first), Number.POSITIVE_INFINITY, cause))
+    const actions: FlowAction[] = []
+    if (this.#limit.isActive) {
+      actions.push(...this.#limit.change(this.#limit.tree ?? treeName(first), Number.POSITIVE_INFINITY, cause))
     }
-    if (this.#pendingBytes.discardRatio > 0) steps.push(...this.#pendingBytes.clear(treeName(first), cause))
-    return steps
+    if (this.#pendingBytes.discardRatio > 0) actions.push(...this.#pendingBytes.clear(treeName(first), cause))
+    return actions
   }
 
-  #isTooMuch({ waitingMemtables, level0Files, pendingCompactionBytes }: CompactionBacklog): boolean {
+  #exceedsThresholds({ waitingMemtables, level0Files, pendingCompactionBytes }: CompactionBacklog): boolean {
     const { memtablesThreshold, l0FilesThreshold, softPendingCompactionBytesLimit } = this.#thresholds
     return (
       waitingMemtables > memtablesThreshold ||

@@ -22,7 +22,7 @@ export class WriteFlow {
   }
 
   /** The 90th percentile of the samples; 0 if nothing has been written yet. */
-  get usualBytesPerSecond(): number {
+  get p90BytesPerSecond(): number {
     return this.#bytesPerSecond.percentile90
   }
 }

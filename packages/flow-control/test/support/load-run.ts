@@ -1,5 +1,5 @@
-import type { CompactingTree } from '@stratakv/testkit'
-import { type FlowPolicy, type FlowStep, observationIntervalMs } from '../../src/index.ts'
+import type { SimulatedLsmTree } from '@stratakv/testkit'
+import { type FlowAction, type FlowPolicy, observationIntervalMs } from '../../src/index.ts'
 
 export interface LoadRunOptions {
   readonly seconds: number
@@ -27,17 +27,17 @@ export interface LoadSecond {
 
 export interface LoadRun {
   readonly seconds: readonly LoadSecond[]
-  readonly steps: readonly (FlowStep & { readonly second: number })[]
+  readonly actions: readonly (FlowAction & { readonly second: number })[]
 }
 
 const stepMs = 10
 const writeBytes = 4096
 
 /** Writes to a tree for a simulated time as the policy allows it. Clients do not catch up on what they could not write. */
-export function runLoad(tree: CompactingTree, options: LoadRunOptions): LoadRun {
+export function runLoad(tree: SimulatedLsmTree, options: LoadRunOptions): LoadRun {
   const { policy, offeredBytes, onSecond, followedShare = 0 } = options
   const seconds: LoadSecond[] = []
-  const steps: (FlowStep & { second: number })[] = []
+  const actions: (FlowAction & { second: number })[] = []
   let limit = Number.POSITIVE_INFINITY
   let creditBytes = 0
   let chargedBytes = 0
@@ -71,13 +71,13 @@ export function runLoad(tree: CompactingTree, options: LoadRunOptions): LoadRun 
       const seen = { now, backlogs: tree.backlogs(), isDeletingRange: false, chargedBytes, wasLimitReached }
       const decision = policy.observe(seen)
       limit = decision.limits.bytesPerSecond
-      steps.push(...decision.steps.map((step) => ({ ...step, second })))
+      actions.push(...decision.actions.map((step) => ({ ...step, second })))
       chargedBytes = 0
       wasLimitReached = false
     }
     seconds.push({ writtenBytes, wasStopped, level0Files: tree.backlogs()[0]!.level0Files, bytesPerSecond: limit })
   }
-  return { seconds, steps }
+  return { seconds, actions }
 }
 
 export function meanBytes(seconds: readonly LoadSecond[]): number {

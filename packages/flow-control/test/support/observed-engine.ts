@@ -54,5 +54,5 @@ export class ObservedEngine {
   }
 }
 
-/** The steps of a decision, without their causes. */
-export const actions = ({ steps }: FlowDecision) => steps.map(({ action }) => action)
+/** The names of the actions of a decision. */
+export const actionNames = ({ actions }: FlowDecision) => actions.map(({ action }) => action)

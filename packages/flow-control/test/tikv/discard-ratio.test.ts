@@ -1,7 +1,7 @@
 import { GiB, MiB } from '@stratakv/core'
 import { tikvPolicy } from '@stratakv/flow-control'
 import { describe, expect, it } from 'vitest'
-import { actions, ObservedEngine } from '../support/observed-engine.ts'
+import { actionNames, ObservedEngine } from '../support/observed-engine.ts'
 
 /** Observes each value of pending bytes in order, and returns the last decision. */
 function pend(engine: ObservedEngine, ...counts: readonly number[]) {
@@ -16,7 +16,7 @@ describe('the discard ratio of tikv-6.1', () => {
     // Below the limit for the first time, but the average is not.
     expect(pend(engine, GiB(100))).toEqual({
       limits: { bytesPerSecond: Number.POSITIVE_INFINITY, discardRatio: 0.01 },
-      steps: [
+      actions: [
         {
           action: 'discard_more',
           cause: 'pending compaction bytes average 316 GiB, soft limit 192 GiB',
@@ -25,9 +25,9 @@ describe('the discard ratio of tikv-6.1', () => {
       ],
     })
     expect(pend(engine, GiB(1000)).limits.discardRatio).toBeCloseTo(0.217, 3)
-    const { limits, steps } = pend(engine, GiB(1))
+    const { limits, actions } = pend(engine, GiB(1))
     expect(limits.discardRatio).toBe(0)
-    expect(steps).toMatchObject([{ action: 'discard_none' }])
+    expect(actions).toMatchObject([{ action: 'discard_none' }])
   })
 
   it('goes two fifths of the way to its target at each compaction', () => {
@@ -43,12 +43,12 @@ describe('the discard ratio of tikv-6.1', () => {
   it('does not count what the deletion of a large table leaves behind', () => {
     const engine = new ObservedEngine(tikvPolicy())
     pend(engine, GiB(1000), GiB(100), GiB(1000), GiB(1))
-    expect(actions(engine.deleteRange(true))).toEqual([])
+    expect(actionNames(engine.deleteRange(true))).toEqual([])
     expect(pend(engine, GiB(2), GiB(10_000_000)).limits.discardRatio).toBe(0)
     // Bug of TiKV 6.1: it checks only the current value, which is low. The average is still above the soft limit.
     const end = engine.deleteRange(false, { pendingCompactionBytes: GiB(100) })
     expect(end.limits.discardRatio).toBe(0)
-    expect(end.steps).toEqual([
+    expect(end.actions).toEqual([
       {
         action: 'pending_bytes_jump',
         cause: 'ignoring 100 GiB of pending compaction bytes after a range deletion',
@@ -65,7 +65,7 @@ describe('the discard ratio of tikv-6.1', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.deleteRange(true)
     pend(engine, GiB(10), GiB(500), GiB(600))
-    expect(actions(engine.deleteRange(false))).toEqual(['pending_bytes_jump'])
+    expect(actionNames(engine.deleteRange(false))).toEqual(['pending_bytes_jump'])
     // Bug of TiKV 6.1: it waits until the average is 0 again.
     expect(pend(engine, GiB(50), GiB(20)).limits.discardRatio).toBe(0)
     expect(pend(engine, GiB(5000), GiB(5001), GiB(5002)).limits.discardRatio).toBeGreaterThan(0)
@@ -82,7 +82,7 @@ describe('the discard ratio of tikv-6.1', () => {
     const engine = new ObservedEngine(tikvPolicy({ softPendingCompactionBytesLimit: soft }))
     pend(engine, soft)
     engine.deleteRange(true)
-    expect(actions(engine.deleteRange(false))).toEqual(['pending_bytes_jump'])
+    expect(actionNames(engine.deleteRange(false))).toEqual(['pending_bytes_jump'])
   })
 
   it('is 1 at most, and soon, if both limits are the same', () => {
@@ -102,7 +102,7 @@ describe('the discard ratio of tikv-6.1', () => {
     expect(before).toBeGreaterThan(0)
     expect(engine.setBacklog({ pendingCompactionBytes: 5 }, 'write')).toMatchObject({
       limits: { discardRatio: before },
-      steps: [],
+      actions: [],
     })
   })
 
@@ -111,7 +111,7 @@ describe('the discard ratio of tikv-6.1', () => {
     pend(engine, GiB(1), ...Array.from({ length: 100 }, (_, at) => GiB(900) + at))
     expect(pend(engine, 0).limits.discardRatio).toBeGreaterThan(0)
     expect(engine.wait(9_999).limits.discardRatio).toBeGreaterThan(0)
-    expect(engine.wait(1)).toMatchObject({ limits: { discardRatio: 0 }, steps: [{ action: 'discard_none' }] })
-    expect(pend(engine, GiB(1)).steps).toEqual([])
+    expect(engine.wait(1)).toMatchObject({ limits: { discardRatio: 0 }, actions: [{ action: 'discard_none' }] })
+    expect(pend(engine, GiB(1)).actions).toEqual([])
   })
 })

@@ -1,7 +1,7 @@
 import { KiB, MiB } from '@stratakv/core'
 import { defaultFlowThresholds, tikvPolicy } from '@stratakv/flow-control'
 import { describe, expect, it } from 'vitest'
-import { actions, ObservedEngine } from '../support/observed-engine.ts'
+import { actionNames, ObservedEngine } from '../support/observed-engine.ts'
 
 const unlimited = Number.POSITIVE_INFINITY
 
@@ -16,20 +16,20 @@ function busyEngine({ bytesPerSecond = MiB(10), policy = tikvPolicy() } = {}): O
 describe('the speed limit of tikv-6.1', () => {
   it('is off at first', () => {
     const engine = new ObservedEngine(tikvPolicy())
-    expect(engine.wait(100, 1000)).toEqual({ limits: { bytesPerSecond: unlimited, discardRatio: 0 }, steps: [] })
+    expect(engine.wait(100, 1000)).toEqual({ limits: { bytesPerSecond: unlimited, discardRatio: 0 }, actions: [] })
   })
 
   it('follows the average of waiting memtables', () => {
     const engine = new ObservedEngine(tikvPolicy({ l0FilesThreshold: 1000 }))
     engine.wait(1000, 2000_000)
     // Left over from before the start.
-    expect(actions(engine.flush(8))).toEqual([])
-    expect(actions(engine.flush(1))).toEqual([])
+    expect(actionNames(engine.flush(8))).toEqual([])
+    expect(actionNames(engine.flush(1))).toEqual([])
     // On average 5.
-    expect(actions(engine.flush(6))).toEqual([])
+    expect(actionNames(engine.flush(6))).toEqual([])
     expect(engine.flush(6)).toEqual({
       limits: { bytesPerSecond: 2000_000, discardRatio: 0 },
-      steps: [
+      actions: [
         {
           action: 'memtable_init',
           cause: 'full memtables: 6 now, 6 before, 5.25 on average, 5 allowed',
@@ -37,9 +37,9 @@ describe('the speed limit of tikv-6.1', () => {
         },
       ],
     })
-    const { limits, steps } = engine.flush(1)
+    const { limits, actions } = engine.flush(1)
     expect(limits.bytesPerSecond).toBe(unlimited)
-    expect(steps).toEqual([
+    expect(actions).toEqual([
       { action: 'release', cause: 'full memtables: 1 now, 6 before, 4.4 on average, 5 allowed', cf: 'default' },
     ])
   })
@@ -48,18 +48,18 @@ describe('the speed limit of tikv-6.1', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.wait(1000, MiB(10))
     // Left over from before the start.
-    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual([])
-    expect(actions(engine.setBacklog({ level0Files: 10 }))).toEqual([])
+    expect(actionNames(engine.setBacklog({ level0Files: 30 }))).toEqual([])
+    expect(actionNames(engine.setBacklog({ level0Files: 10 }))).toEqual([])
     expect(engine.setBacklog({ level0Files: 30 })).toEqual({
       limits: { bytesPerSecond: MiB(10), discardRatio: 0 },
-      steps: [{ action: 'init', cause: '30 files at level 0, more than 20', cf: 'default' }],
+      actions: [{ action: 'init', cause: '30 files at level 0, more than 20', cf: 'default' }],
     })
     const lower = engine.setBacklog({ level0Files: 21 })
     expect(lower.limits.bytesPerSecond).toBe(MiB(8))
-    expect(actions(lower)).toEqual(['down'])
+    expect(actionNames(lower)).toEqual(['down'])
     expect(engine.setBacklog({ level0Files: 20 })).toEqual({
       limits: { bytesPerSecond: unlimited, discardRatio: 0 },
-      steps: [{ action: 'release', cause: '20 files at level 0, not more than 20', cf: 'default' }],
+      actions: [{ action: 'release', cause: '20 files at level 0, not more than 20', cf: 'default' }],
     })
     // The next limit begins a quarter above the last one.
     expect(engine.setBacklog({ level0Files: 21 }).limits.bytesPerSecond).toBe(MiB(10))
@@ -70,14 +70,14 @@ describe('the speed limit of tikv-6.1', () => {
     expect(engine.setBacklog({ level0Files: 100 }).limits.bytesPerSecond).toBe(MiB(10))
     // Each flush is one of level 0 too, and takes a fifth away after the step.
     const first = engine.flush(9)
-    expect(first.steps.map(({ cause }) => cause)).toEqual([
+    expect(first.actions.map(({ cause }) => cause)).toEqual([
       'full memtables: 9 now, 0 before, 3 on average, 2 allowed',
       '101 files at level 0, more than 20',
     ])
     expect(first.limits.bytesPerSecond).toBe(MiB(9) * 0.8)
     expect(engine.flush(9).limits.bytesPerSecond).toBeCloseTo(MiB(9) * 0.8 * 0.8)
     const back = engine.flush(1)
-    expect(actions(back)).toEqual(['up', 'down'])
+    expect(actionNames(back)).toEqual(['up', 'down'])
     expect(back.limits.bytesPerSecond).toBeCloseTo((MiB(9) * 0.8 * 0.8 + MiB(1)) * 0.8)
   })
 
@@ -85,7 +85,7 @@ describe('the speed limit of tikv-6.1', () => {
     const engine = busyEngine({ bytesPerSecond: 0 })
     expect(engine.setBacklog({ level0Files: 30 })).toEqual({
       limits: { bytesPerSecond: unlimited, discardRatio: 0 },
-      steps: [],
+      actions: [],
     })
   })
 
@@ -97,8 +97,8 @@ describe('the speed limit of tikv-6.1', () => {
 
   it('comes back after a limit that was nearly the highest', () => {
     const engine = busyEngine({ bytesPerSecond: MiB(190) })
-    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
-    expect(actions(engine.setBacklog({ level0Files: 1 }))).toEqual(['release'])
+    expect(actionNames(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
+    expect(actionNames(engine.setBacklog({ level0Files: 1 }))).toEqual(['release'])
     expect(engine.setBacklog({ level0Files: 30 }).limits.bytesPerSecond).toBe(MiB(200))
   })
 
@@ -107,49 +107,49 @@ describe('the speed limit of tikv-6.1', () => {
     engine.wait(1000, MiB(10))
     for (const cf of ['default', 'write'] as const) engine.flush(0, cf)
     engine.setBacklog({ level0Files: 25 })
-    expect(actions(engine.setBacklog({ level0Files: 29 }, 'write'))).toEqual([])
-    const { steps } = engine.setBacklog({ level0Files: 30 }, 'write')
-    expect(steps).toEqual([
+    expect(actionNames(engine.setBacklog({ level0Files: 29 }, 'write'))).toEqual([])
+    const { actions } = engine.setBacklog({ level0Files: 30 }, 'write')
+    expect(actions).toEqual([
       { action: 'change_throttle_cf', cause: '30 files at level 0, and at most 25 in default', cf: 'write' },
       { action: 'down', cause: '30 files at level 0, more than 20', cf: 'write' },
     ])
-    expect(actions(engine.setBacklog({ level0Files: 1 }))).toEqual([])
-    expect(actions(engine.setBacklog({ level0Files: 1 }, 'write'))).toEqual(['release'])
+    expect(actionNames(engine.setBacklog({ level0Files: 1 }))).toEqual([])
+    expect(actionNames(engine.setBacklog({ level0Files: 1 }, 'write'))).toEqual(['release'])
   })
 
   it('does not start after a restart with a backlog, until the backlog grows', () => {
     const engine = new ObservedEngine(tikvPolicy())
     engine.setBacklog({ level0Files: 40, waitingMemtables: 8 })
     engine.wait(1000, MiB(1))
-    for (const level0Files of [39, 40, 41]) expect(actions(engine.setBacklog({ level0Files }))).toEqual([])
-    expect(actions(engine.setBacklog({ level0Files: 46 }))).toEqual(['init'])
+    for (const level0Files of [39, 40, 41]) expect(actionNames(engine.setBacklog({ level0Files }))).toEqual([])
+    expect(actionNames(engine.setBacklog({ level0Files: 46 }))).toEqual(['init'])
   })
 
   it('obeys thresholds that are replaced while it is on', () => {
     const policy = tikvPolicy()
     const engine = busyEngine({ policy })
-    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
+    expect(actionNames(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
     policy.thresholds = { ...defaultFlowThresholds, l0FilesThreshold: 50 }
-    expect(engine.setBacklog({ level0Files: 31 }).steps).toEqual([
+    expect(engine.setBacklog({ level0Files: 31 }).actions).toEqual([
       { action: 'release', cause: '31 files at level 0, not more than 50', cf: 'default' },
     ])
     policy.thresholds = { ...defaultFlowThresholds, l0FilesThreshold: 10 }
-    expect(actions(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
+    expect(actionNames(engine.setBacklog({ level0Files: 30 }))).toEqual(['init'])
     expect(() => Object.assign(policy, { thresholds: { ...defaultFlowThresholds, l0FilesThreshold: 0 } })).toThrow(
       'l0-files-threshold',
     )
-    expect(actions(engine.setBacklog({ level0Files: 11 }))).toEqual(['down'])
+    expect(actionNames(engine.setBacklog({ level0Files: 11 }))).toEqual(['down'])
   })
 
   it('ends when the engine is idle and the backlog is below the thresholds', () => {
     const policy = tikvPolicy()
     const engine = busyEngine({ policy })
     engine.setBacklog({ level0Files: 30 })
-    expect(actions(engine.wait(60_000))).toEqual([])
+    expect(actionNames(engine.wait(60_000))).toEqual([])
     policy.thresholds = { ...defaultFlowThresholds, l0FilesThreshold: 30 }
     expect(engine.wait(100)).toEqual({
       limits: { bytesPerSecond: unlimited, discardRatio: 0 },
-      steps: [
+      actions: [
         {
           action: 'release',
           cause: 'no backlog is above its threshold, and the engine has not flushed or compacted for 10 s',

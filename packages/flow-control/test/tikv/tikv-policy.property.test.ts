@@ -34,7 +34,7 @@ it('has valid limits, gives a cause for each change, and lifts every limit when 
     fc.property(thresholds, observations, (options, history) => {
       const policy = tikvPolicy(options)
       let now = 0
-      let last: FlowDecision = { limits: noLimits, steps: [] }
+      let last: FlowDecision = { limits: noLimits, actions: [] }
       const observe = ({ elapsedMs, backlogs, isDeletingRange, chargedBytes }: (typeof history)[number]) => {
         now += elapsedMs
         const trees = backlogs.map((each, at) => treeBacklog(each, at === 0 ? 'default' : 'write'))
@@ -43,7 +43,7 @@ it('has valid limits, gives a cause for each change, and lifts every limit when 
         expect(bytesPerSecond).toBeGreaterThanOrEqual(16 * 1024)
         expect(discardRatio).toBeGreaterThanOrEqual(0)
         expect(discardRatio).toBeLessThanOrEqual(1)
-        if (decision.steps.length === 0) expect(decision.limits).toEqual(last.limits)
+        if (decision.actions.length === 0) expect(decision.limits).toEqual(last.limits)
         last = decision
       }
       for (const observation of history) observe(observation)

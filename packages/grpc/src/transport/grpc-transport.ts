@@ -104,7 +104,7 @@ const validOptions = is.object<GrpcTransportOptions>({
 })
 
 /** Minimum lifetime of a stream that counts as healthy. The loss of such a stream is reported as a new failure. */
-const steadyMs = 1000
+const minHealthyStreamMs = 1000
 
 /**
  * Sends Raft messages and snapshots to other stores over TiKV's methods: one BatchRaft stream per store, and one
@@ -119,9 +119,9 @@ export class GrpcTransport implements Transport {
   readonly #clusterId: bigint
   readonly #linkOptions: StoreLinkOptions
   readonly #limits: { readonly maxConcurrentSnapshotSends: number; readonly maxConcurrentSnapshotReceives: number }
-  readonly #rate: ByteRateLimiter
+  readonly #rateLimiter: ByteRateLimiter
   readonly #links = new Map<StoreId, StoreLink>()
-  readonly #failedAt = new Map<StoreId, Instant>()
+  readonly #lastReportedAt = new Map<StoreId, Instant>()
   /** Stores with a failure that has not been reported yet. */
   readonly #unreported = new Set<StoreId>()
   readonly #incoming = new Set<{ fail(): void }>()
@@ -150,12 +150,12 @@ export class GrpcTransport implements Transport {
       maxConcurrentSnapshotSends: options.maxConcurrentSnapshotSends ?? 32,
       maxConcurrentSnapshotReceives: options.maxConcurrentSnapshotReceives ?? 32,
     }
-    this.#rate = new ByteRateLimiter(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
+    this.#rateLimiter = new ByteRateLimiter(deps.clock, options.snapshotBytesPerSecond ?? MiB(100))
     this.methods = [
       unary(handshakeMethod, (handshake) => this.#acceptHandshake(handshake)),
       streaming(raftMethod, (stream) => this.#receiveMessages(stream, (message) => [message])),
       streaming(batchRaftMethod, (stream) => this.#receiveMessages(stream, (messages) => messages)),
-      streaming(snapshotMethod, (stream) => this.#receiveSnapshot(stream)),
+      streaming(snapshotMethod, (stream) => this.#takeSnapshot(stream)),
     ]
   }
 
@@ -193,7 +193,7 @@ export class GrpcTransport implements Transport {
       await performHandshake(rpc, address, handshake)
       if (this.#isClosed) return 'closed'
       const { signal } = this.#closing
-      return await sendSnapshot(this.#deps, this.#rate, { address, handshake, header, content, signal })
+      return await sendSnapshot(this.#deps, this.#rateLimiter, { address, handshake, header, content, signal })
     } catch (error) {
       if (this.#isClosed) return 'closed'
       this.#reportFailure(to, error as Error)
@@ -234,12 +234,12 @@ export class GrpcTransport implements Transport {
         onDropped: (count) => {
           this.#droppedCount += count
         },
-        onDown: (error, openMs, isFirst) => {
+        onDown: (error, openMs, isFirstFailure) => {
           // Report each restart of a store, even in quick succession, but rate-limit reports for a store that closes
           // every stream immediately.
-          if (openMs >= steadyMs) this.#failedAt.delete(to)
+          if (openMs >= minHealthyStreamMs) this.#lastReportedAt.delete(to)
           // The first failure may be transient: a new store registers with PD shortly before it starts listening.
-          this.#reportFailure(to, error, isFirst && openMs === 0 && isUnavailable(error))
+          this.#reportFailure(to, error, isFirstFailure && openMs === 0 && isUnavailable(error))
         },
       },
       this.#handshakeFor(to),
@@ -253,15 +253,15 @@ export class GrpcTransport implements Transport {
   #reportFailure(storeId: StoreId, error: Error, mayBeTransient = false): void {
     if (this.#isClosed) return
     const now = this.#deps.clock.now()
-    const reportedAt = this.#failedAt.get(storeId)
-    const isKnown = reportedAt !== undefined && now - reportedAt < unreachableIntervalMs
-    if (!isKnown) {
-      this.#failedAt.set(storeId, now)
+    const reportedAt = this.#lastReportedAt.get(storeId)
+    const isRecentlyReported = reportedAt !== undefined && now - reportedAt < unreachableIntervalMs
+    if (!isRecentlyReported) {
+      this.#lastReportedAt.set(storeId, now)
       this.#receiver?.onUnreachable(storeId)
     }
     const isUnreported = this.#unreported.delete(storeId)
     if (mayBeTransient) this.#unreported.add(storeId)
-    else if (isKnown && !isUnreported) return
+    else if (isRecentlyReported && !isUnreported) return
     else if (error.message === shutdownMessage) this.#deps.onShutdown?.(storeId)
     else this.#deps.onError?.(storeId, error)
   }
@@ -295,7 +295,7 @@ export class GrpcTransport implements Transport {
     })
   }
 
-  #receiveSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
+  #takeSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
     const { from } = this.#admitStream(stream)
     if (this.#receivingCount >= this.#limits.maxConcurrentSnapshotReceives) {
       throw new RpcStatusError(rpcStatus.resourceExhausted, 'too many snapshots are being received')

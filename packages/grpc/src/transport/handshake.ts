@@ -62,17 +62,20 @@ export function readHandshake(call: RpcCall): Handshake {
  * Checks that the other store belongs to the same cluster and is addressing this store. @throws RpcStatusError
  * FAILED_PRECONDITION
  */
-export function checkHandshake(own: { readonly clusterId: bigint; readonly storeId: StoreId }, got: Handshake): void {
-  const reject = (why: string): never => {
-    throw new RpcStatusError(rpcStatus.failedPrecondition, why)
+export function checkHandshake(
+  local: { readonly clusterId: bigint; readonly storeId: StoreId },
+  remote: Handshake,
+): void {
+  const reject = (reason: string): never => {
+    throw new RpcStatusError(rpcStatus.failedPrecondition, reason)
   }
-  if (got.clusterId !== own.clusterId) {
+  if (remote.clusterId !== local.clusterId) {
     reject(
-      `cluster ID mismatch: this store is in cluster ${own.clusterId}, but store ${got.from} is in cluster ${got.clusterId}`,
+      `cluster ID mismatch: this store is in cluster ${local.clusterId}, but store ${remote.from} is in cluster ${remote.clusterId}`,
     )
   }
-  if (got.to !== own.storeId)
-    reject(`store ID mismatch: expected store ${got.to} at this address, but found store ${own.storeId}`)
-  if (got.from === own.storeId)
-    reject(`duplicate store ID ${own.storeId}: one of the two stores is running on a copy of the other's data`)
+  if (remote.to !== local.storeId)
+    reject(`store ID mismatch: expected store ${remote.to} at this address, but found store ${local.storeId}`)
+  if (remote.from === local.storeId)
+    reject(`duplicate store ID ${local.storeId}: one of the two stores is running on a copy of the other's data`)
 }

@@ -42,7 +42,7 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
 function decodeFields(
   bytes: Uint8Array,
   budget: FieldBudget | undefined,
-  take: (number: number, value: Uint8Array) => void,
+  onField: (number: number, value: Uint8Array) => void,
 ): void {
   const cursor = new VarintCursor().reset(bytes, 0, bytes.length)
   const varint = (): number => {
@@ -63,7 +63,7 @@ function decodeFields(
     else if (wireType === lengthDelimited) {
       const length = varint()
       if (length > bytes.length - cursor.at) throw malformed('truncated field')
-      take(number, bytes.subarray(cursor.at, cursor.at + length))
+      onField(number, bytes.subarray(cursor.at, cursor.at + length))
       cursor.at += length
     } else throw malformed(`unsupported wire type ${wireType}`)
   }

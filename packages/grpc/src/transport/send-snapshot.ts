@@ -28,7 +28,7 @@ export interface SnapshotToSend {
  */
 export function sendSnapshot(
   { rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock },
-  rate: ByteRateLimiter,
+  rateLimiter: ByteRateLimiter,
   snapshot: SnapshotToSend,
 ): Promise<SnapshotOutcome> {
   const { address, handshake, header, content, signal } = snapshot
@@ -41,7 +41,7 @@ export function sendSnapshot(
     const finish = (outcome: SnapshotOutcome): void => {
       if (isFinished) return
       isFinished = true
-      stall.cancel()
+      stallTimer.cancel()
       signal.removeEventListener('abort', abort)
       onDrained()
       if (outcome !== 'accepted') stream.cancel()
@@ -49,8 +49,8 @@ export function sendSnapshot(
       chunks.return?.().catch(() => {})
       resolve(outcome)
     }
-    const armStall = () => clock.after(maxStallMs, () => finish('unreachable'))
-    let stall = armStall()
+    const startStallTimer = () => clock.after(maxStallMs, () => finish('unreachable'))
+    let stallTimer = startStallTimer()
     const abort = (): void => finish('closed')
     signal.addEventListener('abort', abort)
     stream.onDrain(() => onDrained())
@@ -70,10 +70,10 @@ export function sendSnapshot(
         if (isFinished) return
         const next = await chunks.next()
         if (isFinished || next.done === true) break
-        stall.cancel()
-        await rate.take(next.value.length)
+        stallTimer.cancel()
+        await rateLimiter.take(next.value.length)
         if (isFinished) return
-        stall = armStall()
+        stallTimer = startStallTimer()
         hasCapacity = stream.write({ data: next.value })
       }
       stream.write(endOfSnapshot)

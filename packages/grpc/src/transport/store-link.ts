@@ -25,7 +25,7 @@ export interface StoreLinkDeps {
    * Called when the link goes down after being open for `openMs`. Messages are dropped until it is up again.
    * `isFirstFailure` marks the first failure since the link was last healthy.
    */
-  readonly onDown: (error: Error, openMs: number, isFirst: boolean) => void
+  readonly onDown: (error: Error, openMs: number, isFirstFailure: boolean) => void
 }
 
 export interface StoreLinkOptions {
@@ -138,7 +138,7 @@ export class StoreLink {
 
   #connect(): void {
     this.#state = 'connecting'
-    this.#open().catch((error: Error) => this.#down(error))
+    this.#open().catch((error: Error) => this.#onFailure(error))
   }
 
   async #open(): Promise<void> {
@@ -154,7 +154,7 @@ export class StoreLink {
       this.flush()
     })
     stream.onEnd((error) => {
-      if (this.#stream === stream) this.#down(error ?? new Error('the store ended the stream'))
+      if (this.#stream === stream) this.#onFailure(error ?? new Error('the store ended the stream'))
     })
     this.#stream = stream
     this.#isFull = false
@@ -163,7 +163,7 @@ export class StoreLink {
     this.flush()
   }
 
-  #down(error: Error): void {
+  #onFailure(error: Error): void {
     if (this.#state === 'closed') return
     this.#stream?.cancel()
     this.#stream = undefined
@@ -174,14 +174,14 @@ export class StoreLink {
     const openMs = this.#openedAt === undefined ? 0 : this.#deps.clock.now() - this.#openedAt
     if (openMs >= maxBackoffMs) this.#failureCount = 0
     this.#openedAt = undefined
-    const isFirst = this.#failureCount === 0
+    const isFirstFailure = this.#failureCount === 0
     const backoffMs = Math.min(maxBackoffMs, minBackoffMs * 2 ** this.#failureCount++)
     // Jitter between half and all of `backoffMs`, so that the stores do not all reconnect at once.
     const waitMs = backoffMs / 2 + (this.#deps.random.uint32() / 2 ** 32) * (backoffMs / 2)
     this.#backoffStartedAt = this.#deps.clock.now()
     this.#hasSeenActivity = false
     this.#backOffUntil(this.#backoffStartedAt + waitMs)
-    this.#deps.onDown(error, openMs, isFirst)
+    this.#deps.onDown(error, openMs, isFirstFailure)
   }
 
   #backOffUntil(end: Instant): void {
@@ -210,14 +210,14 @@ const handshakeTimeoutMs = 5000
  * Exchanges handshakes with the store at `address` and validates its response.
  * @throws RpcStatusError (FAILED_PRECONDITION if a different store responds), NotStrataKvError
  */
-export async function performHandshake(rpc: Rpc, address: string, own: Handshake): Promise<void> {
+export async function performHandshake(rpc: Rpc, address: string, local: Handshake): Promise<void> {
   let response: Handshake
   try {
     // Skip the channel's backoff: links have their own, which ends early when the other store sends something.
-    response = await rpc.unary(address, handshakeMethod, own, { timeoutMs: handshakeTimeoutMs, skipBackoff: true })
+    response = await rpc.unary(address, handshakeMethod, local, { timeoutMs: handshakeTimeoutMs, skipBackoff: true })
   } catch (error) {
     if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error
-    throw new NotStrataKvError(own.to, address, { cause: error })
+    throw new NotStrataKvError(local.to, address, { cause: error })
   }
-  checkHandshake({ clusterId: own.clusterId, storeId: own.from }, response)
+  checkHandshake({ clusterId: local.clusterId, storeId: local.from }, response)
 }

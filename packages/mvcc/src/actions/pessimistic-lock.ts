@@ -12,7 +12,7 @@ import type { Lock } from '../lock-record.ts'
 import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
-import { type CommitTimestamps, later } from './prewrite.ts'
+import { type CommitTimestamps, maxTimestampOf } from './prewrite.ts'
 
 /** What to return for each locked key (kvrpcpb's `check_existence` and `return_values`). */
 export type LockReturnMode = 'nothing' | 'existence' | 'value'
@@ -81,15 +81,15 @@ export function* acquirePessimisticLock(
   // Returning data counts as a read at `forUpdateTs`, so later async or one-phase commits must be above it.
   if (needsData) timestamps.updateMaxTs(forUpdateTs)
 
-  const present = yield* wait(reader.loadLock(key))
-  if (present !== undefined) {
-    if (present.startTs !== startTs) throw new KeyIsLockedError(lockInfo(key, present))
-    if (present.kind !== 'pessimistic') throw new LockTypeNotMatchError(startTs, decodeKey(key), false)
+  const existingLock = yield* wait(reader.loadLock(key))
+  if (existingLock !== undefined) {
+    if (existingLock.startTs !== startTs) throw new KeyIsLockedError(lockInfo(key, existingLock))
+    if (existingLock.kind !== 'pessimistic') throw new LockTypeNotMatchError(startTs, decodeKey(key), false)
     // The existing lock rules out a write conflict, but the request that acquired it may not have checked for
     // existence (tikv#14037).
     const data = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
     if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
-    return yield* outcome(reader, key, returns, data, newerLock(properties, present))
+    return yield* buildOutcome(reader, key, returns, data, updatedLock(properties, existingLock))
   }
 
   const newest = yield* wait(reader.seekWrite(key, maxTimestamp))
@@ -105,7 +105,7 @@ export function* acquirePessimisticLock(
   const data = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
   if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
   const takesLock = !locksOnlyIfExists || data?.write.kind === 'put'
-  return yield* outcome(reader, key, returns, data, takesLock ? newLock(properties) : undefined)
+  return yield* buildOutcome(reader, key, returns, data, takesLock ? newLock(properties) : undefined)
 }
 
 /**
@@ -120,7 +120,7 @@ function* checkRollback(reader: MvccReader, startTs: Timestamp, key: Uint8Array,
   }
 }
 
-function* outcome(
+function* buildOutcome(
   reader: MvccReader,
   key: Uint8Array,
   returns: LockReturnMode,
@@ -138,14 +138,14 @@ function newLock(properties: PessimisticLockProperties): MemoryLock {
 }
 
 /** The lock that replaces the transaction's existing one; `undefined` if this request is a duplicate or older. */
-function newerLock(properties: PessimisticLockProperties, present: Lock): MemoryLock | undefined {
-  if (properties.forUpdateTs <= present.forUpdateTs) return undefined
+function updatedLock(properties: PessimisticLockProperties, existingLock: Lock): MemoryLock | undefined {
+  if (properties.forUpdateTs <= existingLock.forUpdateTs) return undefined
   const lock = newLock(properties)
   // Heartbeats and readers may have raised the TTL and `minCommitTs` without the client's knowledge. Keep the higher
   // values (TiKV 6.1 does not).
   return {
     ...lock,
-    ttlMs: Math.max(lock.ttlMs, present.ttlMs),
-    minCommitTs: later(lock.minCommitTs, present.minCommitTs),
+    ttlMs: Math.max(lock.ttlMs, existingLock.ttlMs),
+    minCommitTs: maxTimestampOf(lock.minCommitTs, existingLock.minCommitTs),
   }
 }

@@ -75,7 +75,7 @@ export type PrewriteMode =
 export interface CommitTimestamps {
   maxTs(): Timestamp
   updateMaxTs(timestamp: Timestamp): void
-  guard(key: Uint8Array, lock: Lock): void
+  setMemoryLock(key: Uint8Array, lock: Lock): void
 }
 
 const prewriteModeCheck = is.variant<PrewriteMode['type']>('type', {
@@ -148,12 +148,12 @@ export function* prewriteKey(
   // The existence check counts as a read at `startTs`, so later async or one-phase commits must be above it.
   if (mustNotExist) timestamps.updateMaxTs(startTs)
 
-  const present = yield* wait(reader.loadLock(mutation.key))
+  const existingLock = yield* wait(reader.loadLock(mutation.key))
   let newest: VersionedWrite | undefined | 'not-loaded' = 'not-loaded'
-  if (present !== undefined) {
-    checkOwner(present, properties, mutation)
-    if (present.kind !== 'pessimistic') return duplicateMinCommitTs(present, properties)
-    if (mutation.expectedForUpdateTs !== undefined && mutation.expectedForUpdateTs !== present.forUpdateTs) {
+  if (existingLock !== undefined) {
+    checkOwner(existingLock, properties, mutation)
+    if (existingLock.kind !== 'pessimistic') return duplicateMinCommitTs(existingLock, properties)
+    if (mutation.expectedForUpdateTs !== undefined && mutation.expectedForUpdateTs !== existingLock.forUpdateTs) {
       throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     }
   } else if (mutation.isPessimisticLock) {
@@ -161,10 +161,11 @@ export function* prewriteKey(
   } else if (mode.type === 'pessimistic') {
     yield* checkNoCommitRecord(reader, properties, mutation.key)
   }
-  if (!skipsConstraintCheck(mode, mutation)) newest = yield* checkNewer(reader, properties, mutation, mustNotExist)
+  if (!skipsConstraintCheck(mode, mutation))
+    newest = yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
   if (mutation.kind === 'check-not-exists') return checkOnlyMinCommitTs(properties, secondaries)
-  return putLock(txn, properties, timestamps, mutation, present, secondaries)
+  return putLock(txn, properties, timestamps, mutation, existingLock, secondaries)
 }
 
 function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation: KeyMutation): void {
@@ -197,11 +198,11 @@ function checkOnlyMinCommitTs(
   { startTs, minCommitTs, commitKind }: PrewriteProperties,
   secondaries: readonly Uint8Array[] | undefined,
 ): Timestamp {
-  return isCalculated(commitKind, secondaries) ? later(minCommitTs, startTs + 1n) : 0n
+  return needsMinCommitTs(commitKind, secondaries) ? maxTimestampOf(minCommitTs, startTs + 1n) : 0n
 }
 
 /** True when the prewrite has to calculate the smallest commit timestamp. */
-function isCalculated(commitKind: CommitKind, secondaries: readonly Uint8Array[] | undefined): boolean {
+function needsMinCommitTs(commitKind: CommitKind, secondaries: readonly Uint8Array[] | undefined): boolean {
   return commitKind.type === 'one-phase' || (commitKind.type === 'async' && secondaries !== undefined)
 }
 
@@ -243,7 +244,7 @@ function skipsConstraintCheck(mode: PrewriteMode, mutation: KeyMutation): boolea
   return mutation.isPessimisticLock || !mode.isRetryRequest
 }
 
-function* checkNewer(
+function* checkForNewerVersion(
   reader: MvccReader,
   { startTs, primary, mode }: PrewriteProperties,
   mutation: KeyMutation,
@@ -285,7 +286,7 @@ function* checkAssertion(
   const exists = data !== undefined && data.write.kind === 'put'
   if (exists === (assertion === 'exist')) return
   // If a conflict or a rollback is the reason for the failed assertion, the client should get that error instead.
-  if (newest === 'not-loaded') yield* checkNewer(reader, properties, mutation, mustNotExist)
+  if (newest === 'not-loaded') yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   throw new AssertionFailedError(startTs, decodeKey(key), assertion, data?.write.startTs ?? 0n, data?.commitTs ?? 0n)
 }
 
@@ -305,38 +306,43 @@ function putLock(
   const kind = lockKindOf(mutation.kind)
   const isShort = mutation.value.length <= maxShortValueBytes
   if (kind === 'put' && !isShort) txn.putValue(mutation.key, startTs, mutation.value)
-  const plain = createLock({
+  const baseLock = createLock({
     kind,
     primary,
     startTs,
     // Heartbeats and readers may have raised the pessimistic lock's TTL and `minCommitTs` without the client's
     // knowledge.
     ttlMs: Math.max(properties.lockTtlMs, pessimistic?.ttlMs ?? 0),
-    minCommitTs: later(properties.minCommitTs, pessimistic?.minCommitTs ?? 0n),
+    minCommitTs: maxTimestampOf(properties.minCommitTs, pessimistic?.minCommitTs ?? 0n),
     shortValue: kind === 'put' && isShort ? mutation.value : undefined,
-    forUpdateTs: mode.type === 'pessimistic' ? later(mode.forUpdateTs, pessimistic?.forUpdateTs ?? 0n) : 0n,
+    forUpdateTs: mode.type === 'pessimistic' ? maxTimestampOf(mode.forUpdateTs, pessimistic?.forUpdateTs ?? 0n) : 0n,
     txnSize,
   })
 
-  if (commitKind.type === 'two-phase' || !isCalculated(commitKind, secondaries)) {
-    txn.putLock(mutation.key, plain)
+  if (commitKind.type === 'two-phase' || !needsMinCommitTs(commitKind, secondaries)) {
+    txn.putLock(mutation.key, baseLock)
     return 0n
   }
-  const minCommitTs = later(later(later(timestamps.maxTs(), startTs), plain.forUpdateTs) + 1n, plain.minCommitTs)
+  const minCommitTs = maxTimestampOf(
+    maxTimestampOf(maxTimestampOf(timestamps.maxTs(), startTs), baseLock.forUpdateTs) + 1n,
+    baseLock.minCommitTs,
+  )
   if (commitKind.maxCommitTs !== 0n && minCommitTs > commitKind.maxCommitTs) {
-    txn.putLock(mutation.key, plain)
+    txn.putLock(mutation.key, baseLock)
     throw new CommitTsTooLargeError(startTs, minCommitTs, commitKind.maxCommitTs)
   }
   const lock: Lock =
-    secondaries === undefined ? { ...plain, minCommitTs } : { ...plain, minCommitTs, useAsyncCommit: true, secondaries }
-  timestamps.guard(mutation.key, lock)
+    secondaries === undefined
+      ? { ...baseLock, minCommitTs }
+      : { ...baseLock, minCommitTs, useAsyncCommit: true, secondaries }
+  timestamps.setMemoryLock(mutation.key, lock)
   // A lock of a one-phase commit is written later, if at all: see MvccTxn.commitDeferred and putDeferred.
   if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimistic !== undefined)
   else txn.putLock(mutation.key, lock)
   return minCommitTs
 }
 
-export function later(left: Timestamp, right: Timestamp): Timestamp {
+export function maxTimestampOf(left: Timestamp, right: Timestamp): Timestamp {
   checkArgument('left', left, is.bigint)
   checkArgument('right', right, is.bigint)
   return left > right ? left : right

@@ -70,8 +70,8 @@ export function* rollbackLock(
     if (lock.kind === 'put' && lock.shortValue === undefined) txn.deleteValue(key, lock.startTs)
     // The rollback of a primary decides the transaction, so it must always leave a record. An unprotected one is omitted when another
     // transaction has committed at `startTs`, and a duplicate prewrite could then lock the primary again (tikv#16621).
-    const keeps = isProtected || isEncodedFrom(key, lock.primary)
-    const write = rollbackRecord(txn.startTs, keeps, record.overlapped)
+    const mustProtect = isProtected || isEncodedFrom(key, lock.primary)
+    const write = rollbackRecord(txn.startTs, mustProtect, record.overlapped)
     if (write !== undefined) txn.putWrite(key, txn.startTs, write)
     if (!isProtected) yield* collapseOlderRollback(reader, txn, key)
   }
@@ -89,14 +89,14 @@ export function* checkMissingLock(
   reader: MvccReader,
   txn: MvccTxn,
   key: Uint8Array,
-  other: Lock | undefined,
+  otherLock: Lock | undefined,
   action: MissingLockAction,
   resolvesPessimisticLock: boolean,
 ): Steps<MissingLockStatus> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
   checkBytes('key', key)
-  if (other !== undefined) checkArgument('otherLock', other, lockCheck)
+  if (otherLock !== undefined) checkArgument('otherLock', otherLock, lockCheck)
   checkArgument('action', action, missingLockActionCheck)
   checkArgument('resolvesPessimisticLock', resolvesPessimisticLock, is.boolean)
   const record = yield* reader.commitRecordSteps(key, txn.startTs)
@@ -108,7 +108,7 @@ export function* checkMissingLock(
   if (resolvesPessimisticLock) return { type: 'lock-not-exist-do-nothing' }
   const isProtected = action === 'protected-rollback'
   if (!isProtected) yield* collapseOlderRollback(reader, txn, key)
-  putMissingRollback(txn, key, other, isProtected, record.overlapped)
+  putMissingRollback(txn, key, otherLock, isProtected, record.overlapped)
   return { type: 'lock-not-exist' }
 }
 
@@ -119,12 +119,12 @@ export function* checkMissingLock(
 export function putMissingRollback(
   txn: MvccTxn,
   key: Uint8Array,
-  other: Lock | undefined,
+  otherLock: Lock | undefined,
   isProtected: boolean,
   overlapped: OverlappedWrite | undefined,
 ): void {
   // If there is already a record at this timestamp, the other lock cannot commit at it.
-  if (other !== undefined && overlapped === undefined && isProtected) markRollback(txn, key, other)
+  if (otherLock !== undefined && overlapped === undefined && isProtected) markRollback(txn, key, otherLock)
   const write = rollbackRecord(txn.startTs, isProtected, overlapped)
   if (write !== undefined) txn.putWrite(key, txn.startTs, write)
 }

@@ -74,7 +74,7 @@ export function* checkTxnStatus(
     return yield* checkMissingLock(reader, txn, key, lock, action, resolvingPessimisticLock)
   }
   if (isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)) {
-    return yield* checkPresentLock(reader, txn, key, lock, options)
+    return yield* checkExistingLock(reader, txn, key, lock, options)
   }
   // A pessimistic transaction picks a new primary when its first lock request fails, so either the caller's lock or this one is stale.
   // Rolling back a secondary here would undo a part of a transaction that may be committed (tikv#14637). Older clients do not know
@@ -88,7 +88,7 @@ export function* checkTxnStatus(
   return status
 }
 
-function* checkPresentLock(
+function* checkExistingLock(
   reader: MvccReader,
   txn: MvccTxn,
   key: Uint8Array,
@@ -117,8 +117,8 @@ function* checkPresentLock(
   }
   // A caller that reads the latest version may always ignore the lock, because the commit will happen after its
   // request.
-  const passed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && current.minCommitTs > callerStartTs)
-  return { type: 'uncommitted', lock: lockInfo(key, current), minCommitTs: passed ? 'pushed' : 'unchanged' }
+  const isPushed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && current.minCommitTs > callerStartTs)
+  return { type: 'uncommitted', lock: lockInfo(key, current), minCommitTs: isPushed ? 'pushed' : 'unchanged' }
 }
 
 /** State of one secondary key of an async-commit transaction. */

@@ -15,41 +15,41 @@ import {
   type MaybePromise,
 } from '@stratakv/core'
 import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
-import type { NewestRecords } from './newest-records.ts'
-import { OrderedCursor } from './ordered-cursor.ts'
+import { IndexCursor } from './index-cursor.ts'
 import type { NewestRecord } from './record-ring.ts'
-import type { VersionOrder } from './version-order.ts'
+import type { RecordTable } from './record-table.ts'
+import type { SortedKeyIndex } from './sorted-key-index.ts'
 
 /**
  * Maximum expected key count of a scan that uses the key index. Longer scans bypass it, because they would evict all
  * other keys.
  */
-const maxOrderedCount = 10_000
+const maxIndexedScanKeys = 10_000
 
 /** One record table per column family. */
 export interface CachedRecords {
-  readonly default: NewestRecords
-  readonly lock: NewestRecords
+  readonly default: RecordTable
+  readonly lock: RecordTable
   /** Keys in this table have a timestamp suffix. */
-  readonly write: NewestRecords
+  readonly write: RecordTable
   /** Versions of raw keys, which also live in the `default` column family. Omitted if raw keys are not versioned. */
-  readonly raw?: NewestRecords
+  readonly raw?: RecordTable
 }
 
 /** The part of the cache that a snapshot uses. */
 export interface CacheSource {
   readonly records: CachedRecords
   /** Sorted index of the newest versions of raw keys. Omitted if raw keys are not versioned. */
-  readonly rawOrder?: VersionOrder
+  readonly rawIndex?: SortedKeyIndex
   readonly lookups: Counter
   readonly isClosed: boolean
   /** The record table that covers a key of a column family. */
-  recordsOf(cf: CachedFamily, key: Uint8Array): NewestRecords
+  tableFor(cf: CachedColumnFamily, key: Uint8Array): RecordTable
   /** The versioned record table that covers this whole range; `undefined` if there is none. */
-  versionsIn(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): NewestRecords | undefined
+  versionedTableFor(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): RecordTable | undefined
 }
 
-export type CachedFamily = 'default' | 'lock' | 'write'
+export type CachedColumnFamily = 'default' | 'lock' | 'write'
 
 /** An engine snapshot that serves keys from the cache if they have not changed since it was taken. */
 export class CachedSnapshot implements EngineSnapshot {
@@ -72,13 +72,13 @@ export class CachedSnapshot implements EngineSnapshot {
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     if ((cf !== 'lock' && cf !== 'default') || !this.isOpen) return this.engine.get(cf, key)
     const { records, lookups } = this.cache
-    const known = this.cache.recordsOf(cf, key)
-    const slot = known.slotOf(key)
-    const record = known.isUnchangedSince(this.completedSequence, slot) ? known.find(slot, key) : 'unknown'
-    if (known === records.raw) {
+    const cached = this.cache.tableFor(cf, key)
+    const slot = cached.slotOf(key)
+    const record = cached.isUnchangedSince(this.completedSequence, slot) ? cached.find(slot, key) : 'unknown'
+    if (cached === records.raw) {
       // The cache holds only the newest version, so it is a hit only if the requested key has that exact timestamp.
-      const isSought = record !== 'unknown' && record !== 'none' && compareBytes(record.key, key) === 0
-      return isSought ? record.value : this.engine.get(cf, key)
+      const isExactMatch = record !== 'unknown' && record !== 'none' && compareBytes(record.key, key) === 0
+      return isExactMatch ? record.value : this.engine.get(cf, key)
     }
     if (record !== 'unknown') {
       lookups.add(1, cf, 'hit')
@@ -88,7 +88,7 @@ export class CachedSnapshot implements EngineSnapshot {
     return chain(this.engine.get(cf, key), (value) => {
       // Cache the value only if the key was not written during the read, because the snapshot does not include such
       // writes.
-      if (known.isUnchangedSince(this.completedSequence, slot)) known.insert(slot, key, value)
+      if (cached.isUnchangedSince(this.completedSequence, slot)) cached.insert(slot, key, value)
       return value
     })
   }
@@ -100,30 +100,32 @@ export class CachedSnapshot implements EngineSnapshot {
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     const { versionBytes, keysOnly = false, lowerBound = emptyBytes, upperBound = emptyBytes } = options
     if (keysOnly && options.newestVersionBytes === timestampBytes) {
-      const order = this.cache.versionsIn(cf, lowerBound, upperBound) && this.cache.rawOrder
-      const isShort = options.expectedCount !== undefined && options.expectedCount <= maxOrderedCount
-      if (cf === 'default' && order !== undefined && isShort) return this.#inOrder(order, options)
+      const index = this.cache.versionedTableFor(cf, lowerBound, upperBound) && this.cache.rawIndex
+      const isShort = options.expectedCount !== undefined && options.expectedCount <= maxIndexedScanKeys
+      if (cf === 'default' && index !== undefined && isShort) return this.#openIndexCursor(index, options)
     }
     const records =
-      versionBytes === timestampBytes && !keysOnly ? this.cache.versionsIn(cf, lowerBound, upperBound) : undefined
+      versionBytes === timestampBytes && !keysOnly
+        ? this.cache.versionedTableFor(cf, lowerBound, upperBound)
+        : undefined
     if (records === undefined) return this.engine.iterate(cf, options)
     if (!this.isOpen) throw new ClosedError('engine snapshot')
     return new CachedVersionsCursor(this, cf, records, options)
   }
 
-  #inOrder(order: VersionOrder, options: IterateOptions): EngineIterator {
+  #openIndexCursor(index: SortedKeyIndex, options: IterateOptions): EngineIterator {
     if (!this.isOpen) throw new ClosedError('engine snapshot')
     const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
     // Copies, because the engine's cursor may be opened later, and the caller may reuse the bounds.
-    const own = { ...options, lowerBound: lowerBound.slice(), upperBound: upperBound.slice() }
-    return new OrderedCursor(
+    const copiedOptions = { ...options, lowerBound: lowerBound.slice(), upperBound: upperBound.slice() }
+    return new IndexCursor(
       {
-        order,
+        index,
         snapshotSequence: this.completedSequence,
         isOpen: () => this.isOpen,
-        openEngine: () => this.engine.iterate('default', own),
+        openEngine: () => this.engine.iterate('default', copiedOptions),
       },
-      own,
+      copiedOptions,
     )
   }
 
@@ -143,7 +145,7 @@ const zeroByte = new Uint8Array(1)
 class CachedVersionsCursor implements EngineIterator {
   readonly #snapshot: CachedSnapshot
   readonly #cf: ColumnFamily
-  readonly #records: NewestRecords
+  readonly #records: RecordTable
   readonly #options: IterateOptions
   /** The current record, if it came from the cache. */
   #record: NewestRecord | undefined
@@ -152,7 +154,7 @@ class CachedVersionsCursor implements EngineIterator {
   #isOnEngine = false
   #isClosed = false
 
-  constructor(snapshot: CachedSnapshot, cf: ColumnFamily, records: NewestRecords, options: IterateOptions) {
+  constructor(snapshot: CachedSnapshot, cf: ColumnFamily, records: RecordTable, options: IterateOptions) {
     this.#snapshot = snapshot
     this.#cf = cf
     this.#records = records
@@ -174,45 +176,47 @@ class CachedVersionsCursor implements EngineIterator {
 
   seek(key: Uint8Array): MaybePromise<boolean> {
     this.#checkOpen()
-    if (key.length < timestampBytes) return this.#engine().seek(key)
+    if (key.length < timestampBytes) return this.#switchToEngine().seek(key)
     const records = this.#records
     const slot = records.slotOf(key)
-    const known = records.isUnchangedSince(this.#snapshot.completedSequence, slot) ? records.find(slot, key) : undefined
-    if (known === 'none') return this.#setCachedPosition(undefined)
-    if (known === 'unknown') return this.#seekNewest(slot, key)
-    if (known !== undefined && compareBytes(known.key, key) >= 0 && this.#isInBounds(known.key))
-      return this.#setCachedPosition(known)
+    const cached = records.isUnchangedSince(this.#snapshot.completedSequence, slot)
+      ? records.find(slot, key)
+      : undefined
+    if (cached === 'none') return this.#setCachedPosition(undefined)
+    if (cached === 'unknown') return this.#seekNewest(slot, key)
+    if (cached !== undefined && compareBytes(cached.key, key) >= 0 && this.#isInBounds(cached.key))
+      return this.#setCachedPosition(cached)
     this.#count('miss')
-    return this.#engine().seek(key)
+    return this.#switchToEngine().seek(key)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
     this.#checkOpen()
-    return this.#engine().seekForPrev(key)
+    return this.#switchToEngine().seekForPrev(key)
   }
 
   seekToFirst(): MaybePromise<boolean> {
     this.#checkOpen()
-    return this.#engine().seekToFirst()
+    return this.#switchToEngine().seekToFirst()
   }
 
   seekToLast(): MaybePromise<boolean> {
     this.#checkOpen()
-    return this.#engine().seekToLast()
+    return this.#switchToEngine().seekToLast()
   }
 
   next(): MaybePromise<boolean> {
     this.#checkOpen()
     const { key } = this.#current()
-    if (this.#record === undefined) return this.#engine().next()
-    return this.#engine().seek(concatBytes(key, zeroByte))
+    if (this.#record === undefined) return this.#switchToEngine().next()
+    return this.#switchToEngine().seek(concatBytes(key, zeroByte))
   }
 
   prev(): MaybePromise<boolean> {
     this.#checkOpen()
     const { key } = this.#current()
     const isFromMemory = this.#record !== undefined
-    const cursor = this.#engine()
+    const cursor = this.#switchToEngine()
     return isFromMemory ? chain(cursor.seek(key), () => cursor.prev()) : cursor.prev()
   }
 
@@ -253,7 +257,7 @@ class CachedVersionsCursor implements EngineIterator {
   }
 
   /** Switches to the engine cursor and returns it. */
-  #engine(): EngineIterator {
+  #switchToEngine(): EngineIterator {
     this.#engineCursor ??= this.#snapshot.engine.iterate(this.#cf, this.#options)
     this.#record = undefined
     this.#isOnEngine = true
@@ -263,7 +267,7 @@ class CachedVersionsCursor implements EngineIterator {
   /** Seeks the key's newest record first, to cache it, then seeks `key` if that record is too new. */
   #seekNewest(slot: number, key: Uint8Array): MaybePromise<boolean> {
     this.#count('miss')
-    const cursor = this.#engine()
+    const cursor = this.#switchToEngine()
     const first = new Uint8Array(key.length)
     first.set(keyOf(key))
     const last = new Uint8Array(key.length).fill(0xff)

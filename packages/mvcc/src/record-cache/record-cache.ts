@@ -17,9 +17,9 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { timestampBytes } from '../key.ts'
-import { type CachedFamily, type CachedRecords, CachedSnapshot } from './cached-snapshot.ts'
-import { NewestRecords } from './newest-records.ts'
-import { VersionOrder } from './version-order.ts'
+import { type CachedColumnFamily, type CachedRecords, CachedSnapshot } from './cached-snapshot.ts'
+import { RecordTable } from './record-table.ts'
+import { SortedKeyIndex } from './sorted-key-index.ts'
 import { WriteSequencer } from './write-sequencer.ts'
 
 export interface RecordCacheDeps {
@@ -40,7 +40,7 @@ const shares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
 /** The fractions if raw keys are versioned. Raw data still gets half in total: `raw` plus `rawIndexShare`. */
 const sharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** Fraction of the memory limit for the sorted index of raw keys. */
-const rawOrderShare = 1 / 8
+const rawIndexShare = 1 / 8
 
 const recordCacheDepsCheck = is.object<RecordCacheDeps>({ engine: is.kvEngine, telemetry: is.telemetry })
 const keyRangeCheck = is.having<KeyRange>({ start: is.bytes, end: is.bytes })
@@ -81,12 +81,12 @@ class CachedEngine implements RecordCache {
   readonly compactRange?: NonNullable<KvEngine['compactRange']>
   readonly flowSignals?: NonNullable<KvEngine['flowSignals']>
   readonly records: CachedRecords
-  readonly rawOrder?: VersionOrder
+  readonly rawIndex?: SortedKeyIndex
   readonly lookups: Counter
   isClosed = false
   readonly #engine: KvEngine
   readonly #rawVersions: KeyRange | undefined
-  readonly #order = new WriteSequencer()
+  readonly #sequencer = new WriteSequencer()
   #lastWrite: Promise<void> = Promise.resolve()
 
   constructor({ engine, telemetry }: RecordCacheDeps, { maxBytes, rawVersions }: RecordCacheOptions) {
@@ -95,14 +95,14 @@ class CachedEngine implements RecordCache {
     this.supports = engine.supports
     if (engine.compactRange !== undefined) this.compactRange = engine.compactRange.bind(engine)
     if (engine.flowSignals !== undefined) this.flowSignals = engine.flowSignals
-    if (rawVersions !== undefined) this.rawOrder = new VersionOrder(maxBytes * rawOrderShare)
+    if (rawVersions !== undefined) this.rawIndex = new SortedKeyIndex(maxBytes * rawIndexShare)
     const share = rawVersions === undefined ? shares : sharesWithRaw
     this.records = {
-      default: new NewestRecords({ timestampBytes: 0, maxBytes: maxBytes * share.default }),
-      lock: new NewestRecords({ timestampBytes: 0, maxBytes: maxBytes * share.lock }),
-      write: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.write }),
+      default: new RecordTable({ timestampBytes: 0, maxBytes: maxBytes * share.default }),
+      lock: new RecordTable({ timestampBytes: 0, maxBytes: maxBytes * share.lock }),
+      write: new RecordTable({ timestampBytes, maxBytes: maxBytes * share.write }),
       ...(rawVersions && {
-        raw: new NewestRecords({ timestampBytes, maxBytes: maxBytes * share.raw, cachesWrites: true }),
+        raw: new RecordTable({ timestampBytes, maxBytes: maxBytes * share.raw, cachesWrites: true }),
       }),
     }
     this.lookups = telemetry.counter({
@@ -116,13 +116,13 @@ class CachedEngine implements RecordCache {
     this.records.raw?.cacheWritesAbove(timestamp)
   }
 
-  recordsOf(cf: CachedFamily, key: Uint8Array): NewestRecords {
+  tableFor(cf: CachedColumnFamily, key: Uint8Array): RecordTable {
     const range = this.#rawVersions
     const isRaw = cf === 'default' && range !== undefined && keyInRange(key, range.start, range.end)
     return isRaw ? this.records.raw! : this.records[cf]
   }
 
-  versionsIn(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): NewestRecords | undefined {
+  versionedTableFor(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): RecordTable | undefined {
     if (cf === 'write') return this.records.write
     const range = this.#rawVersions
     if (cf !== 'default' || range === undefined || end.length === 0) return undefined
@@ -142,12 +142,12 @@ class CachedEngine implements RecordCache {
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    const sequence = this.#order.begin()
+    const sequence = this.#sequencer.begin()
     for (const change of batch) {
       if (change.cf === 'raft') continue
-      const records = this.recordsOf(change.cf, change.key)
+      const records = this.tableFor(change.cf, change.key)
       records.change(change, sequence)
-      if (records === this.records.raw) this.rawOrder?.change(change, sequence)
+      if (records === this.records.raw) this.rawIndex?.change(change, sequence)
     }
     this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.write(batch, options))
     return this.#lastWrite
@@ -158,17 +158,17 @@ class CachedEngine implements RecordCache {
   }
 
   snapshot(): EngineSnapshot {
-    return new CachedSnapshot(this, this.#engine.snapshot(), this.#order.completedSequence)
+    return new CachedSnapshot(this, this.#engine.snapshot(), this.#sequencer.completedSequence)
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
-    const sequence = this.#order.begin()
+    const sequence = this.#sequencer.begin()
     // Ranges are deleted when replicas are removed and when tables are dropped. That is rare enough to invalidate
     // everything.
     if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
     if (cf === 'default') {
       this.records.raw?.invalidateAll(sequence)
-      this.rawOrder?.invalidateAll(sequence)
+      this.rawIndex?.invalidateAll(sequence)
     }
     this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.deleteRange(cf, start, end, options))
     return this.#lastWrite
@@ -191,10 +191,10 @@ class CachedEngine implements RecordCache {
     } catch (error) {
       // The engine may have applied all changes, none, or part of a range deletion.
       for (const records of Object.values(this.records)) records.invalidateAll(sequence)
-      this.rawOrder?.invalidateAll(sequence)
+      this.rawIndex?.invalidateAll(sequence)
       throw error
     } finally {
-      this.#order.end(sequence)
+      this.#sequencer.end(sequence)
     }
   }
 }

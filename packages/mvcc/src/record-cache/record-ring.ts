@@ -10,10 +10,10 @@ export interface NewestRecord {
 /** Size of the entry header: the key length and the value length, two bytes each. */
 const headerBytes = 4
 /** Sentinel value length that marks a negative cache entry (the key has no record). */
-const noRecord = 0xffff
+const negativeEntryLength = 0xffff
 /** Maximum entry size. Larger entries are not cached, because a few of them would evict everything else. */
 const maxEntryBytes = KiB(4)
-const firstBufferBytes = KiB(64)
+const initialBufferBytes = KiB(64)
 
 /**
  * A ring buffer of the newest records of keys. When it is full, new entries overwrite the oldest. An object per entry
@@ -24,7 +24,7 @@ const firstBufferBytes = KiB(64)
 export class RecordRing {
   readonly #timestampBytes: number
   readonly #capacityBytes: number
-  #buffer = new Uint8Array(firstBufferBytes)
+  #buffer = new Uint8Array(initialBufferBytes)
   /** Position of the next entry. Begins at 1, so that 0 can mean "none" in a table of positions. */
   #end = 1
 
@@ -34,7 +34,7 @@ export class RecordRing {
    */
   constructor(timestampBytes: number, capacityBytes: number) {
     this.#timestampBytes = timestampBytes
-    this.#capacityBytes = Math.max(capacityBytes, firstBufferBytes)
+    this.#capacityBytes = Math.max(capacityBytes, initialBufferBytes)
   }
 
   /**
@@ -46,7 +46,7 @@ export class RecordRing {
     if (entryBytes > maxEntryBytes) return 0
     const at = this.#reserve(entryBytes)
     const buffer = this.#buffer
-    const valueLength = value?.length ?? noRecord
+    const valueLength = value?.length ?? negativeEntryLength
     buffer[at] = versionedKey.length >>> 8
     buffer[at + 1] = versionedKey.length
     buffer[at + 2] = valueLength >>> 8
@@ -81,7 +81,7 @@ export class RecordRing {
   compareVersion(position: number, versionedKey: Uint8Array): number {
     const at = position % this.#capacityBytes
     const buffer = this.#buffer
-    if (((buffer[at + 2]! << 8) | buffer[at + 3]!) === noRecord) return -1
+    if (((buffer[at + 2]! << 8) | buffer[at + 3]!) === negativeEntryLength) return -1
     for (let index = versionedKey.length - this.#timestampBytes; index < versionedKey.length; index++) {
       const difference = versionedKey[index]! - buffer[at + headerBytes + index]!
       if (difference !== 0) return difference
@@ -99,7 +99,7 @@ export class RecordRing {
     const at = position % this.#capacityBytes
     const buffer = this.#buffer
     const valueLength = (buffer[at + 2]! << 8) | buffer[at + 3]!
-    if (valueLength === noRecord) return undefined
+    if (valueLength === negativeEntryLength) return undefined
     const keyLength = (buffer[at]! << 8) | buffer[at + 1]!
     // One copy for both, because allocating a buffer takes longer than filling it.
     const copy = buffer.slice(at + headerBytes, at + headerBytes + keyLength + valueLength)

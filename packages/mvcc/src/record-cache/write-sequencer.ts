@@ -2,23 +2,23 @@
 export class WriteSequencer {
   #lastSequence = 0
   /** Sequence numbers of the writes in flight, in ascending order. */
-  readonly #running = new Set<number>()
+  readonly #inFlight = new Set<number>()
 
   /** Returns the sequence number of a write that starts now. */
   begin(): number {
     this.#lastSequence++
-    this.#running.add(this.#lastSequence)
+    this.#inFlight.add(this.#lastSequence)
     return this.#lastSequence
   }
 
   end(sequence: number): void {
-    this.#running.delete(sequence)
+    this.#inFlight.delete(sequence)
   }
 
   /** All writes up to this sequence number have completed, so a snapshot taken now includes them. */
   get completedSequence(): number {
-    if (this.#running.size === 0) return this.#lastSequence
-    const [oldest] = this.#running
+    if (this.#inFlight.size === 0) return this.#lastSequence
+    const [oldest] = this.#inFlight
     return oldest! - 1
   }
 }

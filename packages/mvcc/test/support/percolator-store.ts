@@ -39,7 +39,7 @@ export class PercolatorStore {
     updateMaxTs: (timestamp) => {
       if (timestamp > this.maxTs) this.maxTs = timestamp
     },
-    guard: (guardedKey, lock) => this.guarded.push({ key: guardedKey, lock }),
+    setMemoryLock: (guardedKey, lock) => this.guarded.push({ key: guardedKey, lock }),
   }
 
   /** Runs an action and applies what it collected; nothing if it throws. */

@@ -47,8 +47,8 @@ export class HeatmapBoundaries {
   }
 
   /** Start keys of the rows of a version. */
-  rowsOf(version: number): Uint8Array[] {
-    return this.#boundaries.filter((boundary) => isIn(boundary, version)).map(({ key }) => key)
+  rowStartKeys(version: number): Uint8Array[] {
+    return this.#boundaries.filter((boundary) => isInVersion(boundary, version)).map(({ key }) => key)
   }
 
   /**
@@ -89,9 +89,9 @@ export class HeatmapBoundaries {
   }
 
   /** Drops boundaries that are in neither the current layout nor any of `versions`. @param versions ascending */
-  keepOnly(versions: readonly number[]): void {
+  retainVersions(versions: readonly number[]): void {
     this.#boundaries = this.#boundaries.filter(
-      (boundary) => boundary.until === openEnded || isInSome(boundary, versions),
+      (boundary) => boundary.until === openEnded || isInAnyVersion(boundary, versions),
     )
   }
 
@@ -124,12 +124,12 @@ export class HeatmapBoundaries {
   }
 }
 
-export function isIn({ since, until }: HeatmapBoundary, version: number): boolean {
+export function isInVersion({ since, until }: HeatmapBoundary, version: number): boolean {
   return since <= version && version < until
 }
 
 /** Returns true if the boundary is in any of `versions`, which must be in ascending order. */
-export function isInSome({ since, until }: HeatmapBoundary, versions: readonly number[]): boolean {
+export function isInAnyVersion({ since, until }: HeatmapBoundary, versions: readonly number[]): boolean {
   let low = 0
   let high = versions.length
   while (low < high) {

@@ -100,11 +100,11 @@ export class HeatmapHistory {
   #merge(columns: readonly HeatmapColumn[]): HeatmapColumn {
     const { version, endMs } = columns.at(-1)!
     const coveredMs = columns.reduce((sum, column) => sum + column.endMs - column.startMs, 0)
-    const startKeys = this.boundaries.rowsOf(version)
+    const startKeys = this.boundaries.rowStartKeys(version)
     const rates = trafficKinds.map(() => new Float64Array(startKeys.length))
     for (const column of columns) {
       const share = (column.endMs - column.startMs) / coveredMs
-      const moved = this.#ratesOn(column, version, startKeys)
+      const moved = this.#projectRates(column, version, startKeys)
       rates.forEach((list, kind) => {
         for (let row = 0; row < list.length; row++) list[row]! += moved[kind]![row]! * share
       })
@@ -112,15 +112,15 @@ export class HeatmapHistory {
     return HeatmapColumn.of({ startMs: columns[0]!.startMs, endMs }, version, rates)
   }
 
-  #ratesOn(column: HeatmapColumn, version: number, startKeys: readonly Uint8Array[]): Float64Array[] {
+  #projectRates(column: HeatmapColumn, version: number, startKeys: readonly Uint8Array[]): Float64Array[] {
     const rates = trafficKinds.map((_, kind) => column.rates(kind))
     if (column.version === version) return rates
-    const from = this.boundaries.rowsOf(column.version)
+    const from = this.boundaries.rowStartKeys(column.version)
     return rates.map((list) => projectRows(from, list, startKeys))
   }
 
   #pruneBoundaries(): void {
-    this.boundaries.keepOnly([...new Set(this.#columns.map(({ version }) => version))])
+    this.boundaries.retainVersions([...new Set(this.#columns.map(({ version }) => version))])
   }
 
   /**
@@ -130,11 +130,11 @@ export class HeatmapHistory {
   #reprojectOldest(part: number): void {
     const count = Math.ceil(this.#columns.length / part)
     const version = this.#columns[count]?.version ?? this.boundaries.version
-    const startKeys = this.boundaries.rowsOf(version)
+    const startKeys = this.boundaries.rowStartKeys(version)
     this.#columns = this.#columns.map((column, index) =>
       index >= count || column.version === version
         ? column
-        : HeatmapColumn.of(column, version, this.#ratesOn(column, version, startKeys)),
+        : HeatmapColumn.of(column, version, this.#projectRates(column, version, startKeys)),
     )
     this.#pruneBoundaries()
   }

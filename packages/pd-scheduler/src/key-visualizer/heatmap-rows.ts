@@ -1,5 +1,5 @@
 import { compareBytes } from '@stratakv/core'
-import { isSame } from './row-projection.ts'
+import { isSameKey } from './row-projection.ts'
 import { type Traffic, trafficKindCount, trafficKinds } from './traffic.ts'
 
 /** A range of keys. An empty `endKey` is unbounded. */
@@ -65,7 +65,7 @@ export class HeatmapRows {
    */
   record(region: HeatmapRange, traffic: Traffic, earlierShare: number, laterShare: number): void {
     const range = { startKey: truncateKey(region.startKey), endKey: truncateKey(region.endKey) }
-    const [first, end] = this.#fit(range)
+    const [first, end] = this.#alignRowsToRange(range)
     // A region that has just merged still spans several rows. Its traffic is split equally, because the distribution
     // is unknown.
     const rowCount = end - first
@@ -104,7 +104,7 @@ export class HeatmapRows {
   }
 
   /** Gives hot regions their own rows, and merges cold rows to stay within the limit. */
-  refine(): void {
+  rebalanceRows(): void {
     const shared = this.#rows.filter(({ hottest }) => hottest !== undefined)
     shared.sort((left, right) => right.hottest!.bytes - left.hottest!.bytes)
     if (shared.length === 0) return
@@ -126,7 +126,7 @@ export class HeatmapRows {
       }
       if (joined.length < 2) break
       for (const row of joined) this.#mergeWithPrevious(this.#rows.indexOf(row))
-      this.#fit(hottest!)
+      this.#alignRowsToRange(hottest!)
     }
     for (const row of this.#rows) row.hottest = undefined
   }
@@ -134,14 +134,14 @@ export class HeatmapRows {
   /** True if the row covers exactly this region. */
   #isDedicated(at: number, { startKey, endKey }: HeatmapRange): boolean {
     const end = this.#rows[at + 1]?.startKey ?? noKey
-    return isSame(this.#rows[at]!.startKey, startKey) && isSame(end, endKey)
+    return isSameKey(this.#rows[at]!.startKey, startKey) && isSameKey(end, endKey)
   }
 
   /**
    * Adds boundaries at the region's start and end, if the row limit allows. @returns the half-open index range of its
    * rows
    */
-  #fit({ startKey, endKey }: HeatmapRange): readonly [first: number, end: number] {
+  #alignRowsToRange({ startKey, endKey }: HeatmapRange): readonly [first: number, end: number] {
     let first = this.#indexOf(startKey)
     if (this.#split(first, startKey)) first++
     let end = first + 1
@@ -168,9 +168,9 @@ export class HeatmapRows {
   #split(at: number, key: Uint8Array): boolean {
     const row = this.#rows[at]!
     const next = this.#rows[at + 1]
-    const boundary = isSame(row.startKey, key)
+    const boundary = isSameKey(row.startKey, key)
       ? row
-      : next !== undefined && isSame(next.startKey, key)
+      : next !== undefined && isSameKey(next.startKey, key)
         ? next
         : undefined
     if (boundary !== undefined) boundary.isOutdated = false

@@ -1,5 +1,5 @@
 import { compareBytes, type MaybePromise } from '@stratakv/core'
-import { type HeatmapBoundary, isIn, isInSome } from './heatmap-boundaries.ts'
+import { type HeatmapBoundary, isInAnyVersion, isInVersion } from './heatmap-boundaries.ts'
 import type { HeatmapColumn } from './heatmap-column.ts'
 import type { HeatmapHistory } from './heatmap-history.ts'
 import type { HeatmapRange } from './heatmap-rows.ts'
@@ -40,13 +40,13 @@ export async function buildHeatmap(
   yieldIfDue: () => MaybePromise<void>,
 ): Promise<Heatmap> {
   const columns = history.columns.filter(({ startMs, endMs }) => endMs > query.fromMs && startMs < query.toMs)
-  const grid = gridOf(history.boundaries.all, columns, query)
+  const grid = buildGrid(history.boundaries.all, columns, query)
   const kinds = query.kinds.map((kind) => trafficKinds.indexOf(kind))
   let starts: { readonly version: number; readonly lines: readonly number[] } | undefined
   /** Adds the traffic of a column to `target`. @param rowOf maps a grid line to a row of `target` */
   const add = (column: HeatmapColumn, target: Float64Array, rowOf: (line: number) => number) => {
     if (starts?.version !== column.version) {
-      starts = { version: column.version, lines: grid.linesOf(column.version) }
+      starts = { version: column.version, lines: grid.rowStartLines(column.version) }
     }
     const { lines } = starts
     const [rates, ...others] = kinds.map((kind) => column.rates(kind))
@@ -94,16 +94,16 @@ interface Grid {
    */
   readonly keys: readonly Uint8Array[]
   /** Returns the first grid line of each row in a layout version. A row outside the range covers no lines. */
-  linesOf(version: number): number[]
+  rowStartLines(version: number): number[]
 }
 
-function gridOf(
+function buildGrid(
   boundaries: readonly HeatmapBoundary[],
   columns: readonly HeatmapColumn[],
   { startKey, endKey }: HeatmapRange,
 ): Grid {
   const versions = [...new Set(columns.map(({ version }) => version))]
-  const used = boundaries.filter((boundary) => isInSome(boundary, versions))
+  const used = boundaries.filter((boundary) => isInAnyVersion(boundary, versions))
   const keys = [startKey]
   const lines = used.map(({ key }) => {
     if (compareBytes(key, startKey) <= 0) return 0
@@ -113,10 +113,10 @@ function gridOf(
   })
   return {
     keys,
-    linesOf: (version) => {
+    rowStartLines: (version) => {
       const starts: number[] = []
       for (let index = 0; index < used.length; index++) {
-        if (isIn(used[index]!, version)) starts.push(Math.min(lines[index]!, keys.length))
+        if (isInVersion(used[index]!, version)) starts.push(Math.min(lines[index]!, keys.length))
       }
       return starts
     },
@@ -132,11 +132,11 @@ export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
   const total = sums.reduce((sum, each) => sum + each, 0)
   const base = total === 0 ? 1 : total / sums.length
   const rows = new Int32Array(sums.length)
-  const join = (maxRow: number): number => {
+  const assignRows = (maxRowWeight: number): number => {
     let row = 0
     let weight = 0
     sums.forEach((sum, line) => {
-      if (weight > 0 && weight + sum + base > maxRow) {
+      if (weight > 0 && weight + sum + base > maxRowWeight) {
         row++
         weight = 0
       }
@@ -151,9 +151,9 @@ export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
   let high = total + base * sums.length
   for (let step = 0; step < 20; step++) {
     const middle = (low + high) / 2
-    if (join(middle) > maxCount) low = middle
+    if (assignRows(middle) > maxCount) low = middle
     else high = middle
   }
-  join(high)
+  assignRows(high)
   return rows
 }

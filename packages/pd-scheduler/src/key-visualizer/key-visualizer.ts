@@ -45,7 +45,7 @@ interface OpenColumn {
 export class KeyVisualizer {
   readonly #clock: Clock
   readonly #columnMs: number
-  readonly #records: HeatmapStorage
+  readonly #storage: HeatmapStorage
   readonly #history: HeatmapHistory
   readonly #rows: HeatmapRows
   /** `undefined` if the current column is the first after startup or a gap. */
@@ -57,9 +57,9 @@ export class KeyVisualizer {
   constructor({ clock, metadata }: KeyVisualizerDeps, { columnMs }: KeyVisualizerOptions) {
     this.#clock = clock
     this.#columnMs = columnMs
-    this.#records = new HeatmapStorage(metadata)
-    this.#history = this.#records.load(columnMs)
-    this.#rows = new HeatmapRows(this.#history.boundaries.rowsOf(this.#history.boundaries.version), maxRowCount)
+    this.#storage = new HeatmapStorage(metadata)
+    this.#history = this.#storage.load(columnMs)
+    this.#rows = new HeatmapRows(this.#history.boundaries.rowStartKeys(this.#history.boundaries.version), maxRowCount)
   }
 
   /** @internal The completed columns. */
@@ -85,8 +85,8 @@ export class KeyVisualizer {
     // infrequent.
     const earlierMs = earlier === undefined ? 0 : Math.max(0, current.startMs - fromMs)
     const currentMs = nowMs - Math.max(current.startMs, fromMs)
-    const isKnown = earlierMs + currentMs > 0
-    const earlierShare = isKnown ? earlierMs / (earlierMs + currentMs) : 0
+    const hasDuration = earlierMs + currentMs > 0
+    const earlierShare = hasDuration ? earlierMs / (earlierMs + currentMs) : 0
     current.isReported = true
     if (earlier !== undefined && earlierShare > 0) earlier.isReported = true
     this.#rows.record(region, traffic, earlierShare, 1 - earlierShare)
@@ -99,7 +99,7 @@ export class KeyVisualizer {
     const closedMs = Math.min(floorToSecond(this.#clock.unixMs()), endMs)
     if (this.#earlier !== undefined && closedMs > startMs) {
       this.#earlier = { ...this.#earlier, endMs: closedMs }
-      this.#endEarlier()
+      this.#closeEarlierColumn()
     }
     await this.#save()
   }
@@ -117,9 +117,9 @@ export class KeyVisualizer {
       const { endMs } = this.#current
       this.#rotateColumns()
       if (nowMs < endMs + this.#columnMs) this.#current = openColumn(endMs, endMs + this.#columnMs)
-      else this.#endEarlier()
+      else this.#closeEarlierColumn()
     }
-    this.#current ??= this.#begin(nowMs, fromMs)
+    this.#current ??= this.#openFirstColumns(nowMs, fromMs)
     return this.#current
   }
 
@@ -127,7 +127,7 @@ export class KeyVisualizer {
    * Opens the first columns after startup or a gap. The first heartbeat reports past traffic, so an earlier column may
    * be opened too.
    */
-  #begin(nowMs: number, fromMs: number): OpenColumn {
+  #openFirstColumns(nowMs: number, fromMs: number): OpenColumn {
     this.#history.dropFrom(nowMs)
     const startMs = floorToSecond(Math.max(fromMs, this.#history.columns.at(-1)?.endMs ?? 0))
     const boundaryMs = Math.floor(nowMs / this.#columnMs) * this.#columnMs
@@ -137,12 +137,12 @@ export class KeyVisualizer {
 
   /** Closes the earlier column and makes the current column the earlier one. */
   #rotateColumns(): void {
-    this.#endEarlier()
+    this.#closeEarlierColumn()
     this.#earlier = this.#current
     this.#current = undefined
   }
 
-  #endEarlier(): void {
+  #closeEarlierColumn(): void {
     const ended = this.#earlier
     this.#earlier = undefined
     const startKeys = this.#rows.startKeys
@@ -150,7 +150,7 @@ export class KeyVisualizer {
     // An interval without heartbeats remains a gap.
     if (ended === undefined || !ended.isReported) return
     this.#history.add(ended, startKeys, sums)
-    this.#rows.refine()
+    this.#rows.rebalanceRows()
     if (++this.#unsavedCount < saveIntervalColumns) return
     this.#unsavedCount = 0
     void this.#save()
@@ -159,7 +159,7 @@ export class KeyVisualizer {
   /** Failing to save the history is not fatal. Callers of other commits will see the metadata error. */
   async #save(): Promise<void> {
     try {
-      await this.#records.save(this.#history)
+      await this.#storage.save(this.#history)
     } catch (error) {
       if (!(error instanceof StrataError)) throw error
     }

@@ -10,7 +10,7 @@ export function projectRows(
   values: Float64Array,
   to: readonly Uint8Array[],
 ): Float64Array<ArrayBuffer> {
-  const moved = new Float64Array(to.length)
+  const projected = new Float64Array(to.length)
   // The row of `to` that holds the start of the current row of `from`.
   let first = 0
   for (let row = 0; row < from.length; row++) {
@@ -18,11 +18,11 @@ export function projectRows(
     let next = first + 1
     while (next < to.length && (end === undefined || isBefore(to[next]!, end))) next++
     const share = values[row]! / (next - first)
-    for (let at = first; at < next; at++) moved[at]! += share
-    const isSharedBoundary = next < to.length && end !== undefined && isSame(to[next]!, end)
+    for (let at = first; at < next; at++) projected[at]! += share
+    const isSharedBoundary = next < to.length && end !== undefined && isSameKey(to[next]!, end)
     first = isSharedBoundary ? next : next - 1
   }
-  return moved
+  return projected
 }
 
 function isBefore(left: Uint8Array, right: Uint8Array): boolean {
@@ -30,6 +30,6 @@ function isBefore(left: Uint8Array, right: Uint8Array): boolean {
 }
 
 /** Returns true if the keys are equal. Checks identity first, because equal keys are usually the same object. */
-export function isSame(left: Uint8Array, right: Uint8Array): boolean {
+export function isSameKey(left: Uint8Array, right: Uint8Array): boolean {
   return left === right || equalBytes(left, right)
 }

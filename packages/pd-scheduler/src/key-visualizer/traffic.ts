@@ -13,7 +13,7 @@ export const trafficKindCount = trafficKinds.length
 /** Number of codes per power of two. The rates of adjacent codes differ by 0.07%, which is invisible in a heatmap. */
 const stepsPerDoubling = 1024
 const maxCode = 0xffff
-const doublings = Float64Array.from({ length: 64 }, (_, exponent) => 2 ** exponent)
+const powersOfTwo = Float64Array.from({ length: 64 }, (_, exponent) => 2 ** exponent)
 const fractions = Float64Array.from({ length: stepsPerDoubling }, (_, step) => 2 ** (step / stepsPerDoubling))
 
 /** Encodes a rate in 16 bits, on a logarithmic scale. 0 stays 0. The largest rate is 2^64. */
@@ -22,5 +22,5 @@ export function encodeRate(rate: number): number {
 }
 
 export function decodeRate(code: number): number {
-  return doublings[code >> 10]! * fractions[code & (stepsPerDoubling - 1)]! - 1
+  return powersOfTwo[code >> 10]! * fractions[code & (stepsPerDoubling - 1)]! - 1
 }

@@ -29,30 +29,32 @@ function nextDiscoveryStep(
   responses: ReadonlyMap<string, DescribeResponse>,
   ownCluster: string | undefined,
 ): DiscoveryStep {
-  const own = addressOfMember(self)
-  const owners = [...responses].filter(([, { cluster }]) => cluster !== undefined)
-  if (owners[0] !== undefined) {
-    const [address, { cluster, leader }] = owners[0]
-    const described = owners.map(([at, response]) => `${at} belongs to cluster ${response.cluster}`).join(', ')
+  const selfAddress = addressOfMember(self)
+  const membersWithCluster = [...responses].filter(([, { cluster }]) => cluster !== undefined)
+  if (membersWithCluster[0] !== undefined) {
+    const [address, { cluster, leader }] = membersWithCluster[0]
+    const description = membersWithCluster
+      .map(([at, response]) => `${at} belongs to cluster ${response.cluster}`)
+      .join(', ')
     if (ownCluster !== undefined) {
-      const reason = `${described}, and this node has standalone data of cluster ${ownCluster}. Start all nodes but one with an empty data directory`
+      const reason = `${description}, and this node has standalone data of cluster ${ownCluster}. Start all nodes but one with an empty data directory`
       return { type: 'conflict', reason }
     }
-    if (owners.some(([, response]) => response.cluster !== cluster)) {
-      return { type: 'wait', reason: `the join list to contain only one cluster; ${described}` }
+    if (membersWithCluster.some(([, response]) => response.cluster !== cluster)) {
+      return { type: 'wait', reason: `the join list to contain only one cluster; ${description}` }
     }
     return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
   }
-  const silent = join.filter((address) => address !== own && !responses.has(address))
-  if (silent.length > 0) return { type: 'wait', reason: `${silent.join(', ')} to respond` }
-  for (const [address, { join: theirs }] of responses) {
-    if (theirs?.join() !== join.join()) {
-      const list = theirs === undefined ? 'no list' : `the list ${theirs.join(',')}`
+  const unresponsive = join.filter((address) => address !== selfAddress && !responses.has(address))
+  if (unresponsive.length > 0) return { type: 'wait', reason: `${unresponsive.join(', ')} to respond` }
+  for (const [address, { join: otherJoinList }] of responses) {
+    if (otherJoinList?.join() !== join.join()) {
+      const list = otherJoinList === undefined ? 'no list' : `the list ${otherJoinList.join(',')}`
       return { type: 'wait', reason: `${address} to use the join list ${join.join(',')}; it was started with ${list}` }
     }
   }
   if (ownCluster !== undefined) return { type: 'create', members: [self] }
-  if (own !== join[0]) return { type: 'wait', reason: `${join[0]} to create the cluster` }
+  if (selfAddress !== join[0]) return { type: 'wait', reason: `${join[0]} to create the cluster` }
   return { type: 'create', members: [self, ...[...responses.values()].map((response) => response.self)] }
 }
 

@@ -1,12 +1,12 @@
 import type { LogIndex, Term } from '@stratakv/core'
 import type { ConfState, NodeId } from '@stratakv/raft'
-import { encodeJson, isCount, metadataKeys } from '../persisted-values.ts'
+import { encodeJson, isNonNegativeInteger, metadataKeys } from '../persisted-values.ts'
 import type { MemberId, MemberInfo } from './member-info.ts'
 
 /** Metadata keys that exist only in a multi-member PD. */
 export const groupKeys = {
   /** This member's apply state. */
-  progress: 'group/progress',
+  applyState: 'group/progress',
   member: (id: MemberId) => `group/member/${id}`,
   memberPrefix: 'group/member/',
   /** Ids of removed members, kept so that a removed member can be notified when it reconnects. */
@@ -15,42 +15,46 @@ export const groupKeys = {
 } as const
 
 /** True for member-local keys. All other keys are replicated. */
-export function isOwnKey(key: string): boolean {
-  return key === groupKeys.progress || key === metadataKeys.memberId
+export function isMemberLocalKey(key: string): boolean {
+  return key === groupKeys.applyState || key === metadataKeys.memberId
 }
 
 /** The last applied entry and the resulting membership. Persisted in the same commit as the entry's changes. */
-export interface GroupProgress {
+export interface MemberApplyState {
   readonly index: LogIndex
   readonly term: Term
   readonly confState: ConfState
 }
 
-const noMembers: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 
 /** The apply state of a member that has not received any state from its group yet. */
-export const noProgress: GroupProgress = { index: 0, term: 0, confState: noMembers }
+export const emptyApplyState: MemberApplyState = { index: 0, term: 0, confState: emptyConfState }
 
 /**
  * The apply state of a member that creates a new group. The log starts after an entry that no member has, so all other
  * members receive a snapshot first.
  */
-export function firstProgress(voters: readonly MemberId[]): GroupProgress {
-  return { index: 1, term: 1, confState: { ...noMembers, voters: [...voters].sort((left, right) => left - right) } }
+export function bootstrapApplyState(voters: readonly MemberId[]): MemberApplyState {
+  return {
+    index: 1,
+    term: 1,
+    confState: { ...emptyConfState, voters: [...voters].sort((left, right) => left - right) },
+  }
 }
 
-export function encodeProgress(progress: GroupProgress): Uint8Array {
-  return encodeJson(progress)
+export function encodeApplyState(applyState: MemberApplyState): Uint8Array {
+  return encodeJson(applyState)
 }
 
 /** @throws TypeError */
-export function decodeProgress(json: GroupProgress): GroupProgress {
+export function decodeApplyState(json: MemberApplyState): MemberApplyState {
   const { index, term, confState } = json
   const lists = [confState?.voters, confState?.learners, confState?.votersOutgoing, confState?.learnersNext]
   const isValid =
-    isCount(index) &&
-    isCount(term) &&
-    lists.every((ids) => Array.isArray(ids) && ids.every((id: NodeId) => isCount(id))) &&
+    isNonNegativeInteger(index) &&
+    isNonNegativeInteger(term) &&
+    lists.every((ids) => Array.isArray(ids) && ids.every((id: NodeId) => isNonNegativeInteger(id))) &&
     typeof confState.autoLeave === 'boolean'
   if (!isValid) throw new TypeError('not a valid member apply state record')
   return json
@@ -63,7 +67,7 @@ export function encodeMember({ name, clientUrls }: MemberInfo): Uint8Array {
 /** @throws TypeError */
 export function decodeMember(json: Omit<MemberInfo, 'id'>, id: string): MemberInfo {
   const isValid =
-    isCount(Number(id)) &&
+    isNonNegativeInteger(Number(id)) &&
     typeof json.name === 'string' &&
     Array.isArray(json.clientUrls) &&
     json.clientUrls.every((url) => typeof url === 'string')

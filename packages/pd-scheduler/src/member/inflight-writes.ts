@@ -14,14 +14,14 @@ export class InflightWrites {
   }
 
   /** Age of the oldest write in flight; 0 if there is none. */
-  get oldestMs(): number {
+  get oldestAgeMs(): number {
     const [oldest] = this.#inflight
     return oldest === undefined ? 0 : this.#clock.now() - oldest.since
   }
 
-  add(writing: Promise<unknown>): void {
+  add(promise: Promise<unknown>): void {
     const write = { since: this.#clock.now() }
     this.#inflight.add(write)
-    writing.catch(this.#onFailed).finally(() => this.#inflight.delete(write))
+    promise.catch(this.#onFailed).finally(() => this.#inflight.delete(write))
   }
 }

@@ -17,9 +17,10 @@ export function sortedJoinList({
   readonly clientUrls: readonly string[]
   readonly join?: readonly string[]
 }): readonly string[] {
-  const own = addressOfMember({ clientUrls })
-  if (own === '') throw new JoinListError('this member has no client URL')
-  const list = [...new Set((join ?? [own]).map(addressOf))].sort()
-  if (!list.includes(own)) throw new JoinListError(`${list.join(',')} does not include this member's address, ${own}`)
+  const selfAddress = addressOfMember({ clientUrls })
+  if (selfAddress === '') throw new JoinListError('this member has no client URL')
+  const list = [...new Set((join ?? [selfAddress]).map(addressOf))].sort()
+  if (!list.includes(selfAddress))
+    throw new JoinListError(`${list.join(',')} does not include this member's address, ${selfAddress}`)
   return list
 }

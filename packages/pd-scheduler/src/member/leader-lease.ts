@@ -54,7 +54,7 @@ export class LeaderLease {
 
   /** Called on leader transfer: the lease cannot be renewed in this term. */
   forfeit(term: Term): void {
-    this.#lease.forfeit(term)
+    this.#lease.revoke(term)
   }
 
   expire(): void {

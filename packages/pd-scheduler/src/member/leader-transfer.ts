@@ -7,9 +7,9 @@ export interface LeaderTransferDeps {
   readonly clock: Clock
   readonly node: MemberNode
   readonly self: MemberId
-  readonly memberOf: (id: MemberId) => GroupMember | undefined
+  readonly findMember: (id: MemberId) => GroupMember | undefined
   /** Picks the transfer target. Returns `undefined` if there is none. */
-  readonly successor: () => MemberId | undefined
+  readonly pickTransferee: () => MemberId | undefined
   /** Calls the listener after each leader change. Returns an unsubscribe function. */
   readonly subscribe: (listener: () => void) => () => void
 }
@@ -30,33 +30,34 @@ export class LeaderTransfer {
   }
 
   /** See `PlacementDriverMember.transferLeader`. */
-  async to(id: MemberId): Promise<void> {
-    const { node, self, memberOf } = this.#deps
-    if (node.leadingTerm === undefined) throw new PdNotLeaderError(memberOf(node.leader))
-    const next = memberOf(id)
-    if (next === undefined) throw new MemberNotFoundError(id)
+  async transferTo(id: MemberId): Promise<void> {
+    const { node, self, findMember } = this.#deps
+    if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(findMember(node.leader))
+    const transferee = findMember(id)
+    if (transferee === undefined) throw new MemberNotFoundError(id)
     if (id === self) return
-    if (!next.isVoter) throw new MemberChangeError(`${next.name} has not caught up and cannot become the leader yet`)
+    if (!transferee.isVoter)
+      throw new MemberChangeError(`${transferee.name} has not caught up and cannot become the leader yet`)
     node.transferLeader(id)
     await this.#waitForNewLeader()
-    if (node.leader !== id) throw new MemberChangeError(`leader transfer to ${next.name} did not complete`)
+    if (node.leader !== id) throw new MemberChangeError(`leader transfer to ${transferee.name} did not complete`)
   }
 
   /** See `PlacementDriverMember.resign`. */
-  async toBestSuccessor(): Promise<void> {
-    const { node, memberOf, successor } = this.#deps
-    if (node.leadingTerm === undefined) throw new PdNotLeaderError(memberOf(node.leader))
-    const next = successor()
-    if (next === undefined) throw new MemberChangeError('no other member can become the leader')
-    await this.to(next)
+  async resign(): Promise<void> {
+    const { node, findMember, pickTransferee } = this.#deps
+    if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(findMember(node.leader))
+    const transferee = pickTransferee()
+    if (transferee === undefined) throw new MemberChangeError('no other member can become the leader')
+    await this.transferTo(transferee)
   }
 
   /** Starts a transfer if this member is the leader and none is in progress. Does not wait for the result. */
   tryStart(): void {
-    const { node, successor } = this.#deps
-    const next = successor()
-    if (node.leadingTerm === undefined || node.status.transferee !== 0 || next === undefined) return
-    node.transferLeader(next)
+    const { node, pickTransferee } = this.#deps
+    const transferee = pickTransferee()
+    if (node.activeLeaderTerm === undefined || node.status.transferee !== 0 || transferee === undefined) return
+    node.transferLeader(transferee)
   }
 
   /** Resolves when another member is the leader, or after the timeout. */

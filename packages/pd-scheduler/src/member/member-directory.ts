@@ -5,18 +5,18 @@ import { createDurableDirectory } from '../durable-directory.ts'
 import type { MetadataChange } from '../metadata.ts'
 import { MetadataStore } from '../metadata-store.ts'
 import { type EntrySource, encodeDecimal, metadataKeys, PersistedValues } from '../persisted-values.ts'
-import { putMember } from './group-changes.ts'
-import { GroupLog } from './group-log.ts'
 import {
+  bootstrapApplyState,
+  decodeApplyState,
   decodeMember,
-  decodeProgress,
-  encodeProgress,
-  firstProgress,
-  type GroupProgress,
+  emptyApplyState,
+  encodeApplyState,
   groupKeys,
-  noProgress,
+  type MemberApplyState,
 } from './group-records.ts'
 import type { GroupMember, MemberId, MemberInfo } from './member-info.ts'
+import { MemberRaftLog } from './member-raft-log.ts'
+import { putMember } from './membership-changes.ts'
 
 /** A member's open metadata file and the lock on its directory. */
 export interface MemberDirectory {
@@ -35,7 +35,7 @@ export interface MemberDirectory {
  * True if the metadata belongs to a member of a multi-member PD, including one that has not joined yet. Takes no lock.
  */
 export function isMemberStore(store: Pick<MetadataStore, 'get'>): boolean {
-  return store.get(groupKeys.progress) !== undefined
+  return store.get(groupKeys.applyState) !== undefined
 }
 
 /** @throws FileLockedError, MetadataCorruptionError, MetadataValueError, MetadataVersionError */
@@ -53,7 +53,7 @@ export async function openMemberDirectory(
     if (isNew) {
       await store.commit([
         { key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) },
-        { key: groupKeys.progress, value: encodeProgress(noProgress) },
+        { key: groupKeys.applyState, value: encodeApplyState(emptyApplyState) },
       ])
     }
     const values = new PersistedValues(store)
@@ -66,7 +66,7 @@ export async function openMemberDirectory(
         await store.commit([{ key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) }])
       }
     }
-    return { store, lock, kind, id: values.required(metadataKeys.memberId, values.count(metadataKeys.memberId)) }
+    return { store, lock, kind, id: values.required(metadataKeys.memberId, values.safeInteger(metadataKeys.memberId)) }
   } catch (error) {
     await store?.close()
     await lock.release()
@@ -74,9 +74,9 @@ export async function openMemberDirectory(
   }
 }
 
-export function progressOf(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): GroupProgress {
+export function readApplyState(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): MemberApplyState {
   // A standalone directory has no apply state until it creates a group.
-  return decodeProgress(new PersistedValues(store).json<GroupProgress>(groupKeys.progress) ?? noProgress)
+  return decodeApplyState(new PersistedValues(store).json<MemberApplyState>(groupKeys.applyState) ?? emptyApplyState)
 }
 
 /**
@@ -95,8 +95,8 @@ export async function createGroup(
   voters: readonly MemberInfo[],
   unixMs: number,
 ): Promise<void> {
-  const progress = firstProgress(voters.map(({ id }) => id))
-  await GroupLog.create(logEngine, progress)
+  const applyState = bootstrapApplyState(voters.map(({ id }) => id))
+  await MemberRaftLog.create(logEngine, applyState)
   const cluster: MetadataChange[] =
     store.get(metadataKeys.clusterId) !== undefined
       ? []
@@ -108,12 +108,12 @@ export async function createGroup(
   await store.commit([
     ...cluster,
     ...voters.map(putMember),
-    { key: groupKeys.progress, value: encodeProgress(progress) },
+    { key: groupKeys.applyState, value: encodeApplyState(applyState) },
   ])
 }
 
 /** The members in `confState` that have a record in the metadata. */
-export function membersOf(store: EntrySource, confState: ConfState): GroupMember[] {
+export function readMembers(store: EntrySource, confState: ConfState): GroupMember[] {
   const values = new PersistedValues(store)
   const { voters, learners, votersOutgoing } = confState
   return [...new Set([...voters, ...votersOutgoing, ...learners])].flatMap((id) => {

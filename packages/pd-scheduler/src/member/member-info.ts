@@ -55,6 +55,6 @@ export function addressOfMember({ clientUrls }: Pick<MemberInfo, 'clientUrls'>):
   return addressOf(clientUrls[0] ?? '')
 }
 
-export function isSameInfo(left: MemberInfo, right: MemberInfo): boolean {
+export function isSameMemberInfo(left: MemberInfo, right: MemberInfo): boolean {
   return left.id === right.id && left.name === right.name && left.clientUrls.join() === right.clientUrls.join()
 }

@@ -12,18 +12,18 @@ import {
   RestartVoteGuard,
   type Snapshot,
 } from '@stratakv/raft'
-import { eraftConfChanges } from '@stratakv/raft/wire'
+import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { PdBusyError } from '../errors.ts'
 import { decodeRecord, encodeRecord, type MetadataChange } from '../metadata-format.ts'
 import type { MetadataStore } from '../metadata-store.ts'
 import { validateChanges } from '../metadata-validation.ts'
 import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
-import type { GroupLog } from './group-log.ts'
-import { encodeProgress, type GroupProgress, groupKeys } from './group-records.ts'
+import { encodeApplyState, groupKeys, type MemberApplyState } from './group-records.ts'
 import { InflightWrites } from './inflight-writes.ts'
 import { LeaderLease } from './leader-lease.ts'
 import { PdNotLeaderError } from './member-errors.ts'
 import type { MemberId } from './member-info.ts'
+import type { MemberRaftLog } from './member-raft-log.ts'
 import { Proposals } from './proposals.ts'
 import type { MetadataEntries } from './snapshot-transfer.ts'
 
@@ -32,8 +32,8 @@ export interface MemberNodeDeps {
   readonly random: Random
   /** The state machine. The file stores the applied index with the applied data. */
   readonly store: MetadataStore
-  readonly log: GroupLog
-  readonly progress: GroupProgress
+  readonly log: MemberRaftLog
+  readonly applyState: MemberApplyState
   readonly send: (message: Message) => void
   /** Called at the end of each poll round, after all its messages were passed to `send`. */
   readonly flush: () => void
@@ -89,12 +89,12 @@ export class MemberNode {
   /** Readies that are not yet durable or that wait for an earlier one, in order. */
   readonly #unpersisted: PendingReady[] = []
   /** Apply state as of the last durably applied entry. */
-  #progress: GroupProgress
+  #applyState: MemberApplyState
   /** Membership as of the last entry submitted to the metadata store. */
-  #confState: GroupProgress['confState']
+  #confState: MemberApplyState['confState']
   #applyingCount = 0
   readonly #writes: InflightWrites
-  #received: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
+  #receivedSnapshot: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
   #isRestoring = false
   /** The last term in which this member sent MsgTimeoutNow. */
   #transferTerm: Term = 0
@@ -102,23 +102,23 @@ export class MemberNode {
   #isStopped = false
 
   constructor(deps: MemberNodeDeps, options: MemberNodeOptions) {
-    const { log, clock, random, progress } = deps
+    const { log, clock, random, applyState } = deps
     const { id, electionTicks, leaseMs, startup } = options
     this.#deps = deps
     this.#options = options
-    this.#progress = progress
-    this.#confState = progress.confState
+    this.#applyState = applyState
+    this.#confState = applyState.confState
     this.#lease = new LeaderLease(clock, leaseMs)
     this.#writes = new InflightWrites(clock, (error) => this.#onWriteFailed(error))
-    const isSoleVoter = progress.confState.voters.length === 1 && progress.confState.voters[0] === id
+    const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
     this.#node = new AsyncReadyNode(
-      { storage: log.storage, confChanges: eraftConfChanges, random },
+      { storage: log.storage, confChanges: eraftConfChangeCodec, random },
       {
         id,
         electionTicks,
         heartbeatTicks,
-        ...(progress.index > 0 && { applied: progress.index }),
+        ...(applyState.index > 0 && { applied: applyState.index }),
         maxMessageBytes: maxApplyingBytes,
         maxApplyingBytes,
         maxUncommittedBytes,
@@ -129,7 +129,7 @@ export class MemberNode {
     )
     // Campaign immediately if there can be no other leader.
     if (isSoleVoter || startup === 'creator') this.#node.campaign()
-    this.#schedule()
+    this.#schedulePoll()
   }
 
   get status(): RaftStatus {
@@ -141,8 +141,8 @@ export class MemberNode {
     return this.#node.progress
   }
 
-  get progress(): GroupProgress {
-    return this.#progress
+  get applyState(): MemberApplyState {
+    return this.#applyState
   }
 
   /** 0 when no leader is known. */
@@ -154,19 +154,19 @@ export class MemberNode {
    * The term in which this member is the leader and has applied all earlier committed entries; otherwise `undefined`.
    * Only {@link MemberNode.holdsLease} rules out a newer leader.
    */
-  get leadingTerm(): Term | undefined {
+  get activeLeaderTerm(): Term | undefined {
     const { role, term } = this.#node
-    return !this.#isStopped && role === 'leader' && this.#progress.term === term ? term : undefined
+    return !this.#isStopped && role === 'leader' && this.#applyState.term === term ? term : undefined
   }
 
   /** True if this member is the leader in `term` and no other member can have been elected. */
   holdsLease(term: Term): boolean {
-    return this.leadingTerm === term && this.#lease.isValid(term)
+    return this.activeLeaderTerm === term && this.#lease.isValid(term)
   }
 
   /** Age of the oldest write in flight. */
   get stalledMs(): number {
-    return this.#writes.oldestMs
+    return this.#writes.oldestAgeMs
   }
 
   tick(): void {
@@ -178,8 +178,8 @@ export class MemberNode {
     const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
     if (hasTransferFailed) this.#node.stepDown()
     this.#renewLease()
-    if (!this.#isRestoring) this.#writes.add(this.#deps.log.trim(this.#progress.index))
-    this.#schedule()
+    if (!this.#isRestoring) this.#writes.add(this.#deps.log.maybeCompact(this.#applyState.index))
+    this.#schedulePoll()
     this.#deps.onChange()
   }
 
@@ -187,7 +187,7 @@ export class MemberNode {
   async purge(): Promise<void> {
     if (this.#isStopped) return
     const needsCompaction = await this.#deps.log.purge()
-    if (needsCompaction && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#progress.index)
+    if (needsCompaction && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#applyState.index)
   }
 
   /** @param entries the snapshot data, if the message is a snapshot */
@@ -205,21 +205,21 @@ export class MemberNode {
     }
     const pending = this.#node.pendingSnapshot
     if (entries !== undefined && !isPending && pending !== undefined && pending.index === message.snapshot?.index) {
-      this.#received = { index: pending.index, entries }
+      this.#receivedSnapshot = { index: pending.index, entries }
     }
-    this.#schedule()
+    this.#schedulePoll()
   }
 
-  unreachable(id: MemberId): void {
+  reportUnreachable(id: MemberId): void {
     if (this.#isStopped) return
     this.#node.reportUnreachable(id)
-    this.#schedule()
+    this.#schedulePoll()
   }
 
-  snapshotSent(id: MemberId, succeeded: boolean): void {
+  reportSnapshot(id: MemberId, succeeded: boolean): void {
     if (this.#isStopped) return
     this.#node.reportSnapshot(id, succeeded)
-    this.#schedule()
+    this.#schedulePoll()
   }
 
   /**
@@ -236,7 +236,10 @@ export class MemberNode {
    */
   changeMembers(changes: readonly ConfChangeSingle[], metadata: readonly MetadataChange[]): Promise<void> {
     return this.#propose('conf-change-v2', metadata, (context) => {
-      this.#node.proposeConfChange('conf-change-v2', eraftConfChanges.encode({ transition: 'auto', changes, context }))
+      this.#node.proposeConfChange(
+        'conf-change-v2',
+        eraftConfChangeCodec.encode({ transition: 'auto', changes, context }),
+      )
     })
   }
 
@@ -244,12 +247,12 @@ export class MemberNode {
   transferLeader(to: MemberId): void {
     if (this.#isStopped) return
     this.#node.transferLeader(to)
-    this.#schedule()
+    this.#schedulePoll()
   }
 
   /** True if this member has no group state and is not receiving a snapshot. */
-  get isFresh(): boolean {
-    return this.#progress.index === 0 && !this.#isRestoring && this.#node.pendingSnapshot === undefined
+  get isUninitialized(): boolean {
+    return this.#applyState.index === 0 && !this.#isRestoring && this.#node.pendingSnapshot === undefined
   }
 
   /** Stops the node. Writes in flight may still complete. */
@@ -281,15 +284,15 @@ export class MemberNode {
         throw new PdBusyError('bytes of metadata changes', maxUncommittedBytes)
       }
       this.#proposals.add(this.#node.lastIndex, { term: this.#node.term, type, resolve, reject })
-      this.#schedule()
+      this.#schedulePoll()
     })
   }
 
   #renewLease(): void {
-    if (this.leadingTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
+    if (this.activeLeaderTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
   }
 
-  #schedule(): void {
+  #schedulePoll(): void {
     if (this.#isPollScheduled || this.#isStopped) return
     this.#isPollScheduled = true
     // Batch everything that arrives before the microtask runs.
@@ -304,14 +307,14 @@ export class MemberNode {
       // A snapshot replaces all state, so no other write may be in flight.
       const isIdle = this.#unpersisted.length === 0 && this.#applyingCount === 0
       if (this.#node.pendingSnapshot !== undefined && !isIdle) break
-      this.#handle(this.#node.ready())
+      this.#handleReady(this.#node.ready())
     }
     if (!this.#isStopped) this.#deps.flush()
   }
 
-  #handle(ready: NumberedReady): void {
+  #handleReady(ready: NumberedReady): void {
     const { softState, readStates, messages, committedEntries, snapshot } = ready
-    if (softState !== undefined) this.#roleChanged()
+    if (softState !== undefined) this.#onRoleChanged()
     for (const { context } of readStates) this.#lease.confirmRenewal(context, this.#node.term)
     if (readStates.length > 0) this.#deps.onChange()
     this.#send(messages)
@@ -328,7 +331,7 @@ export class MemberNode {
     for (const entry of committedEntries) this.#writes.add(this.#apply(entry))
   }
 
-  #roleChanged(): void {
+  #onRoleChanged(): void {
     if (this.#node.role !== 'leader') {
       this.#lease.expire()
       this.#proposals.failAll(new PdNotLeaderError(undefined))
@@ -357,7 +360,7 @@ export class MemberNode {
       this.#send(ready.persistedMessages)
       this.#node.persisted(ready.number)
     }
-    this.#schedule()
+    this.#schedulePoll()
   }
 
   /**
@@ -366,24 +369,24 @@ export class MemberNode {
    */
   async #apply(entry: Entry): Promise<void> {
     const { index, term } = entry
-    const changes = this.#effectOf(entry)
-    const progress: GroupProgress = { index, term, confState: this.#confState }
+    const changes = this.#executeEntry(entry)
+    const applyState: MemberApplyState = { index, term, confState: this.#confState }
     this.#applyingCount++
-    await this.#deps.store.commit([...changes, { key: groupKeys.progress, value: encodeProgress(progress) }])
+    await this.#deps.store.commit([...changes, { key: groupKeys.applyState, value: encodeApplyState(applyState) }])
     this.#applyingCount--
     if (this.#isStopped) return
-    const wasLeading = this.leadingTerm !== undefined
-    this.#progress = progress
+    const wasActiveLeader = this.activeLeaderTerm !== undefined
+    this.#applyState = applyState
     this.#node.appliedTo(index)
-    this.#proposals.applied(entry)
-    if (!wasLeading) this.#renewLease()
+    this.#proposals.onApplied(entry)
+    if (!wasActiveLeader) this.#renewLease()
     if (entry.type !== 'normal') this.#deps.onChange()
-    this.#schedule()
+    this.#schedulePoll()
   }
 
-  #effectOf({ type, data }: Entry): readonly MetadataChange[] {
+  #executeEntry({ type, data }: Entry): readonly MetadataChange[] {
     if (type === 'normal') return decodeChanges(data)
-    const change = eraftConfChanges.decode(type, data)
+    const change = eraftConfChangeCodec.decode(type, data)
     try {
       this.#confState = this.#node.applyConfChange(change)
     } catch (error) {
@@ -397,23 +400,23 @@ export class MemberNode {
   async #restore(ready: NumberedReady, snapshot: Snapshot): Promise<void> {
     const { index, term, confState } = snapshot
     const { store, log } = this.#deps
-    assert(this.#received?.index === index, 'snapshot data arrives before the snapshot is applied')
-    const state = new Map(this.#received.entries)
-    this.#received = undefined
-    const progress: GroupProgress = { index, term, confState }
+    assert(this.#receivedSnapshot?.index === index, 'snapshot data arrives before the snapshot is applied')
+    const state = new Map(this.#receivedSnapshot.entries)
+    this.#receivedSnapshot = undefined
+    const applyState: MemberApplyState = { index, term, confState }
     state.set(metadataKeys.memberId, encodeDecimal(this.#options.id))
-    state.set(groupKeys.progress, encodeProgress(progress))
+    state.set(groupKeys.applyState, encodeApplyState(applyState))
     await log.restore(snapshot, ready.hardState, () => store.replace(state))
     // The Ready may also contain entries after the snapshot.
     await log.write(ready)
     if (this.#isStopped) return
-    this.#progress = progress
+    this.#applyState = applyState
     this.#confState = confState
     this.#isRestoring = false
     this.#send(ready.persistedMessages)
     this.#node.persisted(ready.number)
     this.#deps.onChange()
-    this.#schedule()
+    this.#schedulePoll()
   }
 
   /** A member that cannot write must stop: it could acknowledge data that it has not persisted. */

@@ -1,14 +1,14 @@
 import { type MethodBinding, type Rpc, RpcStatusError, rpcStatus, unary } from '@stratakv/core'
 import type { Message, Snapshot } from '@stratakv/raft'
-import { decodeMessage, RaftRecordError } from '@stratakv/raft/wire'
+import { decodeMessage, RaftCodecError } from '@stratakv/raft/wire'
 import type { MetadataStore } from '../metadata-store.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import { groupKeys } from './group-records.ts'
-import { isMemberStore, progressOf } from './member-directory.ts'
+import { isMemberStore, readApplyState } from './member-directory.ts'
 import { addressOfMember, isMemberInfo, type MemberId, type MemberInfo } from './member-info.ts'
-import { MemberLinks } from './member-links.ts'
 import { memberMethods, type PacketHeader, type PacketResponse } from './member-methods.ts'
 import type { MemberNode } from './member-node.ts'
+import { MemberRaftClient } from './member-raft-client.ts'
 import { IncomingSnapshots, type MetadataEntries, sendSnapshot } from './snapshot-transfer.ts'
 
 export interface MemberTransportDeps {
@@ -17,7 +17,7 @@ export interface MemberTransportDeps {
   readonly store: MetadataStore
   readonly node: () => MemberNode
   /** Looks up a member in the metadata. */
-  readonly memberOf: (id: MemberId) => MemberInfo | undefined
+  readonly findMember: (id: MemberId) => MemberInfo | undefined
   /** Called when another member reports that this one was removed. */
   readonly onRemoved: () => void
 }
@@ -33,7 +33,7 @@ const maxRecentSenders = 16
 export class MemberTransport {
   readonly #deps: MemberTransportDeps
   readonly #options: MemberTransportOptions
-  readonly #links: MemberLinks
+  readonly #raftClient: MemberRaftClient
   readonly #incoming = new IncomingSnapshots()
   /**
    * Member info from recent packet headers. It is newer than the metadata: a member may have restarted at another
@@ -41,20 +41,20 @@ export class MemberTransport {
    */
   readonly #recentSenders = new Map<MemberId, MemberInfo>()
   /** The latest snapshot, kept until all transfers have finished. */
-  #captured: { readonly index: number; readonly entries: MetadataEntries } | undefined
+  #cachedSnapshot: { readonly index: number; readonly entries: MetadataEntries } | undefined
   #transferCount = 0
-  #runningCount = 0
+  #activeTransferCount = 0
   #isClosed = false
 
   constructor(deps: MemberTransportDeps, options: MemberTransportOptions) {
     this.#deps = deps
     this.#options = options
-    this.#links = new MemberLinks(
+    this.#raftClient = new MemberRaftClient(
       {
         rpc: deps.rpc,
-        headerTo: (id) => this.#headerTo(id),
-        infoOf: (id) => this.#infoOf(id),
-        onUnreachable: (id) => deps.node().unreachable(id),
+        createPacketHeader: (id) => this.#createPacketHeader(id),
+        getMemberInfo: (id) => this.#getMemberInfo(id),
+        onUnreachable: (id) => deps.node().reportUnreachable(id),
         onRemoved: deps.onRemoved,
       },
       options,
@@ -65,20 +65,20 @@ export class MemberTransport {
   get methods(): MethodBinding[] {
     return [
       unary(memberMethods.step, (packet) => {
-        const isFromRemoved = this.#isFromRemoved(packet)
+        const validateAndCheckRemoved = this.#validateAndCheckRemoved(packet)
         let isRejected = false
         for (const record of packet.messages) {
           const message = decodeOrReject(record)
           // A leader that has removed itself stays the leader until another takes over, but a removed member may not
           // campaign.
-          if (isFromRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
+          if (validateAndCheckRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
           else this.#deps.node().step(message)
         }
         return { isRemoved: isRejected }
       }),
       unary(memberMethods.snapshot, (packet): PacketResponse => {
-        if (this.#isFromRemoved(packet)) return { isRemoved: true }
-        const entries = this.#incoming.addPart(packet)
+        if (this.#validateAndCheckRemoved(packet)) return { isRemoved: true }
+        const entries = this.#incoming.addChunk(packet)
         if (entries !== undefined) this.#deps.node().step(decodeOrReject(packet.message!), entries)
         return { isRemoved: false }
       }),
@@ -86,50 +86,50 @@ export class MemberTransport {
   }
 
   /** Takes a snapshot of the current metadata. Its entries are kept until they are sent. */
-  capture(): Snapshot {
+  takeSnapshot(): Snapshot {
     const { store } = this.#deps
-    const { index, term, confState } = progressOf(store)
-    if (this.#captured?.index !== index) this.#captured = { index, entries: store.copy() }
+    const { index, term, confState } = readApplyState(store)
+    if (this.#cachedSnapshot?.index !== index) this.#cachedSnapshot = { index, entries: store.copy() }
     return { index, term, confState, data: new Uint8Array(0) }
   }
 
   send(message: Message): void {
-    if (message.type !== 'snapshot') this.#links.send(message)
+    if (message.type !== 'snapshot') this.#raftClient.send(message)
     else void this.#sendSnapshot(message)
   }
 
   flush(): void {
-    this.#links.flush()
+    this.#raftClient.flush()
   }
 
   close(): void {
     this.#isClosed = true
-    this.#links.close()
+    this.#raftClient.close()
   }
 
   /** Never rejects: the outcome is reported to Raft, which retries. */
   async #sendSnapshot(message: Message): Promise<void> {
     const { rpc, node } = this.#deps
     const { to } = message
-    const captured = this.#captured
-    const info = this.#infoOf(to)
-    const header = this.#headerTo(to)
-    this.#runningCount++
+    const cachedSnapshot = this.#cachedSnapshot
+    const info = this.#getMemberInfo(to)
+    const header = this.#createPacketHeader(to)
+    this.#activeTransferCount++
     let succeeded = false
     try {
-      if (captured?.index === message.snapshot?.index && info !== undefined && header !== undefined) {
+      if (cachedSnapshot?.index === message.snapshot?.index && info !== undefined && header !== undefined) {
         const target = { address: addressOfMember(info), header, transfer: ++this.#transferCount }
-        await sendSnapshot(rpc, target, captured!.entries, message, this.#options)
+        await sendSnapshot(rpc, target, cachedSnapshot!.entries, message, this.#options)
         succeeded = true
       }
     } catch {
       // The receiver is unreachable, is busy with another snapshot, or no longer needs this snapshot.
     }
-    if (--this.#runningCount === 0) this.#captured = undefined
-    if (!this.#isClosed) node().snapshotSent(to, succeeded)
+    if (--this.#activeTransferCount === 0) this.#cachedSnapshot = undefined
+    if (!this.#isClosed) node().reportSnapshot(to, succeeded)
   }
 
-  #headerTo(to: MemberId): PacketHeader | undefined {
+  #createPacketHeader(to: MemberId): PacketHeader | undefined {
     // A new member responds to its leader before it knows the cluster id.
     const cluster = this.#cluster ?? ''
     return { cluster, from: this.#deps.self, to }
@@ -139,15 +139,15 @@ export class MemberTransport {
     return new PersistedValues(this.#deps.store).text(metadataKeys.clusterId)
   }
 
-  #infoOf(id: MemberId): MemberInfo | undefined {
-    return this.#recentSenders.get(id) ?? this.#deps.memberOf(id)
+  #getMemberInfo(id: MemberId): MemberInfo | undefined {
+    return this.#recentSenders.get(id) ?? this.#deps.findMember(id)
   }
 
   /**
    * Validates a packet's sender and receiver. Returns true if the sender was removed from the group.
    * @throws RpcStatusError
    */
-  #isFromRemoved({ cluster, from, to }: PacketHeader): boolean {
+  #validateAndCheckRemoved({ cluster, from, to }: PacketHeader): boolean {
     const { self, store } = this.#deps
     const own = this.#cluster
     const invalid = isMemberInfo(from)
@@ -177,7 +177,7 @@ function decodeOrReject(record: Uint8Array): Message {
   try {
     return decodeMessage(record)
   } catch (cause) {
-    if (!(cause instanceof RaftRecordError)) throw cause
+    if (!(cause instanceof RaftCodecError)) throw cause
     throw new RpcStatusError(rpcStatus.invalidArgument, cause.message, { cause })
   }
 }

@@ -15,7 +15,7 @@ import {
   unary,
 } from '@stratakv/core'
 import { isId } from '../argument-checks.ts'
-import { driverDeps, driverOptions } from '../open-arguments.ts'
+import { placementDriverDepsShape, placementDriverOptionsShape } from '../open-arguments.ts'
 import { metadataKeys, PersistedValues } from '../persisted-values.ts'
 import {
   defaultRewriteAfterBytes,
@@ -23,36 +23,42 @@ import {
   type PlacementDriverDeps,
   type PlacementDriverOptions,
 } from '../placement-driver.ts'
-import { placementConfig } from '../schedule/placement-config.ts'
-import { GroupChanges } from './group-changes.ts'
+import { resolvePlacementConfig } from '../schedule/placement-config.ts'
 import { GroupDiscovery } from './group-discovery.ts'
-import { GroupLog } from './group-log.ts'
 import { groupKeys } from './group-records.ts'
 import { createMemberInfo, sortedJoinList } from './join-list.ts'
 import { LeaderTerm, rethrowUnexpected } from './leader-term.ts'
 import { LeaderTransfer } from './leader-transfer.ts'
-import { createGroup, type MemberDirectory, membersOf, openMemberDirectory, progressOf } from './member-directory.ts'
+import {
+  createGroup,
+  type MemberDirectory,
+  openMemberDirectory,
+  readApplyState,
+  readMembers,
+} from './member-directory.ts'
 import { JoinListError, MemberRemovedError } from './member-errors.ts'
 import {
   type GroupMember,
   isClientUrls,
   isMemberName,
-  isSameInfo,
+  isSameMemberInfo,
   type MemberId,
   type MemberInfo,
 } from './member-info.ts'
 import { type DescribeResponse, memberMethods } from './member-methods.ts'
 import { MemberNode, type MemberNodeOptions } from './member-node.ts'
+import { MemberRaftLog } from './member-raft-log.ts'
 import { MemberTransport } from './member-transport.ts'
+import { MembershipChanges } from './membership-changes.ts'
 import { ReplicatedMetadata } from './replicated-metadata.ts'
 
 const isMemberDeps = is.having<PlacementDriverMemberDeps>({
-  ...driverDeps,
+  ...placementDriverDepsShape,
   rpc: is.rpc,
   logEngine: is.implementing('RaftLogEngine', 'write', 'entries', 'purge'),
 })
 const isMemberOptions = is.object<PlacementDriverMemberOptions>({
-  ...driverOptions,
+  ...placementDriverOptionsShape,
   name: is.optional(isMemberName),
   clientUrls: isClientUrls,
   join: is.optional(is.arrayOf(is.nonEmptyString)),
@@ -120,13 +126,13 @@ export class PlacementDriverMember {
   readonly #listeners = new Set<() => void>()
   #resolveFailed: (error: Error) => void = () => {}
   #node!: MemberNode
-  #changes!: GroupChanges
+  #membershipChanges!: MembershipChanges
   #leaderTransfer!: LeaderTransfer
   #members: readonly GroupMember[] = []
   #leaderTerm: LeaderTerm | undefined
   #ticker: Timer | undefined
   #tickCount = 0
-  #isRefreshDue = false
+  #isRefreshScheduled = false
   #lastNotified = ''
   #isStopped = false
   #closing: Promise<void> | undefined
@@ -153,7 +159,7 @@ export class PlacementDriverMember {
         self: this.self,
         store: directory.store,
         node: () => this.#node,
-        memberOf: (id) => this.#memberOf(id),
+        findMember: (id) => this.#findMember(id),
         onRemoved: () => this.#fail(new MemberRemovedError(this.self.id)),
       },
       { timeoutMs },
@@ -193,7 +199,7 @@ export class PlacementDriverMember {
   ): Promise<PlacementDriverMember> {
     checkArgument('deps', deps, isMemberDeps)
     checkArgument('options', options, isMemberOptions)
-    placementConfig(options.placement)
+    resolvePlacementConfig(options.placement)
     const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
     const join = sortedJoinList(options)
     const memberDirectory = await openMemberDirectory(deps, { directory, rewriteAfterBytes })
@@ -231,7 +237,7 @@ export class PlacementDriverMember {
 
   /** The last known leader. It may not be serving yet, or may already have stepped down. */
   get leader(): GroupMember | undefined {
-    return this.#memberOf(this.#node.leader)
+    return this.#findMember(this.#node.leader)
   }
 
   /**
@@ -279,7 +285,7 @@ export class PlacementDriverMember {
    * @throws PdNotLeaderError, MemberChangeError, PdBusyError
    */
   addMember(info: MemberInfo): Promise<void> {
-    return this.#changes.add(info)
+    return this.#membershipChanges.add(info)
   }
 
   /**
@@ -291,7 +297,7 @@ export class PlacementDriverMember {
    */
   async removeMember(id: MemberId): Promise<void> {
     checkArgument('id', id, isId)
-    return this.#changes.remove(id)
+    return this.#membershipChanges.remove(id)
   }
 
   /**
@@ -301,7 +307,7 @@ export class PlacementDriverMember {
    */
   async transferLeader(id: MemberId): Promise<void> {
     checkArgument('id', id, isId)
-    return this.#leaderTransfer.to(id)
+    return this.#leaderTransfer.transferTo(id)
   }
 
   /**
@@ -310,7 +316,7 @@ export class PlacementDriverMember {
    * @throws PdNotLeaderError, MemberChangeError if no other member can become the leader
    */
   resign(): Promise<void> {
-    return this.#leaderTransfer.toBestSuccessor()
+    return this.#leaderTransfer.resign()
   }
 
   /**
@@ -350,15 +356,15 @@ export class PlacementDriverMember {
   async #start(startup: MemberNodeOptions['startup']): Promise<void> {
     const { clock, random, logEngine } = this.#deps
     const { store } = this.#directory
-    const progress = progressOf(store)
-    const log = await GroupLog.open(logEngine, progress, () => this.#transport.capture())
+    const applyState = readApplyState(store)
+    const log = await MemberRaftLog.open(logEngine, applyState, () => this.#transport.takeSnapshot())
     this.#node = new MemberNode(
       {
         clock,
         random,
         store,
         log,
-        progress,
+        applyState,
         send: (message) => this.#transport.send(message),
         flush: () => this.#transport.flush(),
         onChange: () => this.#scheduleRefresh(),
@@ -366,7 +372,7 @@ export class PlacementDriverMember {
       },
       { id: this.self.id, electionTicks, leaseMs: leaseTicks * this.#tickMs, startup },
     )
-    this.#changes = new GroupChanges({
+    this.#membershipChanges = new MembershipChanges({
       node: this.#node,
       self: this.self.id,
       members: () => this.#members,
@@ -377,8 +383,8 @@ export class PlacementDriverMember {
         clock,
         node: this.#node,
         self: this.self.id,
-        memberOf: (id) => this.#memberOf(id),
-        successor: () => this.#changes.bestSuccessor(),
+        findMember: (id) => this.#findMember(id),
+        pickTransferee: () => this.#membershipChanges.pickTransferee(),
         subscribe: (listener) => this.subscribe(listener),
       },
       { timeoutMs: 2 * electionTicks * this.#tickMs },
@@ -389,7 +395,7 @@ export class PlacementDriverMember {
   /** Creates a new group, if this member still belongs to none. */
   async #createGroup(members: readonly MemberInfo[]): Promise<void> {
     const { clock, random, logEngine } = this.#deps
-    if (!this.#node.isFresh || this.#isStopped) return
+    if (!this.#node.isUninitialized || this.#isStopped) return
     this.#node.stop()
     try {
       await createGroup({ store: this.#directory.store, logEngine, random }, members, clock.unixMs())
@@ -400,16 +406,16 @@ export class PlacementDriverMember {
   }
 
   get #membership(): 'none' | 'outdated' | 'known' {
-    if (this.#node.isFresh) return 'none'
-    const known = this.#memberOf(this.self.id)
-    return known !== undefined && isSameInfo(known, this.self) ? 'known' : 'outdated'
+    if (this.#node.isUninitialized) return 'none'
+    const known = this.#findMember(this.self.id)
+    return known !== undefined && isSameMemberInfo(known, this.self) ? 'known' : 'outdated'
   }
 
   get #isRemoved(): boolean {
     return this.#directory.store.get(groupKeys.removed(this.self.id)) !== undefined
   }
 
-  #memberOf(id: MemberId): GroupMember | undefined {
+  #findMember(id: MemberId): GroupMember | undefined {
     return this.#members.find((member) => member.id === id)
   }
 
@@ -422,22 +428,22 @@ export class PlacementDriverMember {
       // have applied the removal.
       if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
-      this.#changes.promote().catch(rethrowUnexpected)
-      if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#purgeFailed(error))
+      this.#membershipChanges.promote().catch(rethrowUnexpected)
+      if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#onPurgeFailed(error))
     })
   }
 
-  #purgeFailed(error: Error): void {
+  #onPurgeFailed(error: Error): void {
     // A purge needs some free space itself, so it can fail on a full disk. It is retried later.
     if (!(error instanceof NoSpaceError)) this.#fail(error)
   }
 
   /** Deferred, because the node may be in the middle of a poll round. */
   #scheduleRefresh(): void {
-    if (this.#isRefreshDue) return
-    this.#isRefreshDue = true
+    if (this.#isRefreshScheduled) return
+    this.#isRefreshScheduled = true
     queueMicrotask(() => {
-      this.#isRefreshDue = false
+      this.#isRefreshScheduled = false
       if (!this.#isStopped) this.#refresh()
     })
   }
@@ -445,8 +451,8 @@ export class PlacementDriverMember {
   #refresh(): void {
     const { store } = this.#directory
     const node = this.#node
-    this.#members = membersOf(store, node.progress.confState)
-    const term = node.leadingTerm
+    this.#members = readMembers(store, node.applyState.confState)
+    const term = node.activeLeaderTerm
     if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) void this.#endLeaderTerm()
     if (this.#leaderTerm === undefined && this.#closing === undefined && term !== undefined && node.holdsLease(term)) {
       this.#beginLeaderTerm(term)

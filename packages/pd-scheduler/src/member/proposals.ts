@@ -11,23 +11,23 @@ interface Proposal {
 
 /** This leader's proposals that are not yet applied, by log index. */
 export class Proposals {
-  readonly #waiting = new Map<LogIndex, Proposal>()
+  readonly #pending = new Map<LogIndex, Proposal>()
 
   get count(): number {
-    return this.#waiting.size
+    return this.#pending.size
   }
 
   add(index: LogIndex, proposal: Proposal): void {
     // A pending proposal at this index is from an earlier term, and its entry was overwritten by another leader.
-    this.#waiting.get(index)?.reject(new PdNotLeaderError(undefined))
-    this.#waiting.set(index, proposal)
+    this.#pending.get(index)?.reject(new PdNotLeaderError(undefined))
+    this.#pending.set(index, proposal)
   }
 
   /** Called when the entry is durably applied on this member. */
-  applied({ index, term, type }: Entry): void {
-    const proposal = this.#waiting.get(index)
+  onApplied({ index, term, type }: Entry): void {
+    const proposal = this.#pending.get(index)
     if (proposal === undefined) return
-    this.#waiting.delete(index)
+    this.#pending.delete(index)
     if (proposal.term !== term) proposal.reject(new PdNotLeaderError(undefined))
     // Raft replaces a membership change that it cannot accept now with an empty entry.
     else if (proposal.type !== type) proposal.reject(new MemberChangeError('another change is in progress'))
@@ -36,7 +36,7 @@ export class Proposals {
 
   /** Rejects all pending proposals. They may still take effect. */
   failAll(error: Error): void {
-    for (const proposal of this.#waiting.values()) proposal.reject(error)
-    this.#waiting.clear()
+    for (const proposal of this.#pending.values()) proposal.reject(error)
+    this.#pending.clear()
   }
 }

@@ -37,11 +37,11 @@ export class ReplicatedMetadata implements Metadata {
 
   async commit(changes: readonly MetadataChange[]): Promise<void> {
     const { node, leader } = this.#deps
-    if (node.leadingTerm !== this.#term) throw new PdNotLeaderError(leader())
+    if (node.activeLeaderTerm !== this.#term) throw new PdNotLeaderError(leader())
     await node.propose(changes)
   }
 
-  checkCurrent(): void {
+  checkLeadership(): void {
     const { node, leader } = this.#deps
     if (!node.holdsLease(this.#term)) throw new PdNotLeaderError(leader())
   }

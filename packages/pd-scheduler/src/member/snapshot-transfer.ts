@@ -2,7 +2,7 @@ import { isPromise, type Rpc, RpcStatusError, rpcStatus } from '@stratakv/core'
 import type { Message } from '@stratakv/raft'
 import { encodeMessage } from '@stratakv/raft/wire'
 import { changeBytes, decodeRecord, encodeRecord, type MetadataChange } from '../metadata-format.ts'
-import { isOwnKey } from './group-records.ts'
+import { isMemberLocalKey } from './group-records.ts'
 import type { MemberId } from './member-info.ts'
 import { memberMethods, type PacketHeader, type SnapshotPacket } from './member-methods.ts'
 
@@ -10,7 +10,7 @@ import { memberMethods, type PacketHeader, type SnapshotPacket } from './member-
  * Approximate size of a snapshot chunk. It is small enough that encoding a chunk does not block the event loop for
  * long.
  */
-const partBytes = 1024 * 1024
+const chunkBytes = 1024 * 1024
 
 export type MetadataEntries = ReadonlyMap<string, Uint8Array>
 
@@ -28,13 +28,13 @@ export async function sendSnapshot(
 ): Promise<void> {
   const { address, header, transfer } = to
   let part = 0
-  const post = async (changes: readonly MetadataChange[], last: Message | undefined) => {
+  const sendChunk = async (changes: readonly MetadataChange[], raftMessage: Message | undefined) => {
     const packet: SnapshotPacket = {
       ...header,
       transfer,
       part: part++,
       record: encodeRecord(0n, changes),
-      message: last && encodeMessage(last),
+      message: raftMessage && encodeMessage(raftMessage),
     }
     const call = rpc.unary(address, memberMethods.snapshot, packet, { timeoutMs })
     if (isPromise(call)) await call
@@ -42,23 +42,23 @@ export async function sendSnapshot(
   let changes: MetadataChange[] = []
   let bytes = 0
   for (const [key, value] of entries) {
-    if (isOwnKey(key)) continue
+    if (isMemberLocalKey(key)) continue
     const change = { key, value }
     const size = changeBytes(change)
-    if (changes.length > 0 && bytes + size > partBytes) {
-      await post(changes, undefined)
+    if (changes.length > 0 && bytes + size > chunkBytes) {
+      await sendChunk(changes, undefined)
       changes = []
       bytes = 0
     }
     changes.push(change)
     bytes += size
   }
-  await post(changes, message)
+  await sendChunk(changes, message)
 }
 
 interface IncomingSnapshot {
   readonly transfer: number
-  nextPart: number
+  nextChunk: number
   readonly entries: Map<string, Uint8Array>
 }
 
@@ -73,13 +73,13 @@ export class IncomingSnapshots {
    * Adds a chunk. Returns all entries of the snapshot if it was the last chunk.
    * @throws RpcStatusError if an earlier chunk is missing
    */
-  addPart({ from, transfer, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
-    if (part === 0) this.#incoming.set(from.id, { transfer, nextPart: 0, entries: new Map() })
+  addChunk({ from, transfer, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
+    if (part === 0) this.#incoming.set(from.id, { transfer, nextChunk: 0, entries: new Map() })
     const incoming = this.#incoming.get(from.id)
-    if (incoming?.transfer !== transfer || incoming.nextPart !== part) {
+    if (incoming?.transfer !== transfer || incoming.nextChunk !== part) {
       throw new RpcStatusError(rpcStatus.aborted, `snapshot part ${part} arrived out of order`)
     }
-    incoming.nextPart++
+    incoming.nextChunk++
     for (const { key, value } of decodeRecord('a snapshot from another member', record)) {
       if (value !== undefined) incoming.entries.set(key, value)
     }

@@ -11,7 +11,7 @@ import { leaderCandidates } from './store-filters.ts'
 
 /** Maximum number of regions sampled per list to find one that can move. */
 const maxRegionsSampled = 64
-const automaticTolerance = 0.02
+const defaultToleranceRatio = 0.02
 
 /**
  * Plans to move one replica from a store with many replicas to one with fewer. Returns `undefined` if the stores are
@@ -21,9 +21,9 @@ const automaticTolerance = 0.02
  */
 export function balanceRegions(view: ClusterView, random: Random): OperatorPlan | undefined {
   const countOf = ({ id, load }: StoreView) => load.regionCount + view.influence(id).regionCount
-  const scoreOf = (store: StoreView, change = 0) => (countOf(store) + change) / weightOf(store)
+  const scoreOf = (store: StoreView, change = 0) => (countOf(store) + change) / regionWeight(store)
   const stores = view.stores.filter(({ state }) => state === 'Up').sort((left, right) => scoreOf(left) - scoreOf(right))
-  const tolerance = toleranceOf(
+  const tolerance = scoreTolerance(
     stores.map((store) => scoreOf(store)),
     view,
   )
@@ -33,7 +33,7 @@ export function balanceRegions(view: ClusterView, random: Random): OperatorPlan 
     )
     if (targets.length === 0) return undefined
     for (const list of [view.regions.followersOn(source.id), view.regions.leadersOn(source.id)]) {
-      const plan = firstOf(list, view, random, (state) => moveReplica(state, source, targets, view))
+      const plan = findPlanInSample(list, view, random, (state) => moveReplica(state, source, targets, view))
       if (plan !== undefined) return plan
     }
   }
@@ -52,22 +52,22 @@ function moveReplica(
   const target = targets.find((store) => canAcceptReplica(view, state, source, store))
   if (target === undefined) return undefined
   const placement = placementOf(withMovedPeer(state, source.id, target.id))
-  const leaders = leaderCandidates(view, placement.voters, region)
-  return { reason: 'balance-region', kind: 'region', state, ...placement, leaders }
+  const leaderCandidateIds = leaderCandidates(view, placement.voters, region)
+  return { reason: 'balance-region', kind: 'region', state, ...placement, leaderCandidateIds }
 }
 
 /** The minimum score difference that justifies a move. It grows with the number of regions. */
-function toleranceOf(scores: readonly number[], { config }: ClusterView): number {
+function scoreTolerance(scores: readonly number[], { config }: ClusterView): number {
   const mean = scores.reduce((sum, score) => sum + score, 0) / Math.max(1, scores.length)
-  return Math.ceil(mean * (config.tolerantSizeRatio || automaticTolerance))
+  return Math.ceil(mean * (config.tolerantSizeRatio || defaultToleranceRatio))
 }
 
-function weightOf({ weights }: StoreView): number {
+function regionWeight({ weights }: StoreView): number {
   return Math.max(minWeight, weights.region)
 }
 
 /** The first plan that `plan` returns for a sample of the regions in `list`. */
-function firstOf(
+function findPlanInSample(
   list: RegionList,
   view: ClusterView,
   random: Random,

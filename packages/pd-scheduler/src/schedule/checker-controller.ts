@@ -59,7 +59,7 @@ export class CheckerController {
     if (isSchedulingDenied(state.region, view.labels)) return undefined
     const split = isActive('split') ? splitAtBoundaries(state, view) : undefined
     if (split !== undefined) return { checker: 'split', plans: [split] }
-    const rules = view.rules.of(state.region)
+    const rules = view.rules.forRegion(state.region)
     const repairChecker = view.config.enablePlacementRules ? 'rule' : 'replica'
     const repair = rules !== undefined && isActive(repairChecker) ? checkRules(state, rules, view) : undefined
     if (repair !== undefined) return { checker: repairChecker, plans: [repair] }
@@ -77,8 +77,8 @@ function findChecker(name: string): CheckerName {
 /** Handles a region that an interrupted operator has left in a joint configuration. */
 function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
   const placement = placementOf(state)
-  const leaders = leaderCandidates(view, placement.voters, state.region)
-  return { reason: 'leave-joint-state', kind: 'replica', state, ...placement, leaders }
+  const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
+  return { reason: 'leave-joint-state', kind: 'replica', state, ...placement, leaderCandidateIds }
 }
 
 /** Rules and labels apply to whole regions, so a region that crosses one of their boundaries is split there. */
@@ -92,7 +92,7 @@ function splitAtBoundaries(state: RegionState, view: ClusterView): OperatorPlan 
     kind: 'split',
     state,
     ...placementOf(state),
-    leaders: [],
-    last: { type: 'split-region', from: region, policy: 'use-keys', keys },
+    leaderCandidateIds: [],
+    finalStep: { type: 'split-region', from: region, policy: 'use-keys', keys },
   }
 }

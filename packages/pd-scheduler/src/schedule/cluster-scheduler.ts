@@ -31,7 +31,7 @@ export interface ScheduleResult {
    */
   readonly plans: readonly OperatorPlan[]
   /** Number of operators that are still needed, including `plans`. Omitted if unknown. */
-  readonly pendingMoves?: number
+  readonly pendingOperatorCount?: number
   /**
    * One sentence for users on what blocked the scheduler, or why nothing needs to move. Omitted if all needed operators
    * were planned.

@@ -70,7 +70,7 @@ export interface ClusterView {
   /** True if the store of the region's leader has a heartbeat stream, so that it can receive operator steps. */
   hasLeaderStream(state: RegionState): boolean
   /** True when the store limit lets a replica of this size be added or removed now. */
-  isWithinStoreLimit(id: StoreId, flow: 'add-peer' | 'remove-peer', sizeMiB: number): boolean
+  isWithinStoreLimit(id: StoreId, limitType: 'add-peer' | 'remove-peer', sizeMiB: number): boolean
   /** True when the region was split within `split-merge-interval`. */
   isRecentlySplit(id: RegionId): boolean
 }

@@ -15,14 +15,14 @@ import { isId, isIds } from '../argument-checks.ts'
 import type { Metadata } from '../metadata.ts'
 import type { PersistedValues } from '../persisted-values.ts'
 import type { RegionState } from '../region-state.ts'
-import type { AcceptedReport, RegionLookup } from '../regions-info.ts'
+import type { RegionHeartbeatResult, RegionLookup } from '../regions-info.ts'
 import type { SerialQueue } from '../serial-queue.ts'
 import { storeLimit } from '../stores.ts'
 import { CheckerController } from './checker-controller.ts'
 import { RegionFlows } from './flow/region-flows.ts'
 import { HeartbeatStreams } from './heartbeat-streams.ts'
-import { LiveView, type StoreLookup } from './live-view.ts'
-import { mergePlan } from './merge-checker.ts'
+import { LiveClusterView, type StoreLookup } from './live-cluster-view.ts'
+import { createMergePlan } from './merge-checker.ts'
 import { Operator, type OperatorRecord } from './operator.ts'
 import { OperatorController } from './operator-controller.ts'
 import { buildSteps, type OperatorKind, type OperatorPlan, storesNeedingPeers } from './operator-plan.ts'
@@ -36,7 +36,7 @@ import { RegionScatterer } from './region-scatterer.ts'
 import type { OperatorQuota } from './scheduler-controller.ts'
 import { SchedulerSet } from './scheduler-set.ts'
 import { leaderCandidates } from './store-filters.ts'
-import { moveCost, StoreLimits, type StoreLimitType } from './store-limit.ts'
+import { StoreLimits, type StoreLimitType, storeLimitCost } from './store-limit.ts'
 import { StoreStability } from './store-stability.ts'
 
 export interface CoordinatorDeps {
@@ -60,7 +60,7 @@ export interface CoordinatorDeps {
 }
 
 /** Interval between rounds (PD's push interval). A round resends unfinished steps and checks a batch of regions. */
-const roundMs = 500
+const roundIntervalMs = 500
 /**
  * Flap detection. A store that has restarted at most twice gets leaders immediately. A store that keeps flapping must
  * first stay up for a minute, and longer after each further flap.
@@ -91,14 +91,14 @@ export class Coordinator {
   readonly #deps: CoordinatorDeps
   readonly #settings: PlacementSettings
   readonly #limits: StoreLimits
-  readonly #view: LiveView
-  readonly #scatter = new RegionScatterer()
+  readonly #view: LiveClusterView
+  readonly #scatterer = new RegionScatterer()
   readonly #stability = new StoreStability(stabilityOptions)
   readonly #startedAt: Instant
-  readonly #checks: Counter
-  readonly #limitCosts: Counter
+  readonly #checkerEventCounter: Counter
+  readonly #storeLimitCostCounter: Counter
   #isPrepared = false
-  #roundAt: Instant
+  #lastRoundAt: Instant
   #timer: Timer | undefined
   #isClosed = false
 
@@ -107,17 +107,17 @@ export class Coordinator {
     this.#deps = deps
     this.#settings = settings
     this.#startedAt = clock.now()
-    this.#roundAt = this.#startedAt
+    this.#lastRoundAt = this.#startedAt
     this.flows = new RegionFlows(() => regions.count)
     this.operators = new OperatorController(telemetry)
     this.checkers = new CheckerController(clock)
     this.patrol = new RegionPatrol(clock)
-    this.streams = new HeartbeatStreams(clock, () => this.#arm())
-    this.#limits = new StoreLimits((id, flow) => {
+    this.streams = new HeartbeatStreams(clock, () => this.#updateTimer())
+    this.#limits = new StoreLimits((id, limitType) => {
       const record = stores.get(id)
-      return record === undefined ? 0 : storeLimit(record, flow, settings.current)
+      return record === undefined ? 0 : storeLimit(record, limitType, settings.current)
     })
-    this.#view = new LiveView(
+    this.#view = new LiveClusterView(
       {
         clock,
         stores,
@@ -133,12 +133,12 @@ export class Coordinator {
       },
       settings,
     )
-    this.#checks = telemetry.counter({
+    this.#checkerEventCounter = telemetry.counter({
       name: 'pd_checker_event_count',
       help: 'Regions that needed an operator, by checker and outcome.',
       labels: ['type', 'name'],
     })
-    this.#limitCosts = telemetry.counter({
+    this.#storeLimitCostCounter = telemetry.counter({
       name: 'pd_schedule_store_limit_cost',
       help: 'Store limit tokens consumed by adding and removing replicas. A large replica costs 1000.',
       labels: ['store', 'limit_type'],
@@ -147,7 +147,7 @@ export class Coordinator {
       ...deps,
       view: this.#view,
       quotaOf: (kind, maxRunning) => this.#quotaOf(kind, maxRunning),
-      onPausedStores: () => this.#view.refresh(),
+      onPausedStoresChanged: () => this.#view.refresh(),
       // A plan that is waiting for peer ids does not count as influence yet, so a second plan could move the same
       // replica or leader.
       start: (plan) => this.#view.reservedCount === 0 && this.#tryStart([plan]),
@@ -155,7 +155,7 @@ export class Coordinator {
   }
 
   /** Handles an accepted region heartbeat. */
-  onRegionHeartbeat({ state, removed }: AcceptedReport): void {
+  onRegionHeartbeat({ state, removed }: RegionHeartbeatResult): void {
     const now = this.#deps.clock.now()
     this.#view.refresh()
     this.flows.record(state)
@@ -163,7 +163,7 @@ export class Coordinator {
       this.flows.remove(region.id)
       this.operators.onRegionRemoved(region.id, state.region.id, now)
     }
-    const operator = this.operators.report(state, now)
+    const operator = this.operators.onHeartbeat(state, now)
     if (operator?.isRunning) {
       this.#send(operator)
       // The paired merge operator may have been waiting for this step.
@@ -171,7 +171,7 @@ export class Coordinator {
       return
     }
     if (!this.#canSchedule()) return
-    this.#check(state)
+    this.#checkRegion(state)
     // An operator has finished, so the next one can start without waiting for the next round.
     if (operator !== undefined) this.schedulers.run(operator)
     else if (state.leader !== undefined) this.schedulers.onNewLeader(state.leader.storeId)
@@ -196,7 +196,7 @@ export class Coordinator {
     if (!this.#canSchedule()) return
     for (const id of ids) {
       const state = this.#deps.regions.byId(id)
-      if (state !== undefined) this.#check(state)
+      if (state !== undefined) this.#checkRegion(state)
     }
   }
 
@@ -209,14 +209,14 @@ export class Coordinator {
   }
 
   /** Spreads regions evenly over the stores, within `group`. @returns the regions that cannot be moved now */
-  scatter(ids: readonly RegionId[], group: string): RegionId[] {
+  scatterer(ids: readonly RegionId[], group: string): RegionId[] {
     checkArgument('ids', ids, isIds)
     checkArgument('group', group, is.string)
     this.#view.refresh()
     return ids.filter((id) => {
       const state = this.#deps.regions.byId(id)
       if (state === undefined) return true
-      const result = this.#scatter.plan(state, group, this.#view)
+      const result = this.#scatterer.plan(state, group, this.#view)
       if (result === 'in-place') return false
       return result === 'ineligible' || !this.#tryStart([result])
     })
@@ -232,16 +232,16 @@ export class Coordinator {
     checkArgument('keys', keys, is.arrayOf(is.bytes))
     return this.#startAdminOperator(id, (state) => [
       {
-        ...unchanged(state),
+        ...baseAdminPlan(state),
         reason: 'region-splitter',
-        last: { type: 'split-region', from: state.region, policy, keys },
+        finalStep: { type: 'split-region', from: state.region, policy, keys },
       },
     ])
   }
 
   /**
    * Moves a region's voters to these stores, and its leader to `leader`.
-   * @param wantedLearners target stores of the learners. By default, learners stay on the stores that get no voter.
+   * @param targetLearners target stores of the learners. By default, learners stay on the stores that get no voter.
    * @returns false in the same cases as {@link Coordinator.split}
    */
   relocate(
@@ -249,18 +249,20 @@ export class Coordinator {
     reason: string,
     voters: readonly StoreId[],
     leader?: StoreId,
-    wantedLearners?: readonly StoreId[],
+    targetLearners?: readonly StoreId[],
   ): boolean {
     checkArgument('id', id, isId)
     checkArgument('reason', reason, is.string)
     checkArgument('voters', voters, isIds)
     checkArgument('leader', leader, is.optional(isId))
-    checkArgument('wantedLearners', wantedLearners, is.optional(isIds))
+    checkArgument('targetLearners', targetLearners, is.optional(isIds))
     return this.#startAdminOperator(id, (state) => {
-      const current = unchanged(state).learners?.filter((storeId) => !voters.includes(storeId)) ?? []
-      const learners = wantedLearners ?? current
-      const leaders = leaderCandidates(this.#view, voters, state.region)
-      return [{ reason, kind: 'admin', state, voters, learners, leaders, ...(leader !== undefined && { leader }) }]
+      const current = baseAdminPlan(state).learners?.filter((storeId) => !voters.includes(storeId)) ?? []
+      const learners = targetLearners ?? current
+      const leaderCandidateIds = leaderCandidates(this.#view, voters, state.region)
+      return [
+        { reason, kind: 'admin', state, voters, learners, leaderCandidateIds, ...(leader !== undefined && { leader }) },
+      ]
     })
   }
 
@@ -271,7 +273,7 @@ export class Coordinator {
     const target = this.#deps.regions.byId(targetId)
     if (target === undefined || this.#view.hasOperator(targetId)) return false
     return this.#startAdminOperator(sourceId, (source) => {
-      const plan = mergePlan(source, target, this.#view)
+      const plan = createMergePlan(source, target, this.#view)
       return [plan.source, plan.target]
     })
   }
@@ -307,27 +309,27 @@ export class Coordinator {
     return this.#tryStart(plan(state))
   }
 
-  #arm(): void {
+  #updateTimer(): void {
     if (this.#isClosed || this.streams.count === 0) {
       this.#timer?.cancel()
       this.#timer = undefined
       return
     }
     const { clock } = this.#deps
-    const roundInMs = this.#roundAt + roundMs - clock.now()
+    const roundInMs = this.#lastRoundAt + roundIntervalMs - clock.now()
     this.#timer ??= clock.after(Math.max(1, Math.min(roundInMs, this.schedulers.dueInMs())), () => {
       this.#timer = undefined
-      if (clock.now() - this.#roundAt >= roundMs) this.#round()
+      if (clock.now() - this.#lastRoundAt >= roundIntervalMs) this.#runRound()
       if (this.#canSchedule()) this.schedulers.run()
-      this.#arm()
+      this.#updateTimer()
     })
   }
 
-  #round(): void {
+  #runRound(): void {
     const { clock, stores } = this.#deps
-    this.#roundAt = clock.now()
+    this.#lastRoundAt = clock.now()
     this.#view.refresh()
-    for (const { id, state } of this.#view.stores) this.#stability.observe(id, state === 'Up', this.#roundAt)
+    for (const { id, state } of this.#view.stores) this.#stability.observe(id, state === 'Up', this.#lastRoundAt)
     // The observations above may have changed which stores are stable, so invalidate the cached views.
     this.#view.refresh()
     const isStoreAvailable = (id: number) => {
@@ -337,7 +339,7 @@ export class Coordinator {
     }
     for (const command of this.operators.poll(clock.now(), isStoreAvailable)) this.streams.send(command)
     if (!this.#canSchedule()) return
-    for (const state of this.patrol.next(this.#deps.regions)) if (this.#check(state)) this.patrol.workFound()
+    for (const state of this.patrol.next(this.#deps.regions)) if (this.#checkRegion(state)) this.patrol.onWorkFound()
   }
 
   #canSchedule(): boolean {
@@ -356,15 +358,24 @@ export class Coordinator {
    * Runs the checkers on a region and starts their operators if the limits allow. @returns true if the region needs an
    * operator
    */
-  #check(state: RegionState): boolean {
+  #checkRegion(state: RegionState): boolean {
     if (this.#view.hasOperator(state.region.id) || !this.#view.hasLeaderStream(state)) return false
-    const isEarly = this.#deps.clock.now() - this.#startedAt < this.#settings.current.splitMergeIntervalMs
-    const found = this.checkers.check(state, this.#view, !isEarly && this.#quotaOf('merge').freeSlots >= 2)
+    const isInStartupGracePeriod =
+      this.#deps.clock.now() - this.#startedAt < this.#settings.current.splitMergeIntervalMs
+    const found = this.checkers.check(
+      state,
+      this.#view,
+      !isInStartupGracePeriod && this.#quotaOf('merge').freeSlots >= 2,
+    )
     if (found === undefined) return false
     const { checker, plans } = found
     const isWithinLimit = this.#quotaOf(plans[0]!.kind).freeSlots >= plans.length
     const isStarted = isWithinLimit && this.#tryStart(plans)
-    this.#checks.add(1, `${checker.replace('-', '_')}_checker`, isStarted ? 'new-operator' : 'exceed-limit')
+    this.#checkerEventCounter.add(
+      1,
+      `${checker.replace('-', '_')}_checker`,
+      isStarted ? 'new-operator' : 'exceed-limit',
+    )
     return true
   }
 
@@ -392,7 +403,7 @@ export class Coordinator {
    * @returns false if a store limit prevents it, or nothing needs to change
    */
   #tryStart(plans: readonly OperatorPlan[]): boolean {
-    if (!plans.every((plan) => this.#fitsLimits(plan))) return false
+    if (!plans.every((plan) => this.#isWithinStoreLimits(plan))) return false
     const counts = plans.map((plan) => storesNeedingPeers(plan).length)
     const count = counts.reduce((sum, each) => sum + each, 0)
     const first = count === 0 ? 0 : this.#deps.ids.tryAllocate(count)
@@ -402,13 +413,13 @@ export class Coordinator {
       for (const { state } of plans) this.#view.release(state.region.id)
     }
     this.#deps.ids.allocate(count).then(
-      (taken) => {
+      (firstId) => {
         release()
         this.#view.refresh()
         // The plan is only valid if the region has not changed in the meantime.
-        const fresh = plans.map((plan) => ({ ...plan, state: this.#unchangedSince(plan.state) }))
-        const current = fresh.filter((plan): plan is OperatorPlan => plan.state !== undefined)
-        if (!this.#isClosed && current.length === plans.length) this.#start(current, taken)
+        const refreshed = plans.map((plan) => ({ ...plan, state: this.#currentStateIfUnchanged(plan.state) }))
+        const current = refreshed.filter((plan): plan is OperatorPlan => plan.state !== undefined)
+        if (!this.#isClosed && current.length === plans.length) this.#start(current, firstId)
       },
       // Id allocation failed: drop the plans. Other callers report the write error, and a later heartbeat retries.
       release,
@@ -416,7 +427,7 @@ export class Coordinator {
     return true
   }
 
-  #unchangedSince({ region, leader }: RegionState): RegionState | undefined {
+  #currentStateIfUnchanged({ region, leader }: RegionState): RegionState | undefined {
     const now = this.#deps.regions.byId(region.id)
     const isSame =
       now?.region.epoch.confVer === region.epoch.confVer &&
@@ -441,17 +452,17 @@ export class Coordinator {
       target.partner = source
     }
     for (const operator of operators) {
-      this.#charge(operator, now)
+      this.#consumeStoreLimits(operator, now)
       this.operators.start(operator)
       // Steps may already be complete in the last reported state, for example if the leader is already in place.
-      this.operators.report(operator.state, now)
+      this.operators.onHeartbeat(operator.state, now)
     }
     for (const operator of operators) this.#send(operator)
     this.#view.refresh()
     return true
   }
 
-  #fitsLimits({ state, voters, learners = [] }: OperatorPlan): boolean {
+  #isWithinStoreLimits({ state, voters, learners = [] }: OperatorPlan): boolean {
     const sizeMiB = state.approximateSizeMiB
     const targetStores = [...voters, ...learners]
     const currentStores = storeIds(state.region.peers)
@@ -469,11 +480,11 @@ export class Coordinator {
     )
   }
 
-  #charge(operator: Operator, now: Instant): void {
-    const { gained, lost } = operator.moves()
-    const consume = (id: StoreId, flow: StoreLimitType) => {
-      this.#limits.take(id, flow, operator.sizeMiB, now)
-      this.#limitCosts.add(moveCost(operator.sizeMiB), id.toString(), flow)
+  #consumeStoreLimits(operator: Operator, now: Instant): void {
+    const { gained, lost } = operator.pendingPeerChanges()
+    const consume = (id: StoreId, limitType: StoreLimitType) => {
+      this.#limits.take(id, limitType, operator.sizeMiB, now)
+      this.#storeLimitCostCounter.add(storeLimitCost(operator.sizeMiB), id.toString(), limitType)
     }
     for (const id of gained) consume(id, 'add-peer')
     for (const id of lost) consume(id, 'remove-peer')
@@ -487,6 +498,6 @@ export class Coordinator {
 }
 
 /** A plan that leaves the peers as they are. */
-function unchanged(state: RegionState): Omit<OperatorPlan, 'reason'> {
-  return { kind: 'admin', state, ...placementOf(state), leaders: [] }
+function baseAdminPlan(state: RegionState): Omit<OperatorPlan, 'reason'> {
+  return { kind: 'admin', state, ...placementOf(state), leaderCandidateIds: [] }
 }

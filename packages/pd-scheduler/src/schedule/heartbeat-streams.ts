@@ -82,22 +82,22 @@ export class HeartbeatStreams {
 }
 
 /** A heartbeat stream for an in-process store. Operator steps are delivered in order and always asynchronously. */
-export function localHeartbeats(
+export function openLocalHeartbeats(
   streams: HeartbeatStreams,
   storeId: StoreId,
   onOperator: (operator: RegionOperator) => void,
   report: (heartbeat: RegionHeartbeat) => Promise<void>,
 ): RegionHeartbeats {
-  const waiting: RegionOperator[] = []
+  const queue: RegionOperator[] = []
   let isClosed = false
   let isScheduled = false
   const flush = () => {
     isScheduled = false
-    for (const operator of waiting.splice(0)) if (!isClosed && !stream.isReplaced) onOperator(operator)
+    for (const operator of queue.splice(0)) if (!isClosed && !stream.isReplaced) onOperator(operator)
   }
   const stream = streams.open(storeId, (operator) => {
-    if (waiting.length >= maxQueuedOperators) return false
-    waiting.push(operator)
+    if (queue.length >= maxQueuedOperators) return false
+    queue.push(operator)
     if (!isScheduled) queueMicrotask(flush)
     isScheduled = true
     return true

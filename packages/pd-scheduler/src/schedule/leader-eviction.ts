@@ -2,7 +2,7 @@ import type { KeyRange, StoreId } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
 import type { ScheduleContext, ScheduleResult } from './cluster-scheduler.ts'
 import type { ClusterView } from './cluster-view.ts'
-import { isWithin } from './key-ranges.ts'
+import { isRegionInRanges } from './key-ranges.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isVoter } from './operator-step.ts'
 import { rulesAllowLeader } from './placement/permitted-moves.ts'
@@ -54,60 +54,70 @@ export function evictLeaders(
   { freeSlots, random }: ScheduleContext,
 ): ScheduleResult {
   const plans: OperatorPlan[] = []
-  const gained = new Map<StoreId, number>()
+  const plannedCounts = new Map<StoreId, number>()
   const blockers = new Map<Blocker, number>()
   let remainingCount = 0
-  let leavingCount = 0
+  let transferringCount = 0
   for (const { id, ranges } of stores) {
     const list = view.regions.leadersOn(id)
-    const leaving = Math.max(0, -view.influence(id).leaderCount)
-    leavingCount += leaving
-    remainingCount += Math.max(0, list.count - leaving)
+    const transferring = Math.max(0, -view.influence(id).leaderCount)
+    transferringCount += transferring
+    remainingCount += Math.max(0, list.count - transferring)
     for (const state of sampleRegions(list, view, random)) {
       if (plans.length === freeSlots) break
-      if (!isWithin(state.region, ranges)) continue
-      const target = newLeader(view, state, gained)
+      if (!isRegionInRanges(state.region, ranges)) continue
+      const target = pickTargetStore(view, state, plannedCounts)
       if (typeof target === 'string') {
         blockers.set(target, (blockers.get(target) ?? 0) + 1)
         continue
       }
-      gained.set(target, (gained.get(target) ?? 0) + 1)
-      plans.push(transferPlan(state, target, reason))
+      plannedCounts.set(target, (plannedCounts.get(target) ?? 0) + 1)
+      plans.push(createTransferPlan(state, target, reason))
     }
   }
-  if (plans.length === freeSlots) return { plans, pendingMoves: Math.max(remainingCount, plans.length), nextRunMs: 0 }
+  if (plans.length === freeSlots)
+    return { plans, pendingOperatorCount: Math.max(remainingCount, plans.length), nextRunMs: 0 }
   // All leaders were checked. Leaders that are already being transferred have an operator too, but do not count as
   // blocked.
-  const busyCount = Math.max(0, (blockers.get('operator') ?? 0) - leavingCount)
+  const busyCount = Math.max(0, (blockers.get('operator') ?? 0) - transferringCount)
   blockers.set('operator', busyCount)
   const blockedCount = [...blockers.values()].reduce((sum, count) => sum + count, 0)
   if (blockedCount > 0)
     return {
       plans,
-      pendingMoves: plans.length + blockedCount,
-      explanation: explain(blockers),
+      pendingOperatorCount: plans.length + blockedCount,
+      explanation: describeBlockers(blockers),
       nextRunMs: idleIntervalMs,
     }
-  if (plans.length > 0) return { plans, pendingMoves: plans.length, nextRunMs: idleIntervalMs }
-  if (leavingCount > 0)
-    return { plans, pendingMoves: leavingCount, explanation: describeInFlight(leavingCount), nextRunMs: idleIntervalMs }
-  return { plans, pendingMoves: 0, explanation: describeDone(stores), nextRunMs: idleIntervalMs }
+  if (plans.length > 0) return { plans, pendingOperatorCount: plans.length, nextRunMs: idleIntervalMs }
+  if (transferringCount > 0)
+    return {
+      plans,
+      pendingOperatorCount: transferringCount,
+      explanation: describeInFlight(transferringCount),
+      nextRunMs: idleIntervalMs,
+    }
+  return { plans, pendingOperatorCount: 0, explanation: describeDone(stores), nextRunMs: idleIntervalMs }
 }
 
 /** A plan that only moves the leader. */
-export function transferPlan(state: RegionState, to: StoreId, reason: string): OperatorPlan {
-  return { reason, kind: 'leader', state, ...placementOf(state), leader: to, leaders: [to] }
+export function createTransferPlan(state: RegionState, to: StoreId, reason: string): OperatorPlan {
+  return { reason, kind: 'leader', state, ...placementOf(state), leader: to, leaderCandidateIds: [to] }
 }
 
 /** Returns the eligible follower store with the fewest leaders, or the reason why there is none. */
-function newLeader(view: ClusterView, state: RegionState, gained: ReadonlyMap<StoreId, number>): StoreId | Blocker {
+function pickTargetStore(
+  view: ClusterView,
+  state: RegionState,
+  plannedCounts: ReadonlyMap<StoreId, number>,
+): StoreId | Blocker {
   const { region } = state
   if (view.hasOperator(region.id)) return 'operator'
   if (!view.hasLeaderStream(state)) return 'no-stream'
   if (isSchedulingDenied(region, view.labels)) return 'denied'
   const ready = caughtUpFollowers(state)
   if (ready.length === 0) return 'no-replica'
-  const countOf = (id: StoreId) => leaderCount(view, id) + (gained.get(id) ?? 0)
+  const countOf = (id: StoreId) => leaderCount(view, id) + (plannedCounts.get(id) ?? 0)
   const allowed = ready.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
   // The leader must be evicted, so fall back to a flapping store if no stable store is eligible.
   const stable = allowed.filter((id) => view.store(id)!.isStable)
@@ -123,7 +133,7 @@ export function caughtUpFollowers({ region, leader, downPeers, pendingPeers }: R
   return storeIds(region.peers.filter((peer) => peer.id !== leader?.id && isVoter(peer) && !isBehind(peer.id)))
 }
 
-function explain(blockers: ReadonlyMap<Blocker, number>): string {
+function describeBlockers(blockers: ReadonlyMap<Blocker, number>): string {
   return [...blockers]
     .filter(([, count]) => count > 0)
     .map(([blocker, count]) => `${count} ${blockerMessages[blocker][count === 1 ? 0 : 1]}`)

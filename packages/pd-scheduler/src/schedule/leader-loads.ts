@@ -20,15 +20,17 @@ export class LeaderLoads {
     this.#isBySize = view.config.leaderSchedulePolicy === 'size'
   }
 
-  of({ id, load }: StoreView): number {
+  estimatorFor({ id, load }: StoreView): number {
     const influence = this.#view.influence(id)
-    const now = this.#isBySize ? load.leaderSizeMiB + influence.leaderSizeMiB : load.leaderCount + influence.leaderCount
-    return now + (this.#planned.get(id) ?? 0)
+    const current = this.#isBySize
+      ? load.leaderSizeMiB + influence.leaderSizeMiB
+      : load.leaderCount + influence.leaderCount
+    return current + (this.#planned.get(id) ?? 0)
   }
 
   /** The leader score: load divided by the store's weight. */
   score(store: StoreView): number {
-    return this.of(store) / weightOf(store)
+    return this.estimatorFor(store) / leaderWeight(store)
   }
 
   /** The load that one leader contributes to its store. */
@@ -48,16 +50,19 @@ export class LeaderLoads {
    * balance, so balancing converges and never reverses an earlier transfer.
    */
   improvesBalance(source: StoreView, target: StoreView, cost: number): boolean {
-    return (this.of(source) - cost) / weightOf(source) >= (this.of(target) + cost) / weightOf(target)
+    return (
+      (this.estimatorFor(source) - cost) / leaderWeight(source) >=
+      (this.estimatorFor(target) + cost) / leaderWeight(target)
+    )
   }
 
   /** Adds a planned transfer to the loads. */
-  move(source: StoreId, target: StoreId, cost: number): void {
+  addTransfer(source: StoreId, target: StoreId, cost: number): void {
     this.#planned.set(source, (this.#planned.get(source) ?? 0) - cost)
     this.#planned.set(target, (this.#planned.get(target) ?? 0) + cost)
   }
 }
 
-export function weightOf({ weights }: StoreView): number {
+export function leaderWeight({ weights }: StoreView): number {
   return Math.max(minWeight, weights.leader)
 }

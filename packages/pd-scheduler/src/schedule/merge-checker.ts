@@ -23,43 +23,43 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
   if (!mayMerge(state, view)) return undefined
   const next = findNeighbor(state, view, 'next')
   const previous = config.enableOneWayMerge ? undefined : findNeighbor(state, view, 'previous')
-  const fits = (target: RegionState | undefined) =>
+  const ifEligible = (target: RegionState | undefined) =>
     target !== undefined &&
     target.approximateSizeMiB <= maxTargetSizeMiB &&
     mayMerge(target, view) &&
     !hasBoundary(state, target, view)
       ? target
       : undefined
-  const target = smaller(fits(next), fits(previous))
-  return target && mergePlan(state, target, view)
+  const target = smallerRegion(ifEligible(next), ifEligible(previous))
+  return target && createMergePlan(state, target, view)
 }
 
 /** Plans to move the source region's peers to the target region's stores and then merge the regions. */
-export function mergePlan(source: RegionState, target: RegionState, view: ClusterView): MergePlan {
+export function createMergePlan(source: RegionState, target: RegionState, view: ClusterView): MergePlan {
   const placement = placementOf(target)
   const leaders = leaderCandidates(view, placement.voters, target.region)
-  const common = { kind: 'merge', reason: 'merge-region', ...placement, leaders } as const
+  const common = { kind: 'merge', reason: 'merge-region', ...placement, leaderCandidateIds: leaders } as const
   return {
-    source: { ...common, state: source, last: { type: 'merge-into', target: target.region } },
+    source: { ...common, state: source, finalStep: { type: 'merge-into', target: target.region } },
     target: {
       ...common,
       state: target,
-      last: { type: 'merge-from', source: source.region, from: target.region },
+      finalStep: { type: 'merge-from', source: source.region, from: target.region },
     },
   }
 }
 
 function mayMerge(state: RegionState, view: ClusterView): boolean {
   const { region } = state
-  const isFree = view.hasLeaderStream(state) && !view.hasOperator(region.id) && !view.isRecentlySplit(region.id)
-  return isFree && isHealthyAndReplicated(state, view) && !isMergeDenied(region, view.labels)
+  const isSchedulable = view.hasLeaderStream(state) && !view.hasOperator(region.id) && !view.isRecentlySplit(region.id)
+  return isSchedulable && isHealthyAndReplicated(state, view) && !isMergeDenied(region, view.labels)
 }
 
 /** True if a rule or label boundary separates two adjacent regions. If merged, they would have to be split again. */
 function hasBoundary({ region: left }: RegionState, { region: right }: RegionState, view: ClusterView): boolean {
-  const isFirst = left.endKey.length > 0 && compareBytes(left.endKey, right.startKey) === 0
-  const both = { startKey: (isFirst ? left : right).startKey, endKey: (isFirst ? right : left).endKey }
-  return view.rules.boundaries(both).length > 0 || view.labels.boundaries(both).length > 0
+  const isLeftFirst = left.endKey.length > 0 && compareBytes(left.endKey, right.startKey) === 0
+  const mergedRange = { startKey: (isLeftFirst ? left : right).startKey, endKey: (isLeftFirst ? right : left).endKey }
+  return view.rules.boundaries(mergedRange).length > 0 || view.labels.boundaries(mergedRange).length > 0
 }
 
 function findNeighbor(
@@ -73,7 +73,7 @@ function findNeighbor(
   return found !== undefined && compareBytes(found.region.startKey, region.endKey) === 0 ? found : undefined
 }
 
-function smaller(left: RegionState | undefined, right: RegionState | undefined): RegionState | undefined {
+function smallerRegion(left: RegionState | undefined, right: RegionState | undefined): RegionState | undefined {
   if (left === undefined || right === undefined) return left ?? right
   return right.approximateSizeMiB < left.approximateSizeMiB ? right : left
 }

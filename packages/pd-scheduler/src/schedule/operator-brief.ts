@@ -27,24 +27,24 @@ export function operatorMoves({ state, voters, learners = [], leader }: Operator
 }
 
 /** A short description of a plan, as in `pd-ctl operator show`. */
-export function operatorBrief({ state, voters, learners = [], leader, last }: OperatorPlan): string {
+export function operatorBrief({ state, voters, learners = [], leader, finalStep }: OperatorPlan): string {
   const { region } = state
-  if (last?.type === 'merge-into') return `merge: region ${region.id} to ${last.target.id}`
-  if (last?.type === 'merge-from') return `merge: region ${last.source.id} to ${region.id}`
-  if (last?.type === 'split-region') return `split: region ${region.id} use policy ${last.policy}`
+  if (finalStep?.type === 'merge-into') return `merge: region ${region.id} to ${finalStep.target.id}`
+  if (finalStep?.type === 'merge-from') return `merge: region ${finalStep.source.id} to ${region.id}`
+  if (finalStep?.type === 'split-region') return `split: region ${region.id} use policy ${finalStep.policy}`
   const currentStores = storeIds(region.peers)
   const targetStores = [...voters, ...learners]
   const [gained, lost] = [
     targetStores.filter((id) => !currentStores.includes(id)),
     currentStores.filter((id) => !targetStores.includes(id)),
   ]
-  if (gained.length > 0 && lost.length > 0) return `mv peer: store ${list(lost)} to ${list(gained)}`
-  if (gained.length > 0) return `add peer: store ${list(gained)}`
-  if (lost.length > 0) return `rm peer: store ${list(lost)}`
+  if (gained.length > 0 && lost.length > 0) return `mv peer: store ${formatIds(lost)} to ${formatIds(gained)}`
+  if (gained.length > 0) return `add peer: store ${formatIds(gained)}`
+  if (lost.length > 0) return `rm peer: store ${formatIds(lost)}`
   const from = state.leader?.storeId
   return leader === undefined || leader === from ? '' : `transfer leader: store ${from ?? 0} to ${leader}`
 }
 
-function list(ids: readonly StoreId[]): string {
+function formatIds(ids: readonly StoreId[]): string {
   return `[${ids.join(' ')}]`
 }

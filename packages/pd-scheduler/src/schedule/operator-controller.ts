@@ -1,7 +1,7 @@
 import type { Counter, Histogram, Instant, RegionId, RegionOperator, StoreId, Telemetry } from '@stratakv/core'
 import type { RegionState } from '../region-state.ts'
-import { Influences } from './influences.ts'
 import type { Operator, OperatorRecord } from './operator.ts'
+import { OperatorInfluence } from './operator-influence.ts'
 import type { OperatorKind } from './operator-plan.ts'
 import { stepTargets } from './operator-step.ts'
 
@@ -17,17 +17,17 @@ const evictionBatchSize = 1000
 /** Tracks the running operators, at most one per region, and the recently finished ones. It does no I/O. */
 export class OperatorController {
   /** The pending effect of all running operators on each store. */
-  readonly influences = new Influences()
+  readonly influence = new OperatorInfluence()
   readonly #running = new Map<RegionId, Operator>()
   /** In order of completion. Only the latest per region is kept. */
   readonly #finished = new Map<RegionId, OperatorRecord>()
   readonly #counts = new Map<OperatorKind, number>()
-  readonly #events: Counter
+  readonly #eventCounter: Counter
   readonly #durations: Histogram
   readonly #stepDurations: Histogram
 
   constructor(telemetry: Telemetry) {
-    this.#events = telemetry.counter({
+    this.#eventCounter = telemetry.counter({
       name: 'pd_schedule_operators_count',
       help: 'Operator events by operator type.',
       labels: ['type', 'event'],
@@ -76,7 +76,7 @@ export class OperatorController {
   start(operator: Operator): void {
     this.#running.set(operator.regionId, operator)
     this.#counts.set(operator.plan.kind, this.countOf(operator.plan.kind) + 1)
-    this.influences.put(operator)
+    this.influence.put(operator)
     this.#countEvent(operator, 'start')
   }
 
@@ -84,27 +84,27 @@ export class OperatorController {
    * Advances the region's operator on a heartbeat. @returns the operator, running or just finished; `undefined` if
    * there is none
    */
-  report(state: RegionState, now: Instant): Operator | undefined {
+  onHeartbeat(state: RegionState, now: Instant): Operator | undefined {
     const operator = this.#running.get(state.region.id)
     if (operator === undefined) return undefined
     const type = operator.step?.type ?? ''
     for (const ms of operator.advance(state, now)) this.#stepDurations.observe(ms / 1000, type)
-    const problem = operator.isRunning ? operator.checkStale() : undefined
-    if (problem !== undefined) this.cancel(operator, problem, now)
+    const staleReason = operator.isRunning ? operator.checkStale() : undefined
+    if (staleReason !== undefined) this.cancel(operator, staleReason, now)
     else if (!operator.isRunning) this.#onFinished(operator, now)
-    else this.influences.put(operator)
+    else this.influence.put(operator)
     return operator
   }
 
   /** Finishes the operator of a region that no longer exists because region `replacedBy` now covers its keys. */
-  onRegionRemoved(id: RegionId, by: RegionId, now: Instant): void {
+  onRegionRemoved(id: RegionId, replacedBy: RegionId, now: Instant): void {
     const operator = this.#running.get(id)
     if (operator === undefined) return
     const { step } = operator
-    if (step?.type === 'merge-into' && step.target.id === by) {
+    if (step?.type === 'merge-into' && step.target.id === replacedBy) {
       operator.finish('success', '', now)
       this.#onFinished(operator, now)
-    } else this.cancel(operator, `replaced by region ${by}`, now)
+    } else this.cancel(operator, `replaced by region ${replacedBy}`, now)
   }
 
   cancel(operator: Operator, failureReason: string, now: Instant, status: 'cancelled' | 'timeout' = 'cancelled'): void {
@@ -121,8 +121,8 @@ export class OperatorController {
     for (const operator of [...this.#running.values()]) {
       const { step } = operator
       if (!operator.isRunning || step === undefined) continue
-      const lost = stepTargets(step).find((id) => !isStoreAvailable(id))
-      if (lost !== undefined) this.cancel(operator, `store ${lost} is unavailable`, now)
+      const unavailable = stepTargets(step).find((id) => !isStoreAvailable(id))
+      if (unavailable !== undefined) this.cancel(operator, `store ${unavailable} is unavailable`, now)
       else if (operator.isTimedOut(now)) this.cancel(operator, `${step.type} timed out`, now, 'timeout')
       else if (operator.needsResend(now)) {
         const command = operator.nextCommand(now)
@@ -134,7 +134,7 @@ export class OperatorController {
 
   #onFinished(operator: Operator, now: Instant): void {
     this.#running.delete(operator.regionId)
-    this.influences.delete(operator)
+    this.influence.delete(operator)
     this.#counts.set(operator.plan.kind, this.countOf(operator.plan.kind) - 1)
     this.#finished.delete(operator.regionId)
     this.#finished.set(operator.regionId, operator.record())
@@ -152,6 +152,6 @@ export class OperatorController {
   }
 
   #countEvent(operator: Operator, event: string): void {
-    this.#events.add(1, operator.plan.reason, event)
+    this.#eventCounter.add(1, operator.plan.reason, event)
   }
 }

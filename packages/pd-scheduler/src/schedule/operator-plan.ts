@@ -24,9 +24,9 @@ export interface OperatorPlan {
    */
   readonly leader?: StoreId
   /** Candidate stores for a new leader if the current one is removed, best first. */
-  readonly leaders: readonly StoreId[]
+  readonly leaderCandidateIds: readonly StoreId[]
   /** A final step that runs once the peers are in place. */
-  readonly last?: OperatorStep
+  readonly finalStep?: OperatorStep
 }
 
 /** Stores where the plan needs a new peer. Each new peer needs an id. */
@@ -41,48 +41,49 @@ export function storesNeedingPeers({ state, voters, learners = [] }: OperatorPla
  * @param newIds one for each of {@link storesNeedingPeers}, in that order
  * @param useJointConsensus true if the stores support joint consensus (TiKV 5.0)
  */
-export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], joint: boolean): OperatorStep[] {
+export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJointConsensus: boolean): OperatorStep[] {
   const { state, voters, learners = [] } = plan
   const { region } = state
   const leaderStore = state.leader?.storeId ?? 0
   const steps: OperatorStep[] = []
-  let lead = leaderStore
+  let currentLeader = leaderStore
   const transfer = (to: StoreId | undefined) => {
-    if (to === undefined || to === lead) return
-    steps.push({ type: 'transfer-leader', from: lead, to })
-    lead = to
+    if (to === undefined || to === currentLeader) return
+    steps.push({ type: 'transfer-leader', from: currentLeader, to })
+    currentLeader = to
   }
 
   if (isJoint(region)) {
-    if (peerOn(region, lead)?.role === 'demoting-voter') transfer(oldVoter(plan))
-    steps.push(leaveJoint(region))
+    if (peerOn(region, currentLeader)?.role === 'demoting-voter') transfer(pickExistingVoter(plan))
+    steps.push(leaveJointStep(region))
   }
 
   // Without joint consensus a voter cannot become a learner. It is removed, and the next check of the region adds a learner.
-  const demoted = region.peers.filter((peer) => isVoter(peer) && learners.includes(peer.storeId)).map(stepPeer)
-  const lost = joint ? [] : demoted.map(({ storeId }) => storeId)
-  const staying = new Set([...voters, ...learners].filter((storeId) => !lost.includes(storeId)))
-  const isOldVoter = (storeId: StoreId) => {
+  const demoted = region.peers.filter((peer) => isVoter(peer) && learners.includes(peer.storeId)).map(toStepPeer)
+  const removedInsteadOfDemoted = useJointConsensus ? [] : demoted.map(({ storeId }) => storeId)
+  const staying = new Set([...voters, ...learners].filter((storeId) => !removedInsteadOfDemoted.includes(storeId)))
+  const isExistingVoter = (storeId: StoreId) => {
     const peer = peerOn(region, storeId)
     return peer !== undefined && isVoter(peer)
   }
   const leaving = region.peers.filter(({ storeId }) => !staying.has(storeId))
-  const leavingVoters = leaving.filter(isVoter).map(stepPeer)
-  for (const peer of leaving) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: stepPeer(peer) })
+  const leavingVoters = leaving.filter(isVoter).map(toStepPeer)
+  for (const peer of leaving) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: toStepPeer(peer) })
 
-  const fill = storesNeedingPeers(plan)
-  assert(fill.length === newIds.length, 'every new peer has its id')
-  const added = fill.map((storeId, index): StepPeer => ({ id: newIds[index]!, storeId }))
+  const newPeerStores = storesNeedingPeers(plan)
+  assert(newPeerStores.length === newIds.length, 'every new peer has its id')
+  const added = newPeerStores.map((storeId, index): StepPeer => ({ id: newIds[index]!, storeId }))
   for (const peer of added) steps.push({ type: 'add-learner', peer })
   const promoted = [
-    ...region.peers.filter((peer) => !isVoter(peer) && voters.includes(peer.storeId)).map(stepPeer),
+    ...region.peers.filter((peer) => !isVoter(peer) && voters.includes(peer.storeId)).map(toStepPeer),
     ...added.filter(({ storeId }) => voters.includes(storeId)),
   ]
 
-  const leader = plan.leader ?? (voters.includes(lead) ? lead : (oldVoter(plan) ?? promoted[0]?.storeId))
-  const demote = joint ? [...demoted, ...leavingVoters] : []
-  if (joint && (promoted.length + demote.length > 1 || demoted.length > 0)) {
-    if (leader !== undefined && isOldVoter(leader)) transfer(leader)
+  const leader =
+    plan.leader ?? (voters.includes(currentLeader) ? currentLeader : (pickExistingVoter(plan) ?? promoted[0]?.storeId))
+  const demote = useJointConsensus ? [...demoted, ...leavingVoters] : []
+  if (useJointConsensus && (promoted.length + demote.length > 1 || demoted.length > 0)) {
+    if (leader !== undefined && isExistingVoter(leader)) transfer(leader)
     steps.push({ type: 'enter-joint', promote: promoted, demote })
     transfer(leader)
     steps.push({ type: 'leave-joint', promote: promoted, demote })
@@ -91,26 +92,26 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], joint:
     transfer(leader)
   }
   for (const peer of leavingVoters) steps.push({ type: 'remove-peer', peer })
-  if (plan.last !== undefined) steps.push(plan.last)
+  if (plan.finalStep !== undefined) steps.push(plan.finalStep)
   return steps
 }
 
 /** Returns the best leader candidate that is already a voter and remains a voter. */
-function oldVoter({ state, voters, leaders }: OperatorPlan): StoreId | undefined {
-  return leaders.find((storeId) => {
+function pickExistingVoter({ state, voters, leaderCandidateIds }: OperatorPlan): StoreId | undefined {
+  return leaderCandidateIds.find((storeId) => {
     const peer = peerOn(state.region, storeId)
     return voters.includes(storeId) && peer !== undefined && isVoter(peer)
   })
 }
 
-function leaveJoint(region: Region): OperatorStep {
+function leaveJointStep(region: Region): OperatorStep {
   return {
     type: 'leave-joint',
-    promote: region.peers.filter(({ role }) => role === 'incoming-voter').map(stepPeer),
-    demote: region.peers.filter(({ role }) => role === 'demoting-voter').map(stepPeer),
+    promote: region.peers.filter(({ role }) => role === 'incoming-voter').map(toStepPeer),
+    demote: region.peers.filter(({ role }) => role === 'demoting-voter').map(toStepPeer),
   }
 }
 
-function stepPeer({ id, storeId }: StepPeer): StepPeer {
+function toStepPeer({ id, storeId }: StepPeer): StepPeer {
   return { id, storeId }
 }

@@ -94,7 +94,7 @@ export function isStepFinished(step: OperatorStep, state: RegionState): boolean 
 /** Returns why the step cannot run in the region's current state, or `undefined` if it can. */
 export function checkStep(step: OperatorStep, state: RegionState): string | undefined {
   const { region, leader } = state
-  const missing = (peers: readonly StepPeer[]) => peers.find((peer) => roleOf(region, peer) === undefined)
+  const findMissing = (peers: readonly StepPeer[]) => peers.find((peer) => roleOf(region, peer) === undefined)
   switch (step.type) {
     case 'add-peer':
     case 'add-learner': {
@@ -104,7 +104,7 @@ export function checkStep(step: OperatorStep, state: RegionState): string | unde
         : `store ${step.peer.storeId} already has peer ${current.id}`
     }
     case 'promote-learner':
-      return missing([step.peer]) && `peer ${step.peer.id} no longer exists`
+      return findMissing([step.peer]) && `peer ${step.peer.id} no longer exists`
     case 'remove-peer':
       return leader?.storeId === step.peer.storeId ? `the peer on store ${step.peer.storeId} is the leader` : undefined
     case 'transfer-leader': {
@@ -113,8 +113,8 @@ export function checkStep(step: OperatorStep, state: RegionState): string | unde
       return isVoter(target) ? undefined : `the peer on store ${step.to} is not a voter`
     }
     case 'enter-joint': {
-      const gone = missing([...step.promote, ...step.demote])
-      return gone && `peer ${gone.id} no longer exists`
+      const missingPeer = findMissing([...step.promote, ...step.demote])
+      return missingPeer && `peer ${missingPeer.id} no longer exists`
     }
     case 'leave-joint':
       return peerOn(region, leader?.storeId ?? 0)?.role === 'demoting-voter' ? 'the leader is being demoted' : undefined
@@ -196,17 +196,17 @@ export function stepTargets(step: OperatorStep): readonly StoreId[] {
   }
 }
 
-const minFastMs = 10_000
-const fastMsPerMiB = 100
-const minSlowMs = 600_000
-const slowMsPerMiB = 6000
+const minFastStepTimeoutMs = 10_000
+const fastStepTimeoutMsPerMiB = 100
+const minSlowStepTimeoutMs = 600_000
+const slowStepTimeoutMsPerMiB = 6000
 
 export function stepTimeoutMs(step: OperatorStep, sizeMiB: number): number {
-  const fastMs = Math.max(minFastMs, sizeMiB * fastMsPerMiB)
+  const fastMs = Math.max(minFastStepTimeoutMs, sizeMiB * fastStepTimeoutMsPerMiB)
   switch (step.type) {
     case 'add-peer':
     case 'add-learner':
-      return Math.max(minSlowMs, sizeMiB * slowMsPerMiB)
+      return Math.max(minSlowStepTimeoutMs, sizeMiB * slowStepTimeoutMsPerMiB)
     case 'enter-joint':
     case 'leave-joint':
       return fastMs * (step.promote.length + step.demote.length + 1)

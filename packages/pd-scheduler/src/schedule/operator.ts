@@ -20,7 +20,7 @@ export interface OperatorRecord {
   readonly reason: string
   /** A short description of the change. */
   readonly brief: string
-  readonly moves: readonly OperatorMove[]
+  readonly pendingPeerChanges: readonly OperatorMove[]
   readonly kind: OperatorKind
   readonly status: OperatorStatus
   /** Empty while the operator is running and after it has succeeded. */
@@ -54,7 +54,7 @@ export class Operator {
   partner: Operator | undefined
   #state: RegionState
   #stepIndex = 0
-  #stepAt: Instant
+  #stepStartedAt: Instant
   #sentAt: Instant | undefined
   #status: OperatorStatus = 'running'
   #failureReason = ''
@@ -67,7 +67,7 @@ export class Operator {
     this.sizeMiB = plan.state.approximateSizeMiB
     this.startedAt = now
     this.startedUnixMs = unixMs
-    this.#stepAt = now
+    this.#stepStartedAt = now
   }
 
   get regionId(): RegionId {
@@ -113,9 +113,9 @@ export class Operator {
     this.#state = state
     const durationMs: number[] = []
     for (let step = this.step; step !== undefined && isStepFinished(step, state); step = this.step) {
-      durationMs.push(now - this.#stepAt)
+      durationMs.push(now - this.#stepStartedAt)
       this.#stepIndex++
-      this.#stepAt = now
+      this.#stepStartedAt = now
       this.#sentAt = undefined
     }
     if (this.step === undefined) this.finish('success', '', now)
@@ -131,16 +131,16 @@ export class Operator {
       .slice(0, this.#stepIndex + 1)
       .reduce((sum, each) => sum + stepConfVerDelta(each), 0)
     if (this.#state.region.epoch.confVer - origin.confVer > expectedDelta) return 'conf_ver changed unexpectedly'
-    const isMerge = this.plan.last?.type === 'merge-into' || this.plan.last?.type === 'merge-from'
+    const isMerge = this.plan.finalStep?.type === 'merge-into' || this.plan.finalStep?.type === 'merge-from'
     // PrepareMerge increments the source region's version.
-    const mayRise = step.type === 'merge-into' ? 1 : 0
-    if (isMerge && this.#state.region.epoch.version > origin.version + mayRise)
+    const allowedVersionDelta = step.type === 'merge-into' ? 1 : 0
+    if (isMerge && this.#state.region.epoch.version > origin.version + allowedVersionDelta)
       return 'the region version changed unexpectedly'
     return checkStep(step, this.#state)
   }
 
   isTimedOut(now: Instant): boolean {
-    return this.step !== undefined && now - this.#stepAt >= stepTimeoutMs(this.step, this.sizeMiB)
+    return this.step !== undefined && now - this.#stepStartedAt >= stepTimeoutMs(this.step, this.sizeMiB)
   }
 
   needsResend(now: Instant): boolean {
@@ -155,7 +155,7 @@ export class Operator {
     const { step } = this
     const { region, leader } = this.#state
     // The merge step waits until the target region has finished all its other steps.
-    if (step === undefined || leader === undefined || (step.type === 'merge-into' && !this.#partnerIsReady()))
+    if (step === undefined || leader === undefined || (step.type === 'merge-into' && !this.#isPartnerReady()))
       return undefined
     const command = stepCommand(step, this.#state)
     if (command === undefined) return undefined
@@ -170,7 +170,7 @@ export class Operator {
   }
 
   /** Returns the stores that have yet to gain a peer, and those that have yet to lose one. */
-  moves(): { readonly gained: readonly StoreId[]; readonly lost: readonly StoreId[] } {
+  pendingPeerChanges(): { readonly gained: readonly StoreId[]; readonly lost: readonly StoreId[] } {
     const { voters, learners = [] } = this.plan
     const targetStores = [...voters, ...learners]
     const currentStores = this.#state.region.peers.map(({ storeId }) => storeId)
@@ -192,7 +192,7 @@ export class Operator {
       regionId: this.regionId,
       reason: this.plan.reason,
       brief: operatorBrief(this.plan),
-      moves: operatorMoves(this.plan),
+      pendingPeerChanges: operatorMoves(this.plan),
       kind: this.plan.kind,
       status: this.#status,
       failureReason: this.#failureReason,
@@ -206,7 +206,7 @@ export class Operator {
     }
   }
 
-  #partnerIsReady(): boolean {
+  #isPartnerReady(): boolean {
     return this.partner?.step?.type === 'merge-from'
   }
 }

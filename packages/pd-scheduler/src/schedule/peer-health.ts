@@ -3,7 +3,11 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 
 /** Returns why a peer must be replaced, or `undefined` if it may stay. */
-export function peerFailure({ downPeers }: RegionState, peer: Peer, view: ClusterView): 'down' | 'offline' | undefined {
+export function replacementReason(
+  { downPeers }: RegionState,
+  peer: Peer,
+  view: ClusterView,
+): 'down' | 'offline' | undefined {
   const store = view.store(peer.storeId)
   if (store === undefined || store.state === 'Offline' || store.state === 'Tombstone') return 'offline'
   const isReportedDown = downPeers.some((down) => down.peer.id === peer.id)

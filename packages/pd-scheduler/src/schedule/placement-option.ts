@@ -16,17 +16,17 @@ export interface PlacementOption<T, Key extends string = string> {
   /** True if the option has no effect, and is only stored and returned for compatibility with tools. */
   readonly isIgnored: boolean
   /** Parses a value from the configuration file or PD's JSON. Returns `undefined` if it is invalid. */
-  read(value: unknown): T | undefined
+  parse(value: unknown): T | undefined
   /** Validates an already parsed value. */
-  allows(value: T): boolean
+  isValid(value: T): boolean
   /** Formats the value for PD's JSON: booleans and durations are strings, and name lists are comma-separated. */
-  show(value: T): string | number | readonly { readonly key: string; readonly value: string }[]
+  format(value: T): string | number | readonly { readonly key: string; readonly value: string }[]
 }
 
 /** Default upper bound for counts. */
 const maxCount = 1_000_000_000
 
-export function count<Key extends string>(
+export function countOption<Key extends string>(
   key: Key,
   defaultValue: number,
   doc: string,
@@ -35,95 +35,106 @@ export function count<Key extends string>(
   return {
     ...{ key, default: defaultValue, doc, type: 'number', isIgnored: false },
     expected: `an integer from ${min} to ${max}`,
-    ...checked((value: unknown) => Number.isInteger(value) && within(value, min, max)),
-    show: (value) => value,
+    ...withoutParsing((value: unknown) => Number.isInteger(value) && isInRange(value, min, max)),
+    format: (value) => value,
   }
 }
 
-export function ratio<Key extends string>(key: Key, defaultValue: number, doc: string): PlacementOption<number, Key> {
-  return {
-    ...{ key, default: defaultValue, doc, type: 'number', isIgnored: false },
-    expected: 'a non-negative number',
-    ...checked((value: unknown) => within(value, 0, Number.MAX_VALUE)),
-    show: (value) => value,
-  }
-}
-
-/** A number from 0 to 1. */
-export function fraction<Key extends string>(
+export function numberOption<Key extends string>(
   key: Key,
   defaultValue: number,
   doc: string,
 ): PlacementOption<number, Key> {
   return {
-    ...ratio(key, defaultValue, doc),
-    expected: 'a number from 0 to 1',
-    ...checked((value: unknown) => within(value, 0, 1)),
+    ...{ key, default: defaultValue, doc, type: 'number', isIgnored: false },
+    expected: 'a non-negative number',
+    ...withoutParsing((value: unknown) => isInRange(value, 0, Number.MAX_VALUE)),
+    format: (value) => value,
   }
 }
 
-export function flag<Key extends string>(key: Key, defaultValue: boolean, doc: string): PlacementOption<boolean, Key> {
+/** A number from 0 to 1. */
+export function fractionOption<Key extends string>(
+  key: Key,
+  defaultValue: number,
+  doc: string,
+): PlacementOption<number, Key> {
+  return {
+    ...numberOption(key, defaultValue, doc),
+    expected: 'a number from 0 to 1',
+    ...withoutParsing((value: unknown) => isInRange(value, 0, 1)),
+  }
+}
+
+export function booleanOption<Key extends string>(
+  key: Key,
+  defaultValue: boolean,
+  doc: string,
+): PlacementOption<boolean, Key> {
   return {
     ...{ key, default: defaultValue, doc, type: 'flag', isIgnored: false },
     expected: 'true or false',
-    read: (value) => {
+    parse: (value) => {
       if (value === true || value === 'true') return true
       return value === false || value === 'false' ? false : undefined
     },
-    allows: (value) => typeof value === 'boolean',
-    show: String,
+    isValid: (value) => typeof value === 'boolean',
+    format: String,
   }
 }
 
 /** @param min the minimum, as a duration string */
-export function duration<Key extends string>(
+export function durationOption<Key extends string>(
   key: Key,
   defaultText: string,
   min: string,
   doc: string,
 ): PlacementOption<number, Key> {
   const minMs = parseGoDuration(min)!
-  const allows = (ms: number | undefined) => within(ms, minMs, Number.MAX_SAFE_INTEGER)
+  const isValid = (ms: number | undefined) => isInRange(ms, minMs, Number.MAX_SAFE_INTEGER)
   return {
     ...{ key, default: parseGoDuration(defaultText)!, doc, type: 'duration', isIgnored: false },
     expected: `a duration such as "${defaultText}", at least ${min}`,
-    read: (value) => {
+    parse: (value) => {
       const ms = typeof value === 'string' ? parseGoDuration(value) : undefined
-      return allows(ms) ? ms : undefined
+      return isValid(ms) ? ms : undefined
     },
-    allows,
-    show: formatGoDuration,
+    isValid,
+    format: formatGoDuration,
   }
 }
 
-export function names<Key extends string>(key: Key, doc: string): PlacementOption<readonly string[], Key> {
-  const allows = (list: unknown): list is readonly string[] => Array.isArray(list) && list.every(isLabelKey)
+export function nameListOption<Key extends string>(key: Key, doc: string): PlacementOption<readonly string[], Key> {
+  const isValid = (list: unknown): list is readonly string[] => Array.isArray(list) && list.every(isLabelKey)
   return {
     ...{ key, default: [], doc, type: 'names', isIgnored: false },
     expected: 'a list of names such as ["zone", "host"]',
-    read: (value) => {
+    parse: (value) => {
       if (value === '') return []
       const list = typeof value === 'string' ? value.split(',') : value
-      return allows(list) ? list : undefined
+      return isValid(list) ? list : undefined
     },
-    allows,
-    show: (value) => value.join(','),
+    isValid,
+    format: (value) => value.join(','),
   }
 }
 
-export function labels<Key extends string>(key: Key, doc: string): PlacementOption<readonly StoreLabel[], Key> {
+export function labelListOption<Key extends string>(
+  key: Key,
+  doc: string,
+): PlacementOption<readonly StoreLabel[], Key> {
   return {
     ...{ key, default: [], doc, type: 'labels', isIgnored: false },
     expected: 'a list of labels such as [{ key = "zone", value = "z1" }]',
-    ...checked(
+    ...withoutParsing(
       (value: unknown) =>
         Array.isArray(value) && value.every((label) => isLabelKey(label?.key) && isLabelValue(label.value)),
     ),
-    show: (value) => value.map(({ key, value }) => ({ key, value })),
+    format: (value) => value.map(({ key, value }) => ({ key, value })),
   }
 }
 
-export function choice<Key extends string, T extends string>(
+export function enumOption<Key extends string, T extends string>(
   key: Key,
   defaultValue: T,
   choices: readonly T[],
@@ -132,32 +143,36 @@ export function choice<Key extends string, T extends string>(
   return {
     ...{ key, default: defaultValue, doc, type: 'text', isIgnored: false },
     expected: choices.map((each) => JSON.stringify(each)).join(' or '),
-    ...checked((value: unknown) => choices.includes(value as T)),
-    show: (value) => value,
+    ...withoutParsing((value: unknown) => choices.includes(value as T)),
+    format: (value) => value,
   }
 }
 
-export function text<Key extends string>(key: Key, defaultValue: string, doc: string): PlacementOption<string, Key> {
+export function stringOption<Key extends string>(
+  key: Key,
+  defaultValue: string,
+  doc: string,
+): PlacementOption<string, Key> {
   return {
     ...{ key, default: defaultValue, doc, type: 'text', isIgnored: false },
     expected: 'a string',
-    ...checked((value: unknown) => typeof value === 'string'),
-    show: (value) => value,
+    ...withoutParsing((value: unknown) => typeof value === 'string'),
+    format: (value) => value,
   }
 }
 
 /** A server URL, or one of the keywords in `keywords`. */
-export function url<Key extends string>(
+export function urlOption<Key extends string>(
   key: Key,
   defaultValue: string,
-  words: readonly string[],
+  keywords: readonly string[],
   doc: string,
 ): PlacementOption<string, Key> {
   const isUrl = (value: string) => /^https?:\/\//.test(value) && URL.canParse(value)
   return {
-    ...text(key, defaultValue, doc),
-    expected: `${words.map((word) => JSON.stringify(word)).join(', ')} or a URL such as "http://127.0.0.1:2379"`,
-    ...checked((value: unknown) => typeof value === 'string' && (words.includes(value) || isUrl(value))),
+    ...stringOption(key, defaultValue, doc),
+    expected: `${keywords.map((word) => JSON.stringify(word)).join(', ')} or a URL such as "http://127.0.0.1:2379"`,
+    ...withoutParsing((value: unknown) => typeof value === 'string' && (keywords.includes(value) || isUrl(value))),
   }
 }
 
@@ -167,10 +182,10 @@ export function ignored<T, Key extends string>(option: PlacementOption<T, Key>):
 }
 
 /** Creates the `parse` and `isValid` functions of an option whose values are validated but need no conversion. */
-function checked<T>(allows: (value: unknown) => boolean): Pick<PlacementOption<T>, 'read' | 'allows'> {
-  return { allows, read: (value) => (allows(value) ? (value as T) : undefined) }
+function withoutParsing<T>(isValid: (value: unknown) => boolean): Pick<PlacementOption<T>, 'parse' | 'isValid'> {
+  return { isValid, parse: (value) => (isValid(value) ? (value as T) : undefined) }
 }
 
-function within(value: unknown, min: number, max: number): value is number {
+function isInRange(value: unknown, min: number, max: number): value is number {
   return typeof value === 'number' && value >= min && value <= max
 }

@@ -8,9 +8,9 @@ import {
   hasPlacementOptionNames,
   type PlacementConfig,
   type PlacementOptionName,
-  placementConfig,
   placementOptionNames,
   placementOptions,
+  resolvePlacementConfig,
 } from './placement-config.ts'
 import type { PlacementOption } from './placement-option.ts'
 
@@ -31,7 +31,7 @@ export interface TemporaryOption {
 /** An option whose startup value is overridden by a run-time change. Both values are in PD's JSON format. */
 export interface OverriddenOption {
   readonly key: string
-  readonly given: unknown
+  readonly startup: unknown
   readonly changed: unknown
 }
 
@@ -50,39 +50,39 @@ type TemporaryOptions = ReadonlyMap<PlacementOptionName, TemporaryOption>
 export class PlacementSettings {
   readonly #deps: PlacementSettingsDeps
   /** The startup options, usually from the configuration file. */
-  readonly given: Partial<PlacementConfig>
+  readonly startup: Partial<PlacementConfig>
   #changed: Partial<PlacementConfig>
   #temporary: TemporaryOptions
   #current: PlacementConfig
   /** When the first temporary value expires, Unix ms. */
-  #currentUntilMs = 0
+  #nextExpiryMs = 0
 
   /** @param startup the startup options @throws InvalidPlacementConfigError */
-  constructor(deps: PlacementSettingsDeps, given: Partial<PlacementConfig>) {
+  constructor(deps: PlacementSettingsDeps, startup: Partial<PlacementConfig>) {
     this.#deps = deps
-    this.given = given
-    placementConfig(given)
+    this.startup = startup
+    resolvePlacementConfig(startup)
     const saved = deps.values.json<Partial<SavedSettings>>(metadataKeys.config)
     // Another StrataKV version may have persisted unknown options or out-of-range values. Those are ignored.
-    const known = (name: PlacementOptionName, value: unknown) =>
-      value !== undefined && (placementOptions[name].allows as (value: unknown) => boolean)(value)
+    const isValidValue = (name: PlacementOptionName, value: unknown) =>
+      value !== undefined && (placementOptions[name].isValid as (value: unknown) => boolean)(value)
     this.#changed = Object.fromEntries(
       placementOptionNames
         .map((name) => [name, saved?.changed?.[placementOptions[name].key]] as const)
-        .filter(([name, value]) => known(name, value)),
+        .filter(([name, value]) => isValidValue(name, value)),
     )
     this.#temporary = new Map(
       placementOptionNames.flatMap((name) => {
         const option = saved?.temporary?.[placementOptions[name].key]
-        return option !== undefined && known(name, option.value) ? [[name, option] as const] : []
+        return option !== undefined && isValidValue(name, option.value) ? [[name, option] as const] : []
       }),
     )
-    this.#current = this.#compose()
+    this.#current = this.#computeEffective()
   }
 
   /** The current options. Do not retain this object: each change creates a new one. */
   get current(): PlacementConfig {
-    if (this.#deps.clock.unixMs() >= this.#currentUntilMs) this.#current = this.#compose()
+    if (this.#deps.clock.unixMs() >= this.#nextExpiryMs) this.#current = this.#computeEffective()
     return this.#current
   }
 
@@ -93,17 +93,19 @@ export class PlacementSettings {
 
   /** True if the option was set explicitly, in the configuration file or at run time, even if to its default value. */
   isSet(name: PlacementOptionName): boolean {
-    return this.given[name] !== undefined || this.#changed[name] !== undefined || this.isTemporary(name)
+    return this.startup[name] !== undefined || this.#changed[name] !== undefined || this.isTemporary(name)
   }
 
   /** Startup options that have no effect because they were changed at run time. */
   get overridden(): readonly OverriddenOption[] {
-    const names = (Object.keys(this.#changed) as PlacementOptionName[]).filter((name) => this.given[name] !== undefined)
+    const names = (Object.keys(this.#changed) as PlacementOptionName[]).filter(
+      (name) => this.startup[name] !== undefined,
+    )
     const formatted = names.map((name) => {
-      const { key, show } = placementOptions[name] as PlacementOption<unknown>
-      return { key, given: show(this.given[name]), changed: show(this.#changed[name]) }
+      const { key, format } = placementOptions[name] as PlacementOption<unknown>
+      return { key, startup: format(this.startup[name]), changed: format(this.#changed[name]) }
     })
-    return formatted.filter(({ given, changed }) => JSON.stringify(given) !== JSON.stringify(changed))
+    return formatted.filter(({ startup, changed }) => JSON.stringify(startup) !== JSON.stringify(changed))
   }
 
   /** True while the option has a temporary value. */
@@ -116,7 +118,7 @@ export class PlacementSettings {
     checkArgument('changes', changes, hasPlacementOptionNames)
     return this.#deps.queue.run(async () => {
       const changed = { ...this.#changed, ...changes }
-      checkRelatedOptions(placementConfig({ ...this.given, ...changed }))
+      checkRelatedOptions(resolvePlacementConfig({ ...this.startup, ...changed }))
       await this.#save(changed, this.#temporary)
     })
   }
@@ -126,11 +128,11 @@ export class PlacementSettings {
    * @param durationMs the TTL; 0 clears the temporary values of these options
    * @throws InvalidPlacementConfigError
    */
-  async changeFor(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {
+  async changeWithTtl(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {
     checkArgument('changes', changes, hasPlacementOptionNames)
     checkArgument('durationMs', durationMs, isNonNegative)
     return this.#deps.queue.run(async () => {
-      placementConfig({ ...this.given, ...changes })
+      resolvePlacementConfig({ ...this.startup, ...changes })
       const untilMs = this.#deps.clock.unixMs() + durationMs
       const temporary = new Map([...this.#temporary].filter(([name]) => this.isTemporary(name)))
       for (const [name, value] of Object.entries(changes) as [PlacementOptionName, unknown][]) {
@@ -150,13 +152,13 @@ export class PlacementSettings {
     await this.#deps.metadata.commit([{ key: metadataKeys.config, value: encodeJson(saved) }])
     this.#changed = changed
     this.#temporary = temporary
-    this.#current = this.#compose()
+    this.#current = this.#computeEffective()
   }
 
-  #compose(): PlacementConfig {
+  #computeEffective(): PlacementConfig {
     const active = [...this.#temporary].filter(([name]) => this.isTemporary(name))
-    this.#currentUntilMs = Math.min(Number.POSITIVE_INFINITY, ...active.map(([, { untilMs }]) => untilMs))
+    this.#nextExpiryMs = Math.min(Number.POSITIVE_INFINITY, ...active.map(([, { untilMs }]) => untilMs))
     const values = Object.fromEntries(active.map(([name, { value }]) => [name, value]))
-    return placementConfig({ ...this.given, ...this.#changed, ...values })
+    return resolvePlacementConfig({ ...this.startup, ...this.#changed, ...values })
   }
 }

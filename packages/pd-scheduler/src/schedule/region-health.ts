@@ -18,7 +18,7 @@ function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
 export function isHealthyAndReplicated(state: RegionState, view: ClusterView): boolean {
   const { region, leader } = state
   if (leader === undefined || !isRegionHealthy(state) || isJoint(region)) return false
-  const rules = view.rules.of(region)
+  const rules = view.rules.forRegion(region)
   if (rules === undefined || isSchedulingDenied(region, view.labels)) return false
   const stores = region.peers.map(({ storeId }) => view.store(storeId))
   if (stores.some((store) => store?.state !== 'Up')) return false

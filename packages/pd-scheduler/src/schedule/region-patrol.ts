@@ -11,14 +11,14 @@ const regionsPerRound = 1024
  * Minimum interval between the starts of two passes. Otherwise a small cluster would be scanned needlessly twice a
  * second.
  */
-const minPassMs = 5000
+const minPassIntervalMs = 5000
 
-const firstKey = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 /** Cycles through all regions and returns a batch to check in each round. */
 export class RegionPatrol {
   readonly #clock: Clock
-  #from: Uint8Array = firstKey
+  #cursor: Uint8Array = emptyKey
   #nextPassAt: Instant
   #isWorkLeft = false
 
@@ -30,24 +30,24 @@ export class RegionPatrol {
   /** Returns the batch of regions for this round. It is empty between passes. */
   next(regions: RegionLookup): RegionState[] {
     const now = this.#clock.now()
-    if (this.#from.length === 0) {
+    if (this.#cursor.length === 0) {
       if (now < this.#nextPassAt && !this.#isWorkLeft) return []
-      this.#nextPassAt = now + minPassMs
+      this.#nextPassAt = now + minPassIntervalMs
       this.#isWorkLeft = false
     }
-    const states = regions.scan(this.#from, firstKey, regionsPerRound)
-    this.#from = states.length < regionsPerRound ? firstKey : states.at(-1)!.region.endKey
+    const states = regions.scan(this.#cursor, emptyKey, regionsPerRound)
+    this.#cursor = states.length < regionsPerRound ? emptyKey : states.at(-1)!.region.endKey
     return states
   }
 
   /** Lets the next pass start immediately, because a region needs an operator that a limit may have blocked. */
-  workFound(): void {
+  onWorkFound(): void {
     this.#isWorkLeft = true
   }
 
   /** Continues the pass from this key, for example because its rules have changed. */
   seek(key: Uint8Array): void {
-    this.#from = key
+    this.#cursor = key
     this.#isWorkLeft = true
   }
 }

@@ -2,7 +2,7 @@ import type { StoreId } from '@stratakv/core'
 import { type RegionState, withMovedPeer } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
-import { canBecomeLeader, mayMovePeer } from './placement/permitted-moves.ts'
+import { canBecomeLeader, canMovePeer } from './placement/permitted-moves.ts'
 import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
 import { filterTargetStore, leaderCandidates } from './store-filters.ts'
 
@@ -33,24 +33,24 @@ export class RegionScatterer {
     const counts = this.#group(group)
     const currentStores = storeIds(state.region.peers)
     const moved = currentStores.reduce(
-      (before, id) => withMovedPeer(before, id, targetFor(id, before, counts, view)),
+      (before, id) => withMovedPeer(before, id, pickTargetStore(id, before, counts, view)),
       state,
     )
     const placement = placementOf(moved)
-    const leaders = leaderCandidates(view, placement.voters, state.region)
-    const allowed = leaders.filter((id) => canBecomeLeader(moved, id, view))
-    const leader = leastOf(allowed, counts.leaders, state.leader?.storeId)
-    const wanted = storeIds(moved.region.peers)
-    for (const storeId of wanted) add(counts.peers, storeId)
-    if (leader !== undefined) add(counts.leaders, leader)
-    const isInPlace = wanted.every((id) => currentStores.includes(id))
+    const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
+    const allowed = leaderCandidateIds.filter((id) => canBecomeLeader(moved, id, view))
+    const leader = storeWithLowestCount(allowed, counts.leaders, state.leader?.storeId)
+    const targetStores = storeIds(moved.region.peers)
+    for (const storeId of targetStores) increment(counts.peers, storeId)
+    if (leader !== undefined) increment(counts.leaders, leader)
+    const isInPlace = targetStores.every((id) => currentStores.includes(id))
     if (isInPlace && (leader === undefined || leader === state.leader?.storeId)) return 'in-place'
     return {
       reason: 'scatter-region',
       kind: 'admin',
       state,
       ...placement,
-      leaders,
+      leaderCandidateIds,
       ...(leader !== undefined && { leader }),
     }
   }
@@ -68,17 +68,17 @@ export class RegionScatterer {
 /**
  * The target for the peer on `storeId`: the store with the fewest peers of the group, which may be `storeId` itself.
  */
-function targetFor(storeId: StoreId, state: RegionState, counts: GroupCounts, view: ClusterView): StoreId {
+function pickTargetStore(storeId: StoreId, state: RegionState, counts: GroupCounts, view: ClusterView): StoreId {
   const currentStores = storeIds(state.region.peers)
-  const fits = (store: StoreView) =>
+  const isEligible = (store: StoreView) =>
     !currentStores.includes(store.id) &&
     filterTargetStore(store, state.approximateSizeMiB, view) === undefined &&
-    mayMovePeer(state, storeId, store.id, view)
-  const candidates = [storeId, ...view.stores.filter(fits).map(({ id }) => id)]
-  return leastOf(candidates, counts.peers, storeId)!
+    canMovePeer(state, storeId, store.id, view)
+  const candidates = [storeId, ...view.stores.filter(isEligible).map(({ id }) => id)]
+  return storeWithLowestCount(candidates, counts.peers, storeId)!
 }
 
-function leastOf(
+function storeWithLowestCount(
   ids: readonly StoreId[],
   counts: ReadonlyMap<StoreId, number>,
   preferred: StoreId | undefined,
@@ -92,6 +92,6 @@ function leastOf(
   return least
 }
 
-function add(counts: Map<StoreId, number>, id: StoreId): void {
+function increment(counts: Map<StoreId, number>, id: StoreId): void {
   counts.set(id, (counts.get(id) ?? 0) + 1)
 }

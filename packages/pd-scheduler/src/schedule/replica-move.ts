@@ -1,7 +1,7 @@
 import { type RegionState, withMovedPeer } from '../region-state.ts'
 import type { ClusterView, StoreView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
-import { canBecomeLeader, mayMovePeer } from './placement/permitted-moves.ts'
+import { canBecomeLeader, canMovePeer } from './placement/permitted-moves.ts'
 import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
 import { filterTargetStore, leaderCandidates } from './store-filters.ts'
 
@@ -21,7 +21,7 @@ export function canAcceptReplica(view: ClusterView, state: RegionState, source: 
   return (
     !storeIds(state.region.peers).includes(target.id) &&
     filterTargetStore(target, state.approximateSizeMiB, view) === undefined &&
-    mayMovePeer(state, source.id, target.id, view)
+    canMovePeer(state, source.id, target.id, view)
   )
 }
 
@@ -29,7 +29,7 @@ export function canAcceptReplica(view: ClusterView, state: RegionState, source: 
  * Plans to move one replica to one of {@link replicaTargets}. If the replica is the leader, the new peer becomes the
  * leader where possible.
  */
-export function replicaMove(
+export function createMovePeerPlan(
   view: ClusterView,
   state: RegionState,
   source: StoreView,
@@ -38,7 +38,7 @@ export function replicaMove(
 ): OperatorPlan {
   const moved = withMovedPeer(state, source.id, target.id)
   const placement = placementOf(moved)
-  const leaders = leaderCandidates(view, placement.voters, state.region)
-  const followsLeader = state.leader?.storeId === source.id && canBecomeLeader(moved, target.id, view)
-  return { ...descriptor, state, ...placement, leaders, ...(followsLeader && { leader: target.id }) }
+  const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
+  const movesLeader = state.leader?.storeId === source.id && canBecomeLeader(moved, target.id, view)
+  return { ...descriptor, state, ...placement, leaderCandidateIds, ...(movesLeader && { leader: target.id }) }
 }

@@ -13,7 +13,7 @@ export interface ReplicationProgress {
   readonly draining: readonly { readonly storeId: number; readonly replicaCount: number }[]
 }
 
-const everyKey = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 /** Computes the replication progress by scanning every region. */
 export function replicationProgress(
@@ -22,14 +22,14 @@ export function replicationProgress(
   rules: RuleIndex,
   maxReplicas: number,
 ): ReplicationProgress {
-  const staying = new Set(stores.filter(({ meta }) => meta.state === 'up').map(({ meta }) => meta.id))
-  const voterCount = Math.min(maxReplicas, staying.size)
-  const all = regions.scan(everyKey, everyKey, 0)
+  const upStoreIds = new Set(stores.filter(({ meta }) => meta.state === 'up').map(({ meta }) => meta.id))
+  const voterCount = Math.min(maxReplicas, upStoreIds.size)
+  const all = regions.scan(emptyKey, emptyKey, 0)
   const replicated = all.filter(({ region, pendingPeers }) => {
-    const here = region.peers.filter(({ role, storeId, id }) => {
-      return role === 'voter' && staying.has(storeId) && !pendingPeers.some((pending) => pending.id === id)
+    const caughtUpVoters = region.peers.filter(({ role, storeId, id }) => {
+      return role === 'voter' && upStoreIds.has(storeId) && !pendingPeers.some((pending) => pending.id === id)
     })
-    return here.length >= Math.min(rules.peerCount(region, 'voter'), staying.size)
+    return caughtUpVoters.length >= Math.min(rules.peerCount(region, 'voter'), upStoreIds.size)
   })
   const draining = stores
     .filter(({ meta }) => meta.state === 'offline')

@@ -3,11 +3,11 @@ import type { RegionState } from '../region-state.ts'
 import type { ClusterView } from './cluster-view.ts'
 import type { OperatorPlan } from './operator-plan.ts'
 import { isVoter } from './operator-step.ts'
-import { isPeerHealthy, peerFailure } from './peer-health.ts'
+import { isPeerHealthy, replacementReason } from './peer-health.ts'
 import { allowsStore, type PlacementRule } from './placement/placement-rule.ts'
 import { fitRegion, isRuleSatisfied, type RegionFit, type RuleFit } from './placement/region-fit.ts'
 import { isHealthyAndReplicated, placementOf, storeIds } from './region-health.ts'
-import { bestStore, distinctScore, leaderCandidates, storesOf } from './store-filters.ts'
+import { distinctScore, leaderCandidates, selectTargetStore, storesOf } from './store-filters.ts'
 
 /**
  * The rule checker: plans a repair for a region that does not satisfy its placement rules. Only the most urgent repair
@@ -39,7 +39,7 @@ export function checkRules(
 /** The store selected for a new peer. */
 interface NewPeer {
   readonly storeId: StoreId
-  readonly votes: boolean
+  readonly asVoter: boolean
   /** Isolation score of the store relative to the rule's other peers. */
   readonly distinctScore: number
 }
@@ -74,19 +74,19 @@ class RuleCheck {
     const canRemove = (peer: Peer) =>
       (this.#view.config.enableRemoveExtraReplica || this.#failureOf(peer) !== undefined) &&
       (areAllHealthy || !this.#isHealthy(peer)) &&
-      this.#isSafeWithout(peer)
+      this.#hasQuorumWithout(peer)
     const [worst] = orphanPeers
       .filter(canRemove)
-      .sort((left, right) => Number(this.#isHealthy(left)) - Number(this.#isHealthy(right)))
+      .sort((excluded, right) => Number(this.#isHealthy(excluded)) - Number(this.#isHealthy(right)))
     return worst && this.#plan('remove-orphan-peer', { remove: worst })
   }
 
   addMissingPeer(): OperatorPlan | undefined {
     if (!this.#view.config.enableMakeUpReplica) return undefined
     const isLearner = ({ rule }: RuleFit) => Number(rule.role === 'learner')
-    const lacking = this.#fit.fits.filter(({ rule, peers }) => peers.length < rule.count)
+    const underReplicated = this.#fit.fits.filter(({ rule, peers }) => peers.length < rule.count)
     // Add voters before learners: a region with too few voters is at risk of losing data.
-    for (const { rule, peers } of lacking.sort((left, right) => isLearner(left) - isLearner(right))) {
+    for (const { rule, peers } of underReplicated.sort((excluded, right) => isLearner(excluded) - isLearner(right))) {
       const target = this.#selectStore(peers, rule) ?? this.#selectStoreBySwap(rule)
       if (target !== undefined) return this.#plan('add-rule-peer', { add: target })
     }
@@ -100,8 +100,8 @@ class RuleCheck {
     for (const { rule, peers } of this.#fit.fits) {
       for (const peer of peers.filter((each) => this.#failureOf(each) === failure)) {
         const add = this.#selectStore(without(peers, peer), rule)
-        const who = peer.id === this.#state.leader?.id ? 'leader-peer' : 'peer'
-        if (add !== undefined) return this.#plan(`replace-rule-${failure}-${who}`, { remove: peer, add })
+        const peerKind = peer.id === this.#state.leader?.id ? 'leader-peer' : 'peer'
+        if (add !== undefined) return this.#plan(`replace-rule-${failure}-${peerKind}`, { remove: peer, add })
       }
     }
     return undefined
@@ -112,7 +112,7 @@ class RuleCheck {
     for (const { rule, peersWithWrongRole } of this.#fit.fits) {
       // A learner that has not caught up would delay commits as a voter, and could not become the leader.
       for (const peer of peersWithWrongRole.filter((each) => this.#isHealthy(each))) {
-        const plan = this.#roleOf(peer, rule)
+        const plan = this.#planRoleChange(peer, rule)
         if (plan !== undefined) return plan
       }
     }
@@ -125,44 +125,44 @@ class RuleCheck {
     if (!this.#view.config.enableLocationReplacement || !fits.every(isRuleSatisfied)) return undefined
     if (!this.#state.region.peers.every((peer) => this.#isHealthy(peer))) return undefined
     for (const fit of fits) {
-      const closest = this.#closest(fit)
-      if (closest === undefined) continue
-      const add = this.#selectStore(without(fit.peers, closest.peer), fit.rule)
-      if (add !== undefined && add.distinctScore > closest.distinctScore)
-        return this.#plan('move-to-better-location', { remove: closest.peer, add })
+      const leastIsolated = this.#leastIsolated(fit)
+      if (leastIsolated === undefined) continue
+      const add = this.#selectStore(without(fit.peers, leastIsolated.peer), fit.rule)
+      if (add !== undefined && add.distinctScore > leastIsolated.distinctScore)
+        return this.#plan('move-to-better-location', { remove: leastIsolated.peer, add })
     }
     return undefined
   }
 
-  #roleOf(peer: Peer, rule: PlacementRule): OperatorPlan | undefined {
+  #planRoleChange(peer: Peer, rule: PlacementRule): OperatorPlan | undefined {
     const others = storeIds(without(this.#voters, peer).filter((each) => this.#isHealthy(each)))
     if (rule.role === 'learner') {
-      return this.#isSafeWithout(peer) ? this.#plan('fix-demote-voter', { demote: peer }) : undefined
+      return this.#hasQuorumWithout(peer) ? this.#plan('fix-demote-voter', { demote: peer }) : undefined
     }
     if (!isVoter(peer)) {
       // The learner takes the place of a voter that no rule needs, such as one on a store that is down.
       const orphan = this.#fit.orphanPeers.find((each) => isVoter(each))
       return this.#plan('fix-peer-role', { promote: peer, ...(orphan !== undefined && { remove: orphan }) })
     }
-    const wanted = rule.role === 'leader' ? [peer.storeId] : others
-    const [leader] = leaderCandidates(this.#view, wanted, this.#state.region)
+    const candidates = rule.role === 'leader' ? [peer.storeId] : others
+    const [leader] = leaderCandidates(this.#view, candidates, this.#state.region)
     return leader === undefined ? undefined : this.#plan(`fix-${rule.role}-role`, { leader })
   }
 
-  #closest({ rule, peers }: RuleFit): { readonly peer: Peer; readonly distinctScore: number } | undefined {
+  #leastIsolated({ rule, peers }: RuleFit): { readonly peer: Peer; readonly distinctScore: number } | undefined {
     if (rule.locationLabels.length === 0 || peers.length < 2) return undefined
-    const apart = peers.map((peer) => {
+    const scored = peers.map((peer) => {
       const [store] = storesOf(this.#view, [peer.storeId])
       const others = storesOf(this.#view, storeIds(without(peers, peer)))
       return { peer, distinctScore: store === undefined ? 0 : distinctScore(store, others, rule.locationLabels) }
     })
-    return apart.reduce((least, each) => (each.distinctScore < least.distinctScore ? each : least))
+    return scored.reduce((least, each) => (each.distinctScore < least.distinctScore ? each : least))
   }
 
   #selectStore(peers: readonly Peer[], rule: PlacementRule): NewPeer | undefined {
     const currentStores = new Set(storeIds(this.#state.region.peers))
-    const found = bestStore(this.#view, rule, currentStores, storeIds(peers), this.#state.approximateSizeMiB)
-    return found && { ...found, votes: rule.role !== 'learner' }
+    const found = selectTargetStore(this.#view, rule, currentStores, storeIds(peers), this.#state.approximateSizeMiB)
+    return found && { ...found, asVoter: rule.role !== 'learner' }
   }
 
   /**
@@ -179,7 +179,7 @@ class RuleCheck {
   }
 
   #failureOf(peer: Peer): 'down' | 'offline' | undefined {
-    return peerFailure(this.#state, peer, this.#view)
+    return replacementReason(this.#state, peer, this.#view)
   }
 
   #isHealthy(peer: Peer): boolean {
@@ -187,9 +187,9 @@ class RuleCheck {
   }
 
   /** True when a majority of the other voters is healthy. The region can then still commit, including the change itself. */
-  #isSafeWithout(peer: Peer): boolean {
-    const stay = without(this.#voters, peer)
-    return stay.filter((each) => this.#isHealthy(each)).length > stay.length / 2
+  #hasQuorumWithout(peer: Peer): boolean {
+    const remaining = without(this.#voters, peer)
+    return remaining.filter((each) => this.#isHealthy(each)).length > remaining.length / 2
   }
 
   #plan(reason: string, { add, remove, promote, demote, leader }: PeerChanges): OperatorPlan {
@@ -199,21 +199,21 @@ class RuleCheck {
     const learners = current.learners.filter(stays)
     if (promote !== undefined) voters.push(promote.storeId)
     if (demote !== undefined) learners.push(demote.storeId)
-    if (add !== undefined) (add.votes ? voters : learners).push(add.storeId)
+    if (add !== undefined) (add.asVoter ? voters : learners).push(add.storeId)
     const healthyStores = storeIds(this.#state.region.peers.filter((peer) => this.#isHealthy(peer)))
-    const leaders = leaderCandidates(this.#view, healthyStores, this.#state.region)
+    const leaderCandidateIds = leaderCandidates(this.#view, healthyStores, this.#state.region)
     return {
       reason,
       kind: 'replica',
       state: this.#state,
       voters,
       learners,
-      leaders,
+      leaderCandidateIds,
       ...(leader !== undefined && { leader }),
     }
   }
 }
 
-function without(peers: readonly Peer[], left: Peer): Peer[] {
-  return peers.filter((peer) => peer !== left)
+function without(peers: readonly Peer[], excluded: Peer): Peer[] {
+  return peers.filter((peer) => peer !== excluded)
 }

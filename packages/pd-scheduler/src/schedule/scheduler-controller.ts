@@ -41,7 +41,7 @@ export interface SchedulerStatus {
   /** One sentence on the last run's result or blocker. Empty before the first run. */
   readonly summary: string
   /** The scheduler's estimate of the number of operators that are still needed. */
-  readonly pendingMoves: number
+  readonly pendingOperatorCount: number
   /** When `summary` was last updated, Unix ms; 0 before the first run. */
   readonly updatedAtMs: number
 }
@@ -53,9 +53,9 @@ const limitCheckMs = 500
 /** Runs one scheduler, starts the operators that it plans, and records its diagnostic status. */
 export class SchedulerController {
   readonly #deps: SchedulerControllerDeps
-  readonly #events: Counter
-  readonly #allowed: Gauge
-  readonly #waiting: Gauge
+  readonly #eventCounter: Counter
+  readonly #statusGauge: Gauge
+  readonly #pendingGauge: Gauge
   readonly #onChange: (settings: SchedulerSettings) => void
   #scheduler: ClusterScheduler
   #pausedUntilMs = 0
@@ -65,7 +65,7 @@ export class SchedulerController {
   #nextRunMs = 0
   #activity: SchedulerActivity = 'normal'
   #summary = ''
-  #pendingMoves = 0
+  #pendingOperatorCount = 0
   #updatedAtMs = 0
 
   /** @param onChange called when the scheduler has changed its own settings */
@@ -79,22 +79,22 @@ export class SchedulerController {
     this.#scheduler = scheduler
     this.#onChange = onChange
     this.#dueAt = clock.now()
-    this.#events = telemetry.counter({
+    this.#eventCounter = telemetry.counter({
       name: 'pd_scheduler_event_count',
       help: 'Scheduler runs by scheduler and outcome.',
       labels: ['type', 'name'],
     })
-    this.#allowed = telemetry.gauge({
+    this.#statusGauge = telemetry.gauge({
       name: 'pd_scheduler_status',
       help: '1 for a scheduler that is active, 0 for one that is paused or was removed.',
       labels: ['kind', 'type'],
     })
-    this.#waiting = telemetry.gauge({
+    this.#pendingGauge = telemetry.gauge({
       name: 'pd_scheduler_waiting_moves',
       help: 'Estimated number of operators that a scheduler still has to create.',
       labels: ['name'],
     })
-    this.#allowed.set(1, scheduler.name, 'allow')
+    this.#statusGauge.set(1, scheduler.name, 'allow')
   }
 
   get scheduler(): ClusterScheduler {
@@ -114,7 +114,7 @@ export class SchedulerController {
       pausedUntilMs: this.isPaused ? this.#pausedUntilMs : 0,
       activity: this.isPaused ? 'paused' : this.#activity,
       summary: this.#summary,
-      pendingMoves: this.#pendingMoves,
+      pendingOperatorCount: this.#pendingOperatorCount,
       updatedAtMs: this.#updatedAtMs,
     }
   }
@@ -126,14 +126,14 @@ export class SchedulerController {
   /** @param durationMs 0 resumes the scheduler */
   pause(durationMs: number): void {
     this.#pausedUntilMs = durationMs > 0 ? this.#deps.clock.unixMs() + durationMs : 0
-    this.#allowed.set(durationMs > 0 ? 0 : 1, this.#scheduler.name, 'allow')
+    this.#statusGauge.set(durationMs > 0 ? 0 : 1, this.#scheduler.name, 'allow')
     this.#dueAt = this.#deps.clock.now()
   }
 
   /** Resets the metrics. Called after the scheduler has been removed. */
   close(): void {
-    this.#allowed.set(0, this.#scheduler.name, 'allow')
-    this.#waiting.set(0, this.#scheduler.name)
+    this.#statusGauge.set(0, this.#scheduler.name, 'allow')
+    this.#pendingGauge.set(0, this.#scheduler.name)
   }
 
   get dueAt(): Instant {
@@ -163,15 +163,15 @@ export class SchedulerController {
     const { clock, random, view } = this.#deps
     const { kind, name, maxRunning } = this.#scheduler
     if (this.isPaused) {
-      this.#explain('paused', 'it is paused')
+      this.#setStatus('paused', 'it is paused')
       return limitCheckMs
     }
-    this.#allowed.set(1, name, 'allow')
+    this.#statusGauge.set(1, name, 'allow')
     const { limitKey, limit, runningCount, freeSlots } = this.#deps.quotaOf(kind, maxRunning)
     if (freeSlots <= 0) {
-      const waiting = this.#pendingMoves > 0 ? `; ${this.#pendingMoves} operators pending` : ''
+      const pendingGauge = this.#pendingOperatorCount > 0 ? `; ${this.#pendingOperatorCount} operators pending` : ''
       const reached = limitKey === undefined ? `${limit} operators are in flight` : `${limitKey} ${limit} is reached`
-      this.#explain('pending', limit === 0 ? `${limitKey} is 0` : `${reached}${waiting}`)
+      this.#setStatus('pending', limit === 0 ? `${limitKey} is 0` : `${reached}${pendingGauge}`)
       return this.#hasFixedInterval ? this.#nextRunMs : limitCheckMs
     }
     const result = this.#scheduler.plan(view, {
@@ -180,27 +180,27 @@ export class SchedulerController {
         finished: { isSuccess: finished.status === 'success', durationMs: finished.durationMs },
       }),
     })
-    if (result.hasScanned ?? true) this.#events.add(1, name, 'schedule')
+    if (result.hasScanned ?? true) this.#eventCounter.add(1, name, 'schedule')
     this.#hasFixedInterval = result.hasFixedInterval ?? false
     this.#nextRunMs = result.nextRunMs
     const startedCount = result.plans.filter((plan) => this.#deps.start(plan)).length
-    this.#events.add(1, name, startedCount > 0 ? 'new-operator' : 'skip')
+    this.#eventCounter.add(1, name, startedCount > 0 ? 'new-operator' : 'skip')
     this.#recordResult(result, startedCount)
     if (result.settings !== undefined) this.#onChange(result.settings)
     return startedCount === 0 && result.nextRunMs === 0 ? limitCheckMs : result.nextRunMs
   }
 
   #recordResult(result: ScheduleResult, startedCount: number): void {
-    this.#pendingMoves = Math.max(0, (result.pendingMoves ?? startedCount) - startedCount)
-    this.#waiting.set(this.#pendingMoves, this.#scheduler.name)
-    const activity = startedCount > 0 ? 'scheduling' : this.#pendingMoves > 0 ? 'pending' : 'normal'
-    if (result.explanation !== undefined) this.#explain(activity, result.explanation)
+    this.#pendingOperatorCount = Math.max(0, (result.pendingOperatorCount ?? startedCount) - startedCount)
+    this.#pendingGauge.set(this.#pendingOperatorCount, this.#scheduler.name)
+    const activity = startedCount > 0 ? 'scheduling' : this.#pendingOperatorCount > 0 ? 'pending' : 'normal'
+    if (result.explanation !== undefined) this.#setStatus(activity, result.explanation)
     else if (startedCount > 0)
-      this.#explain(activity, `${startedCount} operators started; ${this.#pendingMoves} remaining`)
-    else this.#explain('pending', 'all operators are currently blocked by store-limit')
+      this.#setStatus(activity, `${startedCount} operators started; ${this.#pendingOperatorCount} remaining`)
+    else this.#setStatus('pending', 'all operators are currently blocked by store-limit')
   }
 
-  #explain(activity: SchedulerActivity, summary: string): void {
+  #setStatus(activity: SchedulerActivity, summary: string): void {
     this.#activity = activity
     this.#summary = summary
     this.#updatedAtMs = this.#deps.clock.unixMs()

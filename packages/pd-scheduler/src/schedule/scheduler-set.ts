@@ -21,7 +21,7 @@ export interface SchedulerSetDeps extends SchedulerControllerDeps {
   /** Serializes metadata changes. */
   readonly queue: SerialQueue
   /** Called when the set of stores that are paused for leader transfer may have changed. */
-  onPausedStores(): void
+  onPausedStoresChanged(): void
 }
 
 /** The persisted JSON of a scheduler. */
@@ -32,7 +32,7 @@ interface SavedScheduler {
 }
 
 /** Schedulers of PD 6.1 that are not implemented. */
-const unsupported = ['random-merge-scheduler', 'split-bucket-scheduler']
+const unsupportedTypes = ['random-merge-scheduler', 'split-bucket-scheduler']
 
 /** The active schedulers: adds, removes, pauses, configures, persists and runs them. */
 export class SchedulerSet {
@@ -44,7 +44,7 @@ export class SchedulerSet {
 
   constructor(deps: SchedulerSetDeps) {
     this.#deps = deps
-    const names = deps.metadata.entries(metadataKeys.schedulerPrefix).map(([key]) => nameIn(key))
+    const names = deps.metadata.entries(metadataKeys.schedulerPrefix).map(([key]) => schedulerNameFromKey(key))
     const defaults = schedulerTypes.filter(({ isDefault }) => isDefault).map(({ name }) => name)
     for (const name of new Set([...defaults, ...names])) {
       const scheduler = this.#restore(name)
@@ -67,7 +67,7 @@ export class SchedulerSet {
 
   /** @throws SchedulerNotFoundError */
   status(name: string): SchedulerStatus {
-    return this.#existing(name).status
+    return this.#getController(name).status
   }
 
   /** Names of default schedulers that were removed. */
@@ -93,11 +93,11 @@ export class SchedulerSet {
     checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
       const type = schedulerTypes.find(({ name }) => name === typeName)
-      if (unsupported.includes(typeName))
+      if (unsupportedTypes.includes(typeName))
         throw new InvalidSchedulerError(typeName, `StrataKV does not support ${typeName}`)
       if (type === undefined) throw new UnknownSchedulerTypeError(typeName)
       const current = this.#controllers.get(typeName)?.scheduler
-      const scheduler = this.#changed(type, current?.settings ?? {}, request)
+      const scheduler = this.#createWithChanges(type, current?.settings ?? {}, request)
       if (this.#controllers.has(scheduler.name) && type.withoutStore === undefined)
         throw new SchedulerExistsError(scheduler.name)
       await this.#persistAndApply(scheduler)
@@ -114,8 +114,8 @@ export class SchedulerSet {
     checkArgument('name', name, is.string)
     checkArgument('request', request, is.record)
     return this.#deps.queue.run(async () => {
-      const { settings } = this.#existing(name).scheduler
-      const scheduler = this.#changed(typeOf(name)!, settings, request)
+      const { settings } = this.#getController(name).scheduler
+      const scheduler = this.#createWithChanges(findSchedulerType(name)!, settings, request)
       if (JSON.stringify(scheduler.settings) === JSON.stringify(settings)) return false
       await this.#persistAndApply(scheduler)
       return true
@@ -132,13 +132,13 @@ export class SchedulerSet {
     checkArgument('name', name, is.string)
     checkArgument('id', id, isId)
     return this.#deps.queue.run(async () => {
-      const { settings } = this.#existing(name).scheduler
-      const type = typeOf(name)!
+      const { settings } = this.#getController(name).scheduler
+      const type = findSchedulerType(name)!
       if (type.withoutStore === undefined) throw new SchedulerStoreNotFoundError(name, id)
-      const left = type.withoutStore(settings, id)
-      if (left === undefined) await this.#drop(name)
-      else await this.#persistAndApply(type.create(left))
-      return left === undefined ? 'last' : 'more'
+      const remainingSettings = type.withoutStore(settings, id)
+      if (remainingSettings === undefined) await this.#drop(name)
+      else await this.#persistAndApply(type.create(remainingSettings))
+      return remainingSettings === undefined ? 'last' : 'more'
     })
   }
 
@@ -146,7 +146,7 @@ export class SchedulerSet {
   async remove(name: string): Promise<void> {
     checkArgument('name', name, is.string)
     return this.#deps.queue.run(async () => {
-      this.#existing(name)
+      this.#getController(name)
       await this.#drop(name)
     })
   }
@@ -159,7 +159,7 @@ export class SchedulerSet {
   pause(name: string, durationMs: number): void {
     checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))
-    const controllers = name === 'all' ? [...this.#controllers.values()] : [this.#existing(name)]
+    const controllers = name === 'all' ? [...this.#controllers.values()] : [this.#getController(name)]
     for (const each of controllers) each.pause(durationMs)
   }
 
@@ -190,7 +190,7 @@ export class SchedulerSet {
 
   /** Restores a persisted scheduler, or creates a default one. @returns undefined if it was removed or is invalid */
   #restore(name: string): ClusterScheduler | undefined {
-    const type = typeOf(name)
+    const type = findSchedulerType(name)
     if (type === undefined) {
       this.#problems.push(`the saved scheduler ${name} has an unknown type and is disabled`)
       return undefined
@@ -206,19 +206,22 @@ export class SchedulerSet {
   }
 
   /** @throws InvalidSchedulerError, StoreNotFoundError */
-  #changed(type: SchedulerType, current: SchedulerSettings, request: SchedulerSettings): ClusterScheduler {
+  #createWithChanges(type: SchedulerType, current: SchedulerSettings, request: SchedulerSettings): ClusterScheduler {
     const { name: _, ...change } = request
     const settings = type.change?.(current, request, this.#deps.view) ?? { ...current, ...change }
     const scheduler = type.create(settings)
-    const own = this.#controllers.get(scheduler.name)?.scheduler.pausedStores ?? []
-    const taken = scheduler.pausedStores?.find((id) => this.#pausedStores.has(id) && !own.includes(id))
-    if (taken !== undefined) {
-      throw new InvalidSchedulerError(type.name, `store ${taken} is paused for leader transfer by another scheduler`)
+    const ownStores = this.#controllers.get(scheduler.name)?.scheduler.pausedStores ?? []
+    const conflictingStore = scheduler.pausedStores?.find((id) => this.#pausedStores.has(id) && !ownStores.includes(id))
+    if (conflictingStore !== undefined) {
+      throw new InvalidSchedulerError(
+        type.name,
+        `store ${conflictingStore} is paused for leader transfer by another scheduler`,
+      )
     }
     return scheduler
   }
 
-  #existing(name: string): SchedulerController {
+  #getController(name: string): SchedulerController {
     const controller = this.#controllers.get(name)
     if (controller === undefined) throw new SchedulerNotFoundError(name)
     return controller
@@ -230,7 +233,7 @@ export class SchedulerSet {
   }
 
   async #drop(name: string): Promise<void> {
-    if (typeOf(name)!.isDefault) await this.#save(name, { isRemoved: true, settings: {} })
+    if (findSchedulerType(name)!.isDefault) await this.#save(name, { isRemoved: true, settings: {} })
     else await this.#deps.metadata.commit([{ key: metadataKeys.scheduler(name), value: undefined }])
     this.#controllers.get(name)?.close()
     this.#controllers.delete(name)
@@ -238,8 +241,8 @@ export class SchedulerSet {
   }
 
   #put(scheduler: ClusterScheduler): void {
-    const known = this.#controllers.get(scheduler.name)
-    if (known !== undefined) known.replace(scheduler)
+    const existing = this.#controllers.get(scheduler.name)
+    if (existing !== undefined) existing.replace(scheduler)
     else {
       const controller = new SchedulerController(this.#deps, scheduler, (settings) =>
         this.#persistOwnChange(controller, settings),
@@ -266,7 +269,7 @@ export class SchedulerSet {
     this.#pausedStores = new Set(
       [...this.#controllers.values()].flatMap(({ scheduler }) => scheduler.pausedStores ?? []),
     )
-    this.#deps.onPausedStores()
+    this.#deps.onPausedStoresChanged()
   }
 
   #save(name: string, saved: SavedScheduler): Promise<void> {
@@ -275,12 +278,12 @@ export class SchedulerSet {
 }
 
 /** Finds a scheduler's type from its name. */
-function typeOf(name: string): SchedulerType | undefined {
+function findSchedulerType(name: string): SchedulerType | undefined {
   return (
     schedulerTypes.find((type) => name === type.name) ?? schedulerTypes.find((type) => name.startsWith(`${type.name}-`))
   )
 }
 
-function nameIn(key: string): string {
+function schedulerNameFromKey(key: string): string {
   return key.slice(metadataKeys.schedulerPrefix.length)
 }

@@ -14,7 +14,7 @@ export interface FilterRejection {
  * space, regardless of its free space ratio. This helps small test clusters.
  */
 const minFreeSpaceBytes = 8 * 2 ** 30
-const fewRegions = 30
+const initialMaxRegionCount = 30
 
 /** PD's store filters. Returns why the store cannot accept a replica of this size, or `undefined` if it can. */
 export function filterTargetStore(store: StoreView, sizeMiB: number, view: ClusterView): FilterRejection | undefined {
@@ -26,15 +26,15 @@ export function filterTargetStore(store: StoreView, sizeMiB: number, view: Clust
   if (store.state === 'Disconnected') return temporary('disconnected')
   if (store.isBusy) return temporary('busy')
   if (store.snapshotCount > config.maxSnapshotCount) return temporary('snapshots')
-  const waiting = store.load.pendingPeerCount + view.influence(store.id).incomingPeerCount
-  if (config.maxPendingPeerCount > 0 && waiting >= config.maxPendingPeerCount) return temporary('pending-peers')
+  const pendingCount = store.load.pendingPeerCount + view.influence(store.id).incomingPeerCount
+  if (config.maxPendingPeerCount > 0 && pendingCount >= config.maxPendingPeerCount) return temporary('pending-peers')
   return view.isWithinStoreLimit(store.id, 'add-peer', sizeMiB) ? undefined : temporary('store-limit')
 }
 
 function isLowOnSpace({ capacityBytes, availableBytes, load }: StoreView, lowSpaceRatio: number): boolean {
   // An in-memory store reports a capacity of 0, so its free space is unknown.
   if (capacityBytes === 0) return false
-  if (load.regionCount < fewRegions && availableBytes > minFreeSpaceBytes) return false
+  if (load.regionCount < initialMaxRegionCount && availableBytes > minFreeSpaceBytes) return false
   return availableBytes / capacityBytes < 1 - lowSpaceRatio
 }
 
@@ -72,7 +72,7 @@ export function distinctScore(
  *
  * @param excluded stores that already have a peer, or must not get one
  */
-export function bestStore(
+export function selectTargetStore(
   view: ClusterView,
   rule: PlacementRule,
   excluded: ReadonlySet<StoreId>,
@@ -101,8 +101,10 @@ export function bestStore(
 export function isIsolated(store: StoreView, others: readonly StoreView[], rule: PlacementRule): boolean {
   const level = rule.locationLabels.indexOf(rule.isolationLevel)
   if (level < 0) return true
-  const place = rule.locationLabels.slice(0, level + 1)
-  return others.every((other) => place.some((key) => labelValue(store.labels, key) !== labelValue(other.labels, key)))
+  const isolationLabels = rule.locationLabels.slice(0, level + 1)
+  return others.every((other) =>
+    isolationLabels.some((key) => labelValue(store.labels, key) !== labelValue(other.labels, key)),
+  )
 }
 
 /** The store's region score, including operator influence. */
@@ -126,12 +128,12 @@ export function leaderCount(view: ClusterView, id: StoreId): number {
  */
 export function leaderCandidates(view: ClusterView, ids: readonly StoreId[], region: RegionRange): StoreId[] {
   const ready = ids.map((id) => view.store(id)).filter(canHoldLeaders)
-  const rules = view.rules.of(region)
+  const rules = view.rules.forRegion(region)
   // A region that crosses a rule boundary has no rules until it is split, so any store qualifies.
-  const fitting = (role: RuleRole) =>
+  const storesForRole = (role: RuleRole) =>
     ready.filter(({ labels }) => rules?.some((rule) => rule.role === role && allowsStore(rule, labels)) ?? true)
-  const wanted = fitting('leader')
-  return (wanted.length > 0 ? wanted : fitting('voter'))
+  const leaderStores = storesForRole('leader')
+  return (leaderStores.length > 0 ? leaderStores : storesForRole('voter'))
     .sort(
       (left, right) =>
         Number(right.isStable) - Number(left.isStable) ||

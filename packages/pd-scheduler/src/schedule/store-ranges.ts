@@ -2,7 +2,7 @@ import type { KeyRange, StoreId } from '@stratakv/core'
 import { InvalidSchedulerError, SchedulerStoreNotFoundError, StoreNotFoundError } from '../errors.ts'
 import type { SchedulerSettings } from './cluster-scheduler.ts'
 import type { ClusterView } from './cluster-view.ts'
-import { allKeysJson, type KeyRangeJson, keyRangesOf } from './key-range-json.ts'
+import { allKeysJson, type KeyRangeJson, parseKeyRanges } from './key-range-json.ts'
 
 /** A store in the settings of evict-leader or grant-leader, with the key ranges that the scheduler applies to. */
 export interface StoreRanges {
@@ -14,16 +14,16 @@ export interface StoreRanges {
 const maxStores = 1000
 
 /** The settings field that maps store ids to key ranges, as in PD. */
-const field = 'store-id-ranges'
+const storeRangesField = 'store-id-ranges'
 
 type StoreRangesJson = Readonly<Record<string, readonly KeyRangeJson[]>>
 
 /** Reads the stores and their key ranges from saved settings, in order of the stores' ids. @throws InvalidSchedulerError */
-export function storeRangesOf(scheduler: string, settings: SchedulerSettings): StoreRanges[] {
-  const given = settings[field]
-  if (typeof given !== 'object' || given === null) throw new InvalidSchedulerError(scheduler, 'missing store id')
-  const stores = Object.entries(given).map(([key, value]): StoreRanges => {
-    const ranges = keyRangesOf(value)
+export function parseStoreRanges(scheduler: string, settings: SchedulerSettings): StoreRanges[] {
+  const json = settings[storeRangesField]
+  if (typeof json !== 'object' || json === null) throw new InvalidSchedulerError(scheduler, 'missing store id')
+  const stores = Object.entries(json).map(([key, value]): StoreRanges => {
+    const ranges = parseKeyRanges(value)
     if (!/^[1-9]\d{0,14}$/.test(key)) throw new InvalidSchedulerError(scheduler, `"${key}" is not a valid store id`)
     if (ranges === undefined)
       throw new InvalidSchedulerError(scheduler, `store ${key} should have a list of key ranges`)
@@ -31,14 +31,14 @@ export function storeRangesOf(scheduler: string, settings: SchedulerSettings): S
   })
   if (stores.length === 0) throw new InvalidSchedulerError(scheduler, 'missing store id')
   if (stores.length > maxStores) throw new InvalidSchedulerError(scheduler, `at most ${maxStores} stores are allowed`)
-  return stores.sort((left, right) => left.id - right.id)
+  return stores.sort((remaining, right) => remaining.id - right.id)
 }
 
 /**
  * Parses and checks the store id in a request such as `{"store_id": 4}`. @throws InvalidSchedulerError,
  * StoreNotFoundError
  */
-export function requestedStore(scheduler: string, request: SchedulerSettings, view: ClusterView): StoreId {
+export function parseRequestedStoreId(scheduler: string, request: SchedulerSettings, view: ClusterView): StoreId {
   const id = request.store_id
   if (typeof id !== 'number' || !Number.isSafeInteger(id))
     throw new InvalidSchedulerError(scheduler, 'missing store id')
@@ -48,8 +48,11 @@ export function requestedStore(scheduler: string, request: SchedulerSettings, vi
 
 /** Adds a store to the settings. An existing store keeps its ranges unless new ones are given. */
 export function withStore(current: SchedulerSettings, id: StoreId, ranges: unknown): SchedulerSettings {
-  const known = (current[field] ?? {}) as StoreRangesJson
-  return { ...current, [field]: { ...known, [String(id)]: ranges ?? known[String(id)] ?? [allKeysJson] } }
+  const existing = (current[storeRangesField] ?? {}) as StoreRangesJson
+  return {
+    ...current,
+    [storeRangesField]: { ...existing, [String(id)]: ranges ?? existing[String(id)] ?? [allKeysJson] },
+  }
 }
 
 /**
@@ -61,7 +64,7 @@ export function withoutStore(
   current: SchedulerSettings,
   id: StoreId,
 ): SchedulerSettings | undefined {
-  const { [String(id)]: removed, ...left } = (current[field] ?? {}) as StoreRangesJson
+  const { [String(id)]: removed, ...remaining } = (current[storeRangesField] ?? {}) as StoreRangesJson
   if (removed === undefined) throw new SchedulerStoreNotFoundError(scheduler, id)
-  return Object.keys(left).length === 0 ? undefined : { ...current, [field]: left }
+  return Object.keys(remaining).length === 0 ? undefined : { ...current, [storeRangesField]: remaining }
 }

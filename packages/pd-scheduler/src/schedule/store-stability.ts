@@ -64,7 +64,7 @@ export class StoreStability {
   }
 
   /** Drops the history of all stores that are not in `ids`. */
-  keepOnly(ids: ReadonlySet<StoreId>): void {
+  retain(ids: ReadonlySet<StoreId>): void {
     for (const id of this.#histories.keys()) if (!ids.has(id)) this.#histories.delete(id)
   }
 

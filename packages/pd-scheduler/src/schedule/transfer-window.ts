@@ -2,41 +2,41 @@ import type { StoreId } from '@stratakv/core'
 import type { StoreView } from './cluster-view.ts'
 
 /** Initial number of concurrent transfers per store. It doubles with each round of fast transfers. */
-const initialCount = 8
+const initialWindow = 8
 /**
  * Maximum window. At 50 ms per transfer it allows 2,500 transfers per second; a larger window would only lengthen
  * queues.
  */
-const maxCount = 128
+const maxWindow = 128
 /**
  * Minimum window, equal to PD's default limit. Transfers continue at this concurrency however slow the stores are,
  * because balancing may be what relieves them.
  */
-const minCount = 4
+const minWindow = 4
 /** A transfer is slow if it takes more than twice the shortest duration plus this slack, which absorbs noise. */
 const transferSlackMs = 10
 /**
  * Transfers that take at least this long are ignored as samples: their first command was lost and resent, which does
  * not indicate congestion.
  */
-const minLostMs = 2000
+const resendThresholdMs = 2000
 /** Writes are slow if they wait more than 1.5 times the baseline plus this slack. */
 const clientSlackMs = 5
 /** A slow store that has sent no heartbeat for this long no longer throttles transfers. */
 const slowStoreExpiryMs = 30_000
 /** Amount by which each healthy store heartbeat raises the latency-based window limit. */
-const countStep = 16
+const windowIncrement = 16
 
 /** A store whose client latency is above its baseline. */
 export interface SlowStore {
   readonly storeId: StoreId
-  readonly measure: 'proposeWaitMs' | 'loopDelayMs'
+  readonly metric: 'proposeWaitMs' | 'loopDelayMs'
   readonly ms: number
   readonly baselineMs: number
 }
 
 /** Minimum transfer rate, per second, at which transfers are considered a possible cause of store slowness. */
-const busyPerSecond = 10
+const busyTransfersPerSecond = 10
 
 interface StoreHistory {
   reportedAtMs: number
@@ -45,7 +45,7 @@ interface StoreHistory {
   /** Number of finished transfers at the store's last heartbeat. */
   finishedCount: number
   /** The baseline of each latency metric while no transfers are running, in ms. */
-  readonly baselines: Map<SlowStore['measure'], number>
+  readonly baselines: Map<SlowStore['metric'], number>
 }
 
 /**
@@ -56,10 +56,10 @@ interface StoreHistory {
  */
 export class TransferWindow {
   /** The window allowed by transfer durations. */
-  #size = initialCount
+  #size = initialWindow
   /** The window allowed by client latency. */
-  #ceiling = maxCount
-  #isProbing = true
+  #latencyLimit = maxWindow
+  #isSlowStart = true
   #minDurationMs = Number.POSITIVE_INFINITY
   #finishedCount = 0
   /**
@@ -68,13 +68,13 @@ export class TransferWindow {
    */
   #roundCount = 0
   /** The shortest duration in the current round. */
-  #roundMs = Number.POSITIVE_INFINITY
+  #roundMinDurationMs = Number.POSITIVE_INFINITY
   readonly #stores = new Map<StoreId, StoreHistory>()
   readonly #slow = new Map<StoreId, SlowStore>()
 
   /** The current limit on concurrent transfers per store. */
   get count(): number {
-    return Math.max(minCount, Math.floor(Math.min(this.#size, this.#ceiling)))
+    return Math.max(minWindow, Math.floor(Math.min(this.#size, this.#latencyLimit)))
   }
 
   /** The store that is throttling transfers, if any. */
@@ -85,24 +85,24 @@ export class TransferWindow {
   /** Records a successful transfer. */
   onTransferFinished(durationMs: number): void {
     this.#finishedCount++
-    if (durationMs >= minLostMs) return
+    if (durationMs >= resendThresholdMs) return
     const isSlow = (ms: number) => ms > this.#minDurationMs * 2 + transferSlackMs
     // The minimum drifts up slowly, because the network or the load may have changed permanently.
     this.#minDurationMs = Math.min(durationMs, this.#minDurationMs * 1.0001)
-    if (!isSlow(durationMs)) this.#size = Math.min(maxCount, this.#size + (this.#isProbing ? 1 : 1 / this.#size))
-    this.#roundMs = Math.min(this.#roundMs, durationMs)
+    if (!isSlow(durationMs)) this.#size = Math.min(maxWindow, this.#size + (this.#isSlowStart ? 1 : 1 / this.#size))
+    this.#roundMinDurationMs = Math.min(this.#roundMinDurationMs, durationMs)
     if (++this.#roundCount < this.#size) return
-    if (isSlow(this.#roundMs)) this.#slowDown()
+    if (isSlow(this.#roundMinDurationMs)) this.#shrinkWindow()
     else this.#roundCount = 0
-    this.#roundMs = Number.POSITIVE_INFINITY
+    this.#roundMinDurationMs = Number.POSITIVE_INFINITY
   }
 
   /** Shrinks the window. Called when even the fastest transfer of a round was slow. */
-  #slowDown(): void {
-    this.#isProbing = false
+  #shrinkWindow(): void {
+    this.#isSlowStart = false
     // At the minimum window, concurrency is not the cause: the stores are busy with other work.
-    if (this.#size <= minCount) this.#minDurationMs = this.#roundMs
-    this.#size = Math.max(minCount, this.#size * 0.7)
+    if (this.#size <= minWindow) this.#minDurationMs = this.#roundMinDurationMs
+    this.#size = Math.max(minWindow, this.#size * 0.7)
     // The next transfers to finish started before the decrease, so they do not count.
     this.#roundCount = -this.#size
   }
@@ -119,42 +119,42 @@ export class TransferWindow {
     this.#stores.set(store.id, history)
     const movedCount = this.#finishedCount - history.finishedCount
     const isIdle = movedCount === 0
-    const isBusy = movedCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyPerSecond
+    const isBusy = movedCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyTransfersPerSecond
     // The first heartbeat of a busy period also covers the time before it, typically the restart of a store that is
     // now getting its leaders back.
-    const isAboutTransfers = isBusy && history.wasBusy
+    const isCausedByTransfers = isBusy && history.wasBusy
     history.reportedAtMs = store.reportedAtMs
     history.wasBusy = isBusy
     history.finishedCount = this.#finishedCount
     const slow = (['proposeWaitMs', 'loopDelayMs'] as const)
-      .map((measure) => detectSlowness(store, measure, history, isIdle))
+      .map((metric) => detectSlowness(store, metric, history, isIdle))
       .find((found) => found !== undefined)
     // If transfers are not the cause of the slowness, throttling them does not help.
-    if (slow !== undefined && isAboutTransfers) {
+    if (slow !== undefined && isCausedByTransfers) {
       this.#slow.set(store.id, slow)
-      this.#ceiling = Math.max(minCount, this.count / 2)
+      this.#latencyLimit = Math.max(minWindow, this.count / 2)
       return
     }
     this.#slow.delete(store.id)
     for (const id of this.#slow.keys()) {
       if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > slowStoreExpiryMs) this.#slow.delete(id)
     }
-    if (this.#slow.size === 0) this.#ceiling = Math.min(maxCount, this.#ceiling + countStep)
+    if (this.#slow.size === 0) this.#latencyLimit = Math.min(maxWindow, this.#latencyLimit + windowIncrement)
   }
 }
 
 function detectSlowness(
   store: StoreView,
-  measure: SlowStore['measure'],
+  metric: SlowStore['metric'],
   { baselines }: StoreHistory,
   isIdle: boolean,
 ): SlowStore | undefined {
-  const ms = store[measure]
+  const ms = store[metric]
   if (ms === undefined) return undefined
-  const baselineMs = baselines.get(measure) ?? ms
+  const baselineMs = baselines.get(metric) ?? ms
   // While leaders move, the baseline adapts slowly. Otherwise the latency caused by transfers would soon become the
   // baseline.
-  const share = isIdle || ms < baselineMs ? 0.5 : 0.05
-  baselines.set(measure, baselineMs + (ms - baselineMs) * share)
-  return ms > baselineMs * 1.5 + clientSlackMs ? { storeId: store.id, measure, ms, baselineMs } : undefined
+  const smoothingFactor = isIdle || ms < baselineMs ? 0.5 : 0.05
+  baselines.set(metric, baselineMs + (ms - baselineMs) * smoothingFactor)
+  return ms > baselineMs * 1.5 + clientSlackMs ? { storeId: store.id, metric, ms, baselineMs } : undefined
 }

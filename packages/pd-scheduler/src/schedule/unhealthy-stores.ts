@@ -10,7 +10,7 @@ export interface EvictionPolicy {
   /** PD's operator description for the transfers. */
   readonly reason: string
   /** Selects the stores whose leaders should be evicted now. */
-  unhealthy(stores: readonly StoreView[]): readonly StoreView[]
+  selectUnhealthy(stores: readonly StoreView[]): readonly StoreView[]
   /** True if the store has fully recovered. Between unhealthy and recovered, a store keeps its previous state. */
   isHealthy(store: StoreView): boolean
   /** Describes the store's problem, such as `store 2 is slow`. */
@@ -28,7 +28,7 @@ const stability = { toleratedFlaps: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
 /** Interval between runs. Stores report their stats every 10 s. */
 const pollIntervalMs = 1000
 
-const field = 'evict-stores'
+const evictStoresField = 'evict-stores'
 const allKeys: KeyRange = { start: new Uint8Array(0), end: new Uint8Array(0) }
 
 /**
@@ -41,9 +41,9 @@ export function createUnhealthyStoreEvictor(
   settings: SchedulerSettings,
   policy: EvictionPolicy,
 ): ClusterScheduler {
-  const saved = settings[field] ?? []
+  const saved = settings[evictStoresField] ?? []
   if (!Array.isArray(saved) || !saved.every(Number.isSafeInteger))
-    throw new InvalidSchedulerError(name, `${field} should be a list of stores`)
+    throw new InvalidSchedulerError(name, `${evictStoresField} should be a list of stores`)
   return new UnhealthyStoreEvictor(name, saved, policy)
 }
 
@@ -62,7 +62,7 @@ class UnhealthyStoreEvictor implements ClusterScheduler {
   }
 
   get settings(): SchedulerSettings {
-    return { [field]: this.#evicted }
+    return { [evictStoresField]: this.#evicted }
   }
 
   get pausedStores(): readonly StoreId[] {
@@ -88,16 +88,16 @@ class UnhealthyStoreEvictor implements ClusterScheduler {
 
   /** Returns the stores that are to be evicted or to remain evicted. */
   #selectStores({ stores }: ClusterView, { now }: ScheduleContext): readonly StoreId[] {
-    const unhealthy = new Set(this.#policy.unhealthy(stores).map(({ id }) => id))
+    const selectUnhealthy = new Set(this.#policy.selectUnhealthy(stores).map(({ id }) => id))
     const evicted = stores.filter((store) => {
       const wasEvicted = this.#evicted.includes(store.id)
       // After PD starts, keep the store's previous state until its first heartbeat.
       if (!store.hasReported) return wasEvicted
-      const isHealthy = wasEvicted ? this.#policy.isHealthy(store) : !unhealthy.has(store.id)
+      const isHealthy = wasEvicted ? this.#policy.isHealthy(store) : !selectUnhealthy.has(store.id)
       this.#stability.observe(store.id, isHealthy, now)
-      return wasEvicted ? !this.#stability.isStable(store.id, now) : unhealthy.has(store.id)
+      return wasEvicted ? !this.#stability.isStable(store.id, now) : selectUnhealthy.has(store.id)
     })
-    this.#stability.keepOnly(new Set(stores.map(({ id }) => id)))
+    this.#stability.retain(new Set(stores.map(({ id }) => id)))
     return evicted.map(({ id }) => id)
   }
 }

@@ -10,8 +10,8 @@ export function adminRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'DELETE',
       path: '/admin/cache/region/{id}',
-      handle: (call) => {
-        pd.dropCachedRegion(idParameter(call))
+      handle: (request) => {
+        pd.dropCachedRegion(idParameter(request))
         return 'The region is removed from server cache.'
       },
     },

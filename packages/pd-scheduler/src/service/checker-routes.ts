@@ -1,7 +1,7 @@
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { parseJsonObjectBody } from './json-body.ts'
-import { withRuleStatus } from './rule-errors.ts'
+import { withRuleHttpErrors } from './rule-errors.ts'
 
 /** Routes that pause and resume checkers, used by data import tools (pd v6.1.0, server/api/checker.go). */
 export function checkerRoutes({ coordinator: { checkers } }: EmbeddedPlacementDriver): Route[] {
@@ -10,17 +10,17 @@ export function checkerRoutes({ coordinator: { checkers } }: EmbeddedPlacementDr
     {
       method: 'GET',
       path,
-      handle: (call) => withRuleStatus(() => ({ paused: checkers.isPaused(call.parameter('name')) })),
+      handle: (request) => withRuleHttpErrors(() => ({ paused: checkers.isPaused(request.parameter('name')) })),
     },
     {
       method: 'POST',
       path,
-      handle: (call) =>
-        withRuleStatus(() => {
-          const { delay } = parseJsonObjectBody(call.body)
+      handle: (request) =>
+        withRuleHttpErrors(() => {
+          const { delay } = parseJsonObjectBody(request.body)
           if (typeof delay !== 'number' || !Number.isSafeInteger(delay)) throw new HttpError(400, 'missing pause time')
           if (delay < 0) throw new HttpError(400, 'delay cannot be negative')
-          checkers.pause(call.parameter('name'), delay * 1000)
+          checkers.pause(request.parameter('name'), delay * 1000)
           return `${delay === 0 ? 'Resume' : 'Pause'} the checker successfully.`
         }),
     },

@@ -49,8 +49,8 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindCall(pd, pdMethods.bootstrap, BootstrapResponse, 'same-cluster', async ({ store, region }) => {
       if (pd.bootstrapped) throw alreadyBootstrapped()
       const outcome = await pd.bootstrap(
-        storeFromMessage(required(store, 'missing store meta')),
-        regionFromMessage(required(region, 'missing region meta')),
+        storeFromMessage(requireField(store, 'missing store meta')),
+        regionFromMessage(requireField(region, 'missing region meta')),
       )
       if (outcome === 'already-bootstrapped') throw alreadyBootstrapped()
       return { replicationStatus }
@@ -64,7 +64,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       return { id: (await pd.allocateIds(count)) + count - 1, count }
     }),
     bindCall(pd, pdMethods.putStore, PutStoreResponse, 'bootstrapped', async ({ store }) => {
-      await pd.putStore(storeFromMessage(required(store, 'missing store meta')))
+      await pd.putStore(storeFromMessage(requireField(store, 'missing store meta')))
       return { replicationStatus }
     }),
     bindCall(pd, pdMethods.getStore, GetStoreResponse, 'bootstrapped', ({ storeId }) => {
@@ -77,7 +77,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     })),
     bindCall(pd, pdMethods.storeHeartbeat, StoreHeartbeatResponse, 'bootstrapped', async ({ stats }) => {
       await pd.reportStore(
-        storeStatsFromMessage(required(stats, 'invalid store heartbeat command, but stats are missing')),
+        storeStatsFromMessage(requireField(stats, 'invalid store heartbeat command, but stats are missing')),
       )
       return { replicationStatus, clusterVersion: pd.clusterVersion }
     }),
@@ -97,7 +97,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     }),
     // These two RPCs only report a split. The region cache is updated by the heartbeats that follow.
     bindCall(pd, pdMethods.reportSplit, ReportSplitResponse, 'bootstrapped', ({ left, right }) => {
-      checkAdjacent([required(left, 'missing left region'), required(right, 'missing right region')])
+      checkAdjacent([requireField(left, 'missing left region'), requireField(right, 'missing right region')])
       return {}
     }),
     bindCall(pd, pdMethods.reportBatchSplit, ReportBatchSplitResponse, 'bootstrapped', ({ regions }) => {
@@ -113,8 +113,8 @@ function alreadyBootstrapped(): HeaderError {
   return new HeaderError(ErrorType.ALREADY_BOOTSTRAPPED, 'cluster is already bootstrapped')
 }
 
-function required<T>(value: T | undefined, missing: string): T {
-  if (value === undefined) throw new RpcStatusError(rpcStatus.unknown, missing)
+function requireField<T>(value: T | undefined, errorMessage: string): T {
+  if (value === undefined) throw new RpcStatusError(rpcStatus.unknown, errorMessage)
   return value
 }
 
@@ -124,7 +124,7 @@ async function askSplit(
   count: number,
 ): Promise<SplitIds[]> {
   try {
-    return await pd.askSplit(regionFromMessage(required(region, 'missing region for split')), count)
+    return await pd.askSplit(regionFromMessage(requireField(region, 'missing region for split')), count)
   } catch (error) {
     if (error instanceof UnknownRegionError || error instanceof StaleRegionError) {
       throw new HeaderError(ErrorType.UNKNOWN, error.message, { cause: error })

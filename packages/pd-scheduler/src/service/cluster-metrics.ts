@@ -9,7 +9,7 @@ import { regionChecks } from './region-routes.ts'
 /** Minimum slow score at which a store counts as slow, as in PD. */
 const minSlowScore = 80
 
-const countOfState: Readonly<Record<StoreStateName, string>> = {
+const metricTypeByState: Readonly<Record<StoreStateName, string>> = {
   Up: 'store_up_count',
   Disconnected: 'store_disconnected_count',
   Down: 'store_down_count',
@@ -48,8 +48,8 @@ export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetr
     const { id, address } = record.meta
     for (const [type, value] of Object.entries(storeStatus(pd, record))) stores.set(value, address, String(id), type)
     for (const [kind, regions] of hot) {
-      const here = hotRegionsOn(pd, regions, 'leader', id)
-      hotSpots.set(here.length, address, String(id), `hot_${kind}_region_as_leader`)
+      const hotOnStore = hotRegionsOn(pd, regions, 'leader', id)
+      hotSpots.set(hotOnStore.length, address, String(id), `hot_${kind}_region_as_leader`)
     }
   }
 }
@@ -72,15 +72,15 @@ async function regionsStatus(pd: EmbeddedPlacementDriver): Promise<Record<string
 }
 
 function clusterStatus(pd: EmbeddedPlacementDriver, records: readonly StoreRecord[]): Record<string, number> {
-  const status: Record<string, number> = Object.fromEntries(Object.values(countOfState).map((type) => [type, 0]))
+  const status: Record<string, number> = Object.fromEntries(Object.values(metricTypeByState).map((type) => [type, 0]))
   const live = records.filter(({ meta }) => meta.state !== 'tombstone')
-  for (const record of records) status[countOfState[pd.storeStateName(record)]]! += 1
-  const sum = (of: (record: StoreRecord) => number) => live.reduce((total, record) => total + of(record), 0)
-  const isLow = ({ report }: StoreRecord) =>
+  for (const record of records) status[metricTypeByState[pd.storeStateName(record)]]! += 1
+  const sum = (getValue: (record: StoreRecord) => number) => live.reduce((total, record) => total + getValue(record), 0)
+  const isLowOnSpace = ({ report }: StoreRecord) =>
     report !== undefined && report.availableBytes < report.capacityBytes * (1 - pd.placement.lowSpaceRatio)
   return {
     ...status,
-    store_low_space_count: live.filter(isLow).length,
+    store_low_space_count: live.filter(isLowOnSpace).length,
     store_slow_count: live.filter(({ report }) => (report?.slowScore ?? 0) >= minSlowScore).length,
     region_count: sum(({ meta }) => pd.regions.load(meta.id).regionCount),
     leader_count: sum(({ meta }) => pd.regions.load(meta.id).leaderCount),

@@ -1,7 +1,7 @@
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { isVoter } from '../schedule/operator-step.ts'
 import { formatRfc3339, regionStatsJson } from './http-json.ts'
-import { keyOf, withStatus } from './http-parameters.ts'
+import { keyParameter, withHttpErrors } from './http-parameters.ts'
 import { percentDecode, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
@@ -27,16 +27,16 @@ export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'DELETE',
       path: '/gc/external',
       handle: async () => {
-        await withStatus(pd.gc.setExternal(false))
+        await withHttpErrors(pd.gc.setExternal(false))
         return 'Built-in GC manages the safe point again.'
       },
     },
     {
       method: 'DELETE',
       path: '/gc/safepoint/{service}',
-      handle: async (call) => {
-        const service = new TextDecoder().decode(percentDecode(call.parameter('service')))
-        await withStatus(pd.gc.updateService(service, 0n, 0n))
+      handle: async (request) => {
+        const service = new TextDecoder().decode(percentDecode(request.parameter('service')))
+        await withHttpErrors(pd.gc.updateService(service, 0n, 0n))
         return 'Delete service GC safepoint successfully.'
       },
     },
@@ -51,7 +51,8 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/stats/region',
-      handle: (call) => regionStatsJson(regions.scan(keyOf(call, 'start_key'), keyOf(call, 'end_key'), 0)),
+      handle: (request) =>
+        regionStatsJson(regions.scan(keyParameter(request, 'start_key'), keyParameter(request, 'end_key'), 0)),
     },
     {
       // The value is 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time`
@@ -73,11 +74,12 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 function clusterStatusJson(pd: EmbeddedPlacementDriver): Json {
-  const only = pd.regions.count === 1 ? pd.regions.byKey(noKey) : undefined
-  const voterCount = only?.region.peers.filter(isVoter).length ?? 0
+  const soleRegion = pd.regions.count === 1 ? pd.regions.byKey(noKey) : undefined
+  const voterCount = soleRegion?.region.peers.filter(isVoter).length ?? 0
   return {
     raft_bootstrap_time: pd.bootstrapTimeMs === undefined ? undefined : formatRfc3339(pd.bootstrapTimeMs),
-    is_initialized: pd.regions.count > 1 || (voterCount >= pd.placement.maxReplicas && only?.pendingPeers.length === 0),
+    is_initialized:
+      pd.regions.count > 1 || (voterCount >= pd.placement.maxReplicas && soleRegion?.pendingPeers.length === 0),
     replication_status: '',
   }
 }

@@ -10,7 +10,7 @@ import {
   placementOptions,
 } from '../schedule/placement-config.ts'
 import type { PlacementOption } from '../schedule/placement-option.ts'
-import { integerQuery, withStatus } from './http-parameters.ts'
+import { integerQuery, withHttpErrors } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
 import type { Json } from './json-format.ts'
@@ -24,7 +24,7 @@ const updatedMessage = 'The config is updated.'
 export function configRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     { method: 'GET', path: '/config', handle: () => configJson(pd) },
-    { method: 'POST', path: '/config', handle: (call) => changeConfig(pd, call) },
+    { method: 'POST', path: '/config', handle: (request) => changeConfig(pd, request) },
     {
       method: 'GET',
       path: '/config/default',
@@ -86,7 +86,7 @@ function sectionJson(section: Section, config: PlacementConfig): { readonly [key
   const entries = placementOptionNames.flatMap((name) => {
     const option = placementOptions[name] as PlacementOption<unknown>
     const [first, key, ...rest] = option.key.split('.')
-    return first === section && rest.length === 0 ? [[key!, option.show(config[name])] as const] : []
+    return first === section && rest.length === 0 ? [[key!, option.format(config[name])] as const] : []
   })
   return Object.fromEntries(entries)
 }
@@ -139,7 +139,7 @@ function sectionRoutes(pd: EmbeddedPlacementDriver, path: string, section: Secti
         const changes = withoutUnchanged(pd, requested)
         rejectIfTtlActive(pd, changes)
         rejectIfRulesConflict(pd, changes)
-        if (Object.keys(changes).length > 0) await withStatus(pd.settings.change(changes))
+        if (Object.keys(changes).length > 0) await withHttpErrors(pd.settings.change(changes))
         if (section === 'schedule' && values['store-limit'] !== undefined) {
           await changeStoreLimits(pd, values['store-limit'])
         }
@@ -157,28 +157,28 @@ async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteR
   const { 'cluster-version': version, ...values } = parseJsonObjectBody(body)
   const seconds = integerQuery(query, 'ttlSecond')
   if (seconds !== undefined) {
-    const changes = parseChanges(Object.fromEntries(Object.entries(values).map(temporaryValue)))
-    await withStatus(pd.settings.changeFor(changes, Math.max(0, seconds) * 1000))
+    const changes = parseChanges(Object.fromEntries(Object.entries(values).map(normalizeTtlEntry)))
+    await withHttpErrors(pd.settings.changeWithTtl(changes, Math.max(0, seconds) * 1000))
     return updatedMessage
   }
   const changes = parseChanges(values)
   rejectIfTtlActive(pd, changes)
   rejectIfRulesConflict(pd, changes)
-  if (Object.keys(changes).length > 0) await withStatus(pd.settings.change(changes))
+  if (Object.keys(changes).length > 0) await withHttpErrors(pd.settings.change(changes))
   if (version !== undefined) await changeVersion(pd, version)
   return updatedMessage
 }
 
 /** Aliases that tools use for the store limit options when setting them with a TTL. */
-const temporaryNames: Readonly<Record<string, string>> = {
+const ttlOptionAliases: Readonly<Record<string, string>> = {
   'default-add-peer': placementOptions.addPeerPerMinute.key,
   'default-remove-peer': placementOptions.removePeerPerMinute.key,
 }
 
 /** Normalizes one entry of a request with a TTL: resolves aliases, and converts numbers that were sent as strings. */
-function temporaryValue([name, value]: [string, unknown]): [string, unknown] {
+function normalizeTtlEntry([name, value]: [string, unknown]): [string, unknown] {
   const isNumber = typeof value === 'string' && /^\d+(\.\d+)?$/.test(value)
-  return [temporaryNames[name] ?? name, isNumber ? Number(value) : value]
+  return [ttlOptionAliases[name] ?? name, isNumber ? Number(value) : value]
 }
 
 /** @throws HttpError if an option is unknown or its value is invalid */
@@ -188,11 +188,11 @@ function parseChanges(values: JsonObject): Partial<PlacementConfig> {
     const name = findOption(key)
     if (name === undefined) throw new HttpError(400, `config item ${key} not found`)
     const option = placementOptions[name] as PlacementOption<unknown>
-    const read = option.read(value)
-    if (read === undefined) {
+    const parsed = option.parse(value)
+    if (parsed === undefined) {
       throw new HttpError(400, new InvalidPlacementConfigError(option.key, value, option.expected).message)
     }
-    changes[name] = read
+    changes[name] = parsed
   }
   return changes as Partial<PlacementConfig>
 }
@@ -216,9 +216,9 @@ function findOption(key: string): PlacementOptionName | undefined {
 
 /** Rejects changes to options with an active TTL value, because the change would appear to have no effect. */
 function rejectIfTtlActive(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): void {
-  const hidden = (Object.keys(changes) as PlacementOptionName[]).find((name) => pd.settings.isTemporary(name))
-  if (hidden === undefined) return
-  const { key } = placementOptions[hidden]
+  const ineffective = (Object.keys(changes) as PlacementOptionName[]).find((name) => pd.settings.isTemporary(name))
+  if (ineffective === undefined) return
+  const { key } = placementOptions[ineffective]
   throw new HttpError(400, `${key} has a temporary value; clear it first by setting it with ttlSecond=0`)
 }
 
@@ -241,12 +241,12 @@ function rejectIfRulesConflict(pd: EmbeddedPlacementDriver, changes: Partial<Pla
       'max-replicas must be 1 while the placement rule pd/default has the role leader; change the rules instead',
     )
   }
-  const ofDefaultRule = ['maxReplicas', 'locationLabels', 'isolationLevel'] as const
-  const hidden = ofDefaultRule.find(
+  const mirroredOptions = ['maxReplicas', 'locationLabels', 'isolationLevel'] as const
+  const ineffective = mirroredOptions.find(
     (name) => changes[name] !== undefined && String(changes[name]) !== String(pd.placement[name]),
   )
-  if (hidden === undefined || pd.rules.hasDefault) return
-  const { key } = placementOptions[hidden]
+  if (ineffective === undefined || pd.rules.hasDefault) return
+  const { key } = placementOptions[ineffective]
   throw new HttpError(
     400,
     `${key} has no effect, because the placement rule pd/default was removed; change the rules instead`,
@@ -255,7 +255,7 @@ function rejectIfRulesConflict(pd: EmbeddedPlacementDriver, changes: Partial<Pla
 
 async function changeVersion(pd: EmbeddedPlacementDriver, version: unknown): Promise<void> {
   if (typeof version !== 'string') throw new HttpError(400, 'cluster-version must be a version such as "6.1.0"')
-  await withStatus(pd.setClusterVersion(version))
+  await withHttpErrors(pd.setClusterVersion(version))
 }
 
 /** `pd-ctl config set label-property` adds a label to a property or removes one. */
@@ -265,6 +265,6 @@ async function changeLabelProperty(pd: EmbeddedPlacementDriver, request: JsonObj
   if (action !== 'set' && action !== 'delete') throw new HttpError(400, `unknown action ${JSON.stringify(action)}`)
   const others = pd.placement.rejectLeaderLabels.filter((label) => label.key !== key || label.value !== value)
   const labels = action === 'set' ? [...others, { key, value }] : others
-  await withStatus(pd.settings.change(parseChanges({ [placementOptions.rejectLeaderLabels.key]: labels })))
+  await withHttpErrors(pd.settings.change(parseChanges({ [placementOptions.rejectLeaderLabels.key]: labels })))
   return updatedMessage
 }

@@ -55,7 +55,7 @@ export function etcdBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     }),
     bindEtcd(etcdKvMethods.txn, async (request) => {
       const outcome = await pd.etcd.transact({
-        comparisons: request.compare.map(comparison),
+        comparisons: request.compare.map(toComparison),
         success: request.success.map(operation),
         failure: request.failure.map(operation),
       })
@@ -125,14 +125,14 @@ function operation({ request }: RequestOp): EtcdOperation {
   }
 }
 
-const results: Record<number, EtcdComparison['result']> = {
+const comparisonResults: Record<number, EtcdComparison['result']> = {
   [Compare_CompareResult.EQUAL]: 'equal',
   [Compare_CompareResult.GREATER]: 'greater',
   [Compare_CompareResult.LESS]: 'less',
   [Compare_CompareResult.NOT_EQUAL]: 'not-equal',
 }
 
-const targets: Record<number, NonNullable<Compare['targetUnion']>['case']> = {
+const comparisonTargets: Record<number, NonNullable<Compare['targetUnion']>['case']> = {
   [Compare_CompareTarget.VERSION]: 'version',
   [Compare_CompareTarget.CREATE]: 'createRevision',
   [Compare_CompareTarget.MOD]: 'modRevision',
@@ -140,13 +140,13 @@ const targets: Record<number, NonNullable<Compare['targetUnion']>['case']> = {
   [Compare_CompareTarget.LEASE]: 'lease',
 }
 
-function comparison(compare: Compare): EtcdComparison {
+function toComparison(compare: Compare): EtcdComparison {
   rejectIf(compare.rangeEnd.length > 0, 'comparing a range')
-  const result = results[compare.result]
+  const result = comparisonResults[compare.result]
   if (result === undefined) throw new InvalidEtcdRequestError(`unknown comparison ${compare.result}`)
   const target = compare.targetUnion
   rejectIf(
-    target !== undefined && target.case !== targets[compare.target],
+    target !== undefined && target.case !== comparisonTargets[compare.target],
     `comparing target ${compare.target} with a ${target?.case}`,
   )
   switch (target?.case) {
@@ -223,6 +223,6 @@ function keyValueMessage(entry: EtcdKeyValue, keyOnly: boolean): KeyValue {
   })
 }
 
-function rejectIf(requested: boolean, what: string): void {
-  if (requested) throw new InvalidEtcdRequestError(`not supported: ${what}`)
+function rejectIf(requested: boolean, feature: string): void {
+  if (requested) throw new InvalidEtcdRequestError(`not supported: ${feature}`)
 }

@@ -9,7 +9,7 @@ import {
 import { InvalidRegionError, NotBootstrappedError, StaleRegionError } from '../errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { type HeartbeatStream, maxQueuedOperators } from '../schedule/heartbeat-streams.ts'
-import { regionReportFromMessage } from './messages.ts'
+import { regionHeartbeatFromMessage } from './messages.ts'
 import { checkClusterId, checkForwarding, HeaderError, responseHeader, toStatusError } from './pd-call.ts'
 
 /**
@@ -20,16 +20,16 @@ import { checkClusterId, checkForwarding, HeaderError, responseHeader, toStatusE
 export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBinding {
   return streaming(pdMethods.regionHeartbeat, (stream) => {
     let ended = false
-    let full = false
+    let isWriteBufferFull = false
     /** Responses queued until the stream drains. */
-    const waiting: RegionHeartbeatResponse[] = []
+    const pendingResponses: RegionHeartbeatResponse[] = []
     let binding: HeartbeatStream | undefined
     const reply = (message: RegionHeartbeatResponse): boolean => {
       // Some clients, such as PD's own heartbeat benchmark, never read responses, so the queue is bounded. Dropped
       // steps are resent if they are still needed.
-      if (ended || waiting.length >= maxQueuedOperators) return false
-      if (full) waiting.push(message)
-      else full = !stream.write(message)
+      if (ended || pendingResponses.length >= maxQueuedOperators) return false
+      if (isWriteBufferFull) pendingResponses.push(message)
+      else isWriteBufferFull = !stream.write(message)
       return true
     }
     const reject = (request: RegionHeartbeatRequest, error: HeaderError) => {
@@ -55,7 +55,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
     }
     const end = () => {
       ended = true
-      waiting.length = 0
+      pendingResponses.length = 0
       binding?.close()
     }
     const receive = (request: RegionHeartbeatRequest) => {
@@ -64,7 +64,7 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
         checkForwarding(pd, stream)
         checkClusterId(pd, request.header)
         bindStream(request.leader?.storeId ?? 0)
-        pd.reportRegion(regionReportFromMessage(request))
+        pd.reportRegion(regionHeartbeatFromMessage(request))
       } catch (error) {
         if (error instanceof StaleRegionError || error instanceof InvalidRegionError) {
           reject(request, new HeaderError(ErrorType.UNKNOWN, error.message))
@@ -82,8 +82,9 @@ export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBindi
     }
     stream.onMessage(receive)
     stream.onDrain(() => {
-      full = false
-      while (!full && waiting.length > 0) full = !stream.write(waiting.shift()!)
+      isWriteBufferFull = false
+      while (!isWriteBufferFull && pendingResponses.length > 0)
+        isWriteBufferFull = !stream.write(pendingResponses.shift()!)
     })
     stream.onHalfClose(() => {
       const wasEnded = ended

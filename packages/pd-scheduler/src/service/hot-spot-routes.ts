@@ -41,19 +41,19 @@ function hotByStore(pd: EmbeddedPlacementDriver, kind: FlowKind, role: FlowRole,
   return Object.fromEntries(
     stores.map(({ meta: { id } }) => {
       const load = pd.coordinator.flows.load(kind, role, id)
-      const here = hotRegionsOn(pd, hot, role, id)
+      const hotOnStore = hotRegionsOn(pd, hot, role, id)
       const stats = {
         store_bytes: load.bytes,
         store_keys: load.keys,
         store_query: 0,
-        total_flow_bytes: here.reduce((sum, { flow }) => sum + flow.bytes, 0),
-        total_flow_keys: here.reduce((sum, { flow }) => sum + flow.keys, 0),
+        total_flow_bytes: hotOnStore.reduce((sum, { flow }) => sum + flow.bytes, 0),
+        total_flow_keys: hotOnStore.reduce((sum, { flow }) => sum + flow.keys, 0),
         total_flow_query: 0,
-        regions_count: here.length,
-        statistics: here.map(({ regionId, flow, hitCount }) => ({
+        regions_count: hotOnStore.length,
+        statistics: hotOnStore.map(({ regionId, flow, hotDegree }) => ({
           store_id: id,
           region_id: regionId,
-          hot_degree: hitCount,
+          hot_degree: hotDegree,
           flow_bytes: flow.bytes,
           flow_keys: flow.keys,
           flow_query: 0,
@@ -71,7 +71,7 @@ export function hotRegionsOn(
   role: FlowRole,
   id: StoreId,
 ): HotRegion[] {
-  return hot.filter((region) => isOn(pd, region, role, id)).sort((a, b) => b.flow.bytes - a.flow.bytes)
+  return hot.filter((region) => isOnStore(pd, region, role, id)).sort((a, b) => b.flow.bytes - a.flow.bytes)
 }
 
 /** Regions that have been hot for at least `hot-region-cache-hits-threshold` measurements. */
@@ -79,7 +79,7 @@ export function hotRegions(pd: EmbeddedPlacementDriver, kind: FlowKind): readonl
   return pd.coordinator.flows.hot(kind, pd.placement.hotRegionCacheHitsThreshold)
 }
 
-function isOn(pd: EmbeddedPlacementDriver, { regionId }: HotRegion, role: FlowRole, id: StoreId): boolean {
+function isOnStore(pd: EmbeddedPlacementDriver, { regionId }: HotRegion, role: FlowRole, id: StoreId): boolean {
   const state = pd.regions.byId(regionId)
   if (role === 'leader') return state?.leader?.storeId === id
   return state?.region.peers.some(({ storeId }) => storeId === id) ?? false

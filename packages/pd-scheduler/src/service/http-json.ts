@@ -55,13 +55,13 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
       used_size: formatByteSize(report?.usedBytes ?? 0),
       leader_count: load.leaderCount,
       leader_weight: record.weights.leader,
-      leader_score: leaderLoad / weightOf(record.weights.leader),
+      leader_score: leaderLoad / clampWeight(record.weights.leader),
       leader_size: load.leaderSizeMiB,
       region_count: load.regionCount,
       region_weight: record.weights.region,
       region_score:
         regionScore({ capacityBytes, availableBytes, regionSizeMiB: load.regionSizeMiB }, pd.placement) /
-        weightOf(record.weights.region),
+        clampWeight(record.weights.region),
       region_size: load.regionSizeMiB,
       pending_peer_count: load.pendingPeerCount || undefined,
       slow_score: report?.slowScore ?? 0,
@@ -76,7 +76,7 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
 }
 
 /** Clamps a weight to a small positive value, because scores are divided by it. */
-function weightOf(weight: number): number {
+function clampWeight(weight: number): number {
   return Math.max(weight, 1e-6)
 }
 

@@ -14,16 +14,16 @@ const defaultRegionLimit = 16
 const maxRegionLimit = 10_240
 
 /** Parses the `{id}` path parameter. @throws HttpError */
-export function idParameter(call: RouteRequest): number {
-  const text = call.parameter('id')
+export function idParameter(request: RouteRequest): number {
+  const text = request.parameter('id')
   const id = Number(text)
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(id)) throw new HttpError(400, `"${text}" is not a valid id`)
   return id
 }
 
 /** A URL-decoded path parameter, such as the name of a rule group. @throws HttpError */
-export function nameParameter(call: RouteRequest, name: string): string {
-  const text = call.parameter(name)
+export function nameParameter(request: RouteRequest, name: string): string {
+  const text = request.parameter(name)
   try {
     return decodeURIComponent(text)
   } catch {
@@ -32,7 +32,7 @@ export function nameParameter(call: RouteRequest, name: string): string {
 }
 
 /** The `limit` query parameter, capped at 10,240. @throws HttpError */
-export function limitOf(query: URLSearchParams, defaultLimit = defaultRegionLimit): number {
+export function limitParameter(query: URLSearchParams, defaultLimit = defaultRegionLimit): number {
   const limit = integerQuery(query, 'limit') ?? defaultLimit
   return limit < 1 ? defaultLimit : Math.min(limit, maxRegionLimit)
 }
@@ -47,12 +47,12 @@ export function integerQuery(query: URLSearchParams, name: string): number | und
 }
 
 /** A key from the query string: raw bytes, or hex if `format=hex`. @throws HttpError */
-export function keyOf(call: RouteRequest, name: string): Uint8Array {
-  return call.query.get('format') === 'hex' ? hexKey(call.query.get(name) ?? '') : call.bytes(name)
+export function keyParameter(request: RouteRequest, name: string): Uint8Array {
+  return request.query.get('format') === 'hex' ? parseHexKey(request.query.get(name) ?? '') : request.bytes(name)
 }
 
 /** @throws HttpError */
-export function hexKey(text: unknown): Uint8Array {
+export function parseHexKey(text: unknown): Uint8Array {
   try {
     return fromHex(String(text))
   } catch {
@@ -61,7 +61,7 @@ export function hexKey(text: unknown): Uint8Array {
 }
 
 /** Converts user errors to HTTP errors with the status codes that PD uses. */
-export async function withStatus<T>(change: Promise<T>): Promise<T> {
+export async function withHttpErrors<T>(change: Promise<T>): Promise<T> {
   try {
     return await change
   } catch (error) {

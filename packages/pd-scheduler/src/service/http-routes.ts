@@ -17,7 +17,7 @@ export interface Route {
   /** Path pattern. `{name}` matches any single segment. */
   readonly path: string
   /** A thrown {@link HttpError} sets the response status and message. */
-  handle(call: RouteRequest): MaybePromise<Json | RawJson>
+  handle(request: RouteRequest): MaybePromise<Json | RawJson>
 }
 
 /** Fails a request with a status other than 200. The message is shown to the user. */

@@ -28,22 +28,22 @@ export function pdHttp(pd: EmbeddedPlacementDriver): HttpHandler {
 /** All routes. `docs/compat.md` lists them. */
 export function pdRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
-    ...under('/pd', healthRoutes(pd)),
-    ...under('/pd/api/v1', [
+    ...withPathPrefix('/pd', healthRoutes(pd)),
+    ...withPathPrefix('/pd/api/v1', [
       ...healthRoutes(pd),
       ...memberRoutes(pd),
       ...configRoutes(pd),
       ...clusterStatusRoutes(pd),
-      ...routesOfCluster(pd).map((route) => requireBootstrapped(pd, route)),
+      ...bootstrappedRoutes(pd).map((route) => requireBootstrapped(pd, route)),
     ]),
-    ...under(
+    ...withPathPrefix(
       '/pd/api/v2',
       keyspaceRoutes(pd).map((route) => requireBootstrapped(pd, route)),
     ),
   ]
 }
 
-function routesOfCluster(pd: EmbeddedPlacementDriver): Route[] {
+function bootstrappedRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     ...clusterRoutes(pd),
     ...storeRoutes(pd),
@@ -61,7 +61,7 @@ function routesOfCluster(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-function under(prefix: string, routes: readonly Route[]): Route[] {
+function withPathPrefix(prefix: string, routes: readonly Route[]): Route[] {
   return routes.map((route) => ({ ...route, path: prefix + route.path }))
 }
 
@@ -72,9 +72,9 @@ function under(prefix: string, routes: readonly Route[]): Route[] {
 function requireBootstrapped(pd: EmbeddedPlacementDriver, route: Route): Route {
   return {
     ...route,
-    handle: (call) => {
+    handle: (request) => {
       if (!pd.bootstrapped) throw new HttpError(500, 'TiKV cluster not bootstrapped, please start TiKV first')
-      return route.handle(call)
+      return route.handle(request)
     },
   }
 }

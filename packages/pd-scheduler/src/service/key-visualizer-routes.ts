@@ -2,7 +2,7 @@ import { type Clock, compareBytes, type MaybePromise, sleep, toHex } from '@stra
 import type { Heatmap } from '../key-visualizer/heatmap.ts'
 import type { Traffic } from '../key-visualizer/traffic.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { hexKey, integerQuery } from './http-parameters.ts'
+import { integerQuery, parseHexKey } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { RawJson } from './json-format.ts'
 
@@ -36,8 +36,8 @@ export function keyVisualizerRoutes(pd: EmbeddedPlacementDriver): Route[] {
         if (kinds === undefined) throw new HttpError(400, `type must be one of ${Object.keys(heatmapTypes).join(', ')}`)
         const to = integerQuery(query, 'endtime') ?? Math.ceil(pd.clock.unixMs() / 1000)
         const from = integerQuery(query, 'starttime') ?? to - defaultRangeSeconds
-        const startKey = hexKey(query.get('startkey') ?? '')
-        const endKey = hexKey(query.get('endkey') ?? '')
+        const startKey = parseHexKey(query.get('startkey') ?? '')
+        const endKey = parseHexKey(query.get('endkey') ?? '')
         if (from >= to) throw new HttpError(400, 'starttime must be before endtime')
         if (endKey.length > 0 && compareBytes(startKey, endKey) >= 0) {
           throw new HttpError(400, 'startkey must be before endkey')

@@ -10,7 +10,7 @@ import {
 } from '../keyspace-errors.ts'
 
 /** PD's error code prefixes for errors that the client causes. Tools match on these prefixes. */
-const pdNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
+const pdErrorPrefixes: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [KeyspaceNotFoundError, '[PD:keyspace:ErrKeyspaceNotFound]'],
   [KeyspaceExistsError, '[PD:keyspace:ErrKeyspaceExists]'],
   [DefaultKeyspaceError, '[PD:keyspace:ErrModifyDefaultKeyspace]'],
@@ -22,9 +22,9 @@ const pdNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
 
 /** True for keyspace errors that are caused by the request. */
 export function isKeyspaceRequestError(error: unknown): error is StrataError {
-  return error instanceof Error && pdNames.has(error.constructor)
+  return error instanceof Error && pdErrorPrefixes.has(error.constructor)
 }
 
 export function formatKeyspaceError(error: StrataError): string {
-  return `${pdNames.get(error.constructor) ?? ''}${error.message}`
+  return `${pdErrorPrefixes.get(error.constructor) ?? ''}${error.message}`
 }

@@ -27,23 +27,23 @@ export function keyspaceBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     }),
     bindCall(pd, keyspaceMethods.loadKeyspaceByID, LoadKeyspaceResponse, 'bootstrapped', ({ keyspace }) =>
       withHeaderErrors(() => {
-        const id = idOf(keyspace)
+        const id = parseKeyspaceId(keyspace)
         return { keyspace: keyspaceMessage(requireKeyspace(pd.keyspaces.byId(id), id)) }
       }),
     ),
     bindCall(pd, keyspaceMethods.getAllKeyspaces, GetAllKeyspacesResponse, 'bootstrapped', (request) => {
       rejectNamespace(request.namespace)
-      const from = request.startKeyspace === undefined ? 0 : idOf(request.startKeyspace)
+      const from = request.startKeyspace === undefined ? 0 : parseKeyspaceId(request.startKeyspace)
       const found = pd.keyspaces.all().filter(({ id }) => id >= from)
       const limited = request.limit > 0 ? found.slice(0, request.limit) : found
       return { keyspaces: limited.map(keyspaceMessage) }
     }),
     bindCall(pd, keyspaceMethods.updateKeyspaceState, UpdateKeyspaceStateResponse, 'bootstrapped', (request) =>
       withHeaderErrors(async () => {
-        const state = stateOfNumber.get(request.state)
+        const state = stateByNumber.get(request.state)
         if (state === undefined)
           throw new HeaderError(ErrorType.INVALID_VALUE, `unknown target state: ${request.state}`)
-        return { keyspace: keyspaceMessage(await pd.keyspaces.setState(idOf(request.keyspace), state)) }
+        return { keyspace: keyspaceMessage(await pd.keyspaces.setState(parseKeyspaceId(request.keyspace), state)) }
       }),
     ),
     watchKeyspacesBinding(pd, keyspaceMessage),
@@ -57,7 +57,7 @@ const stateNumbers = {
   tombstone: KeyspaceStateNumber.TOMBSTONE,
 } as const satisfies Record<KeyspaceState, KeyspaceStateNumber>
 
-const stateOfNumber = new Map<KeyspaceStateNumber, KeyspaceState>(
+const stateByNumber = new Map<KeyspaceStateNumber, KeyspaceState>(
   Object.entries(stateNumbers).map(([state, number]) => [number, state as KeyspaceState]),
 )
 
@@ -76,7 +76,7 @@ function keyspaceMessage(keyspace: Keyspace): KeyspaceMeta {
  * The keyspace id of a request; 0 if unset, as in protobuf. The keyspace identities that API V3 uses instead of ids are
  * not supported yet.
  */
-function idOf(keyspace: { readonly case: string; readonly value: unknown } | undefined): number {
+function parseKeyspaceId(keyspace: { readonly case: string; readonly value: unknown } | undefined): number {
   if (keyspace === undefined) return 0
   if (typeof keyspace.value === 'number') return keyspace.value
   throw new HeaderError(ErrorType.INVALID_VALUE, 'the keyspace must be specified by id')

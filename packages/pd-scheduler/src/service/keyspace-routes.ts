@@ -9,28 +9,30 @@ import { formatKeyspaceError, isKeyspaceRequestError } from './keyspace-errors.t
 
 /** Keyspace routes under `/pd/api/v2`, used by `pd-ctl keyspace` (pd v8.5, server/apiv2/handlers/keyspace.go). */
 export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] {
-  const keyspaceOf = (call: RouteRequest): Keyspace => {
-    const name = nameParameter(call, 'name')
+  const findKeyspace = (request: RouteRequest): Keyspace => {
+    const name = nameParameter(request, 'name')
     return requireKeyspace(keyspaces.byName(name), name)
   }
   const route = (
     method: Route['method'],
     path: string,
-    handle: (call: RouteRequest) => Json | Promise<Json>,
+    handle: (request: RouteRequest) => Json | Promise<Json>,
   ): Route => ({
     method,
     path: `/keyspaces${path}`,
-    handle: (call) => withKeyspaceStatus(() => handle(call)),
+    handle: (request) => withKeyspaceHttpErrors(() => handle(request)),
   })
   return [
     route('POST', '', async ({ body }) => {
       const { name, config } = parseJsonObjectBody(body)
-      return keyspaceJson(await keyspaces.create({ name: requireString(name, 'name'), config: configOf(config) }))
+      return keyspaceJson(await keyspaces.create({ name: requireString(name, 'name'), config: parseConfig(config) }))
     }),
     route('POST', '/id', async ({ body }) => {
       const { id, name, config } = parseJsonObjectBody(body)
       if (typeof id !== 'number') throw new HttpError(500, 'keyspace id is empty')
-      return keyspaceJson(await keyspaces.create({ id, name: requireString(name, 'name'), config: configOf(config) }))
+      return keyspaceJson(
+        await keyspaces.create({ id, name: requireString(name, 'name'), config: parseConfig(config) }),
+      )
     }),
     route('GET', '', ({ query }) => {
       const from = integerQuery(query, 'page_token') ?? 0
@@ -40,24 +42,28 @@ export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] 
       const page = limit > 0 ? found.slice(0, limit) : found
       return { keyspaces: page.length === 0 ? null : page.map(keyspaceJson), next_page_token: String(next?.id ?? '') }
     }),
-    route('GET', '/{name}', (call) => keyspaceJson(keyspaceOf(call))),
-    route('GET', '/id/{id}', (call) => {
-      const id = Number(call.parameter('id'))
+    route('GET', '/{name}', (request) => keyspaceJson(findKeyspace(request))),
+    route('GET', '/id/{id}', (request) => {
+      const id = Number(request.parameter('id'))
       if (!Number.isInteger(id)) throw new HttpError(500, 'invalid keyspace id')
       return keyspaceJson(requireKeyspace(keyspaces.byId(id), id))
     }),
-    route('PATCH', '/{name}/config', async (call) => {
-      const { config, preconditions } = parseJsonObjectBody(call.body)
-      const { id } = keyspaceOf(call)
+    route('PATCH', '/{name}/config', async (request) => {
+      const { config, preconditions } = parseJsonObjectBody(request.body)
+      const { id } = findKeyspace(request)
       return keyspaceJson(
-        await keyspaces.changeConfig(id, changesOf(config, 'config'), changesOf(preconditions, 'preconditions')),
+        await keyspaces.changeConfig(
+          id,
+          parseConfigChanges(config, 'config'),
+          parseConfigChanges(preconditions, 'preconditions'),
+        ),
       )
     }),
-    route('PUT', '/{name}/state', async (call) => {
-      const { state: text } = parseJsonObjectBody(call.body)
+    route('PUT', '/{name}/state', async (request) => {
+      const { state: text } = parseJsonObjectBody(request.body)
       const state = parseKeyspaceState(String(text))
       if (state === undefined) throw new HttpError(400, `unknown target state: ${text}`)
-      return keyspaceJson(await keyspaces.setState(keyspaceOf(call).id, state))
+      return keyspaceJson(await keyspaces.setState(findKeyspace(request).id, state))
     }),
   ]
 }
@@ -80,7 +86,7 @@ function requireKeyspace(keyspace: Keyspace | undefined, nameOrId: string | numb
 }
 
 /** Converts errors to PD's status codes and messages. PD returns 500 for most invalid requests. */
-async function withKeyspaceStatus(handle: () => Json | Promise<Json>): Promise<Json> {
+async function withKeyspaceHttpErrors(handle: () => Json | Promise<Json>): Promise<Json> {
   try {
     return await handle()
   } catch (error) {
@@ -94,15 +100,15 @@ function requireString(value: unknown, name: string): string {
   return value
 }
 
-function configOf(value: unknown): KeyspaceConfig {
-  const entries = [...changesOf(value, 'config')].map(
+function parseConfig(value: unknown): KeyspaceConfig {
+  const entries = [...parseConfigChanges(value, 'config')].map(
     ([key, text]) => [key, requireString(text, `config ${key}`)] as const,
   )
   return Object.fromEntries(entries)
 }
 
 /** Parses entries as in a JSON merge patch: `null` means that the entry is absent. */
-function changesOf(value: unknown, name: string): Map<string, string | undefined> {
+function parseConfigChanges(value: unknown, name: string): Map<string, string | undefined> {
   if (value === undefined || value === null) return new Map()
   if (typeof value !== 'object' || Array.isArray(value)) throw new HttpError(400, `${name} should be a JSON object`)
   return new Map(

@@ -14,17 +14,17 @@ export function watchKeyspacesBinding(
   toMessage: (keyspace: Keyspace) => KeyspaceMeta,
 ): MethodBinding {
   return streaming(keyspaceMethods.watchKeyspaces, (stream) => {
-    const waiting = new Map<number, Keyspace>()
+    const pending = new Map<number, Keyspace>()
     let isFull = false
     let unsubscribe: (() => void) | undefined
     const send = () => {
-      if (isFull || waiting.size === 0) return
-      const keyspaces = [...waiting.values()].map(toMessage)
-      waiting.clear()
+      if (isFull || pending.size === 0) return
+      const keyspaces = [...pending.values()].map(toMessage)
+      pending.clear()
       isFull = !stream.write({ header: responseHeader(pd), keyspaces })
     }
     const add = (keyspace: Keyspace) => {
-      waiting.set(keyspace.id, keyspace)
+      pending.set(keyspace.id, keyspace)
       send()
     }
     const start = ({ header }: WatchKeyspacesRequest) => {
@@ -37,7 +37,7 @@ export function watchKeyspacesBinding(
         return
       }
       if (stream.signal.aborted) return
-      for (const keyspace of pd.keyspaces.all()) waiting.set(keyspace.id, keyspace)
+      for (const keyspace of pd.keyspaces.all()) pending.set(keyspace.id, keyspace)
       unsubscribe = pd.keyspaces.subscribe(add)
       send()
     }
@@ -48,7 +48,7 @@ export function watchKeyspacesBinding(
     })
     stream.signal.addEventListener('abort', () => {
       unsubscribe?.()
-      waiting.clear()
+      pending.clear()
     })
   })
 }

@@ -75,8 +75,8 @@ async function forwardToLeader(
 }
 
 function memberRoutes(member: PlacementDriverMember, { rpc }: MemberHttpDeps): Route[] {
-  const memberOf = (call: RouteRequest): GroupMember => {
-    const name = new TextDecoder().decode(percentDecode(call.parameter('name')))
+  const findMember = (request: RouteRequest): GroupMember => {
+    const name = new TextDecoder().decode(percentDecode(request.parameter('name')))
     const found = member.members.find((each) => each.name === name)
     if (found === undefined) throw new HttpError(404, `not found, pd: ${name}`)
     return found
@@ -96,21 +96,22 @@ function memberRoutes(member: PlacementDriverMember, { rpc }: MemberHttpDeps): R
     {
       method: 'POST',
       path: '/leader/transfer/{name}',
-      handle: (call) => applyChange(member.transferLeader(memberOf(call).id), 'The transfer command is submitted.'),
+      handle: (request) =>
+        applyChange(member.transferLeader(findMember(request).id), 'The transfer command is submitted.'),
     },
     {
       method: 'DELETE',
       path: '/members/name/{name}',
-      handle: (call) => {
-        const { id, name } = memberOf(call)
+      handle: (request) => {
+        const { id, name } = findMember(request)
         return applyChange(member.removeMember(id), `removed, pd: ${name}`)
       },
     },
     {
       method: 'DELETE',
       path: '/members/id/{id}',
-      handle: (call) => {
-        const id = idOf(call)
+      handle: (request) => {
+        const id = memberIdParameter(request)
         return applyChange(member.removeMember(id), `removed, pd: ${id}`)
       },
     },
@@ -120,8 +121,8 @@ function memberRoutes(member: PlacementDriverMember, { rpc }: MemberHttpDeps): R
   return [...withPrefix('/pd/api/v1', routes), ...withPrefix('/pd', [health, ping])]
 }
 
-function idOf(call: RouteRequest): MemberId {
-  const text = call.parameter('id')
+function memberIdParameter(request: RouteRequest): MemberId {
+  const text = request.parameter('id')
   const id = Number(text)
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(id)) throw new HttpError(400, `"${text}" is not a valid id`)
   return id

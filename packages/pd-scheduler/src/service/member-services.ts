@@ -39,14 +39,16 @@ export function memberServices(member: PlacementDriverMember, deps: MemberServic
   const onEveryMember = [getMembers(member), getClusterInfo(member), memberList(member)]
   const paths = new Set(onEveryMember.map(({ method }) => method.path))
   // The list of methods does not depend on the PD instance, so a placeholder is enough.
-  const leaderOnly = pdBindings(noDriver, deps).filter(({ method }) => !paths.has(method.path))
+  const leaderOnly = pdBindings(placeholderDriver, deps).filter(({ method }) => !paths.has(method.path))
   return [...member.methods, ...onEveryMember, ...leaderOnly.map((binding) => dispatcher.bind(binding))]
 }
 
 /** Placeholder used only to enumerate the methods. The handlers created with it are never called. */
-const noDriver: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, { get: () => noDriver })
+const placeholderDriver: EmbeddedPlacementDriver = new Proxy({} as EmbeddedPlacementDriver, {
+  get: () => placeholderDriver,
+})
 
-function notLeader(): RpcStatusError {
+function notLeaderError(): RpcStatusError {
   return new RpcStatusError(rpcStatus.unavailable, 'not leader')
 }
 
@@ -93,7 +95,7 @@ class LeaderDispatcher {
   /** @throws RpcStatusError */
   #find(path: string): { readonly binding: MethodBinding; readonly driver: EmbeddedPlacementDriver } {
     const { current } = this.#member
-    if (current === undefined) throw notLeader()
+    if (current === undefined) throw notLeaderError()
     if (current !== this.#driver) {
       this.#driver = current
       this.#bindings = new Map(pdServices(current, this.#deps).map((binding) => [binding.method.path, binding]))
@@ -176,7 +178,7 @@ class LeaderStream implements RpcStream<unknown, unknown> {
   failNotLeader(): void {
     if (this.#isClosed) return
     this.#end()
-    this.#inner.fail(notLeader())
+    this.#inner.fail(notLeaderError())
   }
 
   #end(): void {

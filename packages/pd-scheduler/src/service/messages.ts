@@ -21,7 +21,7 @@ export function storeMessage({ meta, lastHeartbeatMs }: StoreRecord): Store {
 /**
  * Converts a heartbeat message. A missing region or leader gets id 0, which is later rejected with a specific error.
  */
-export function regionReportFromMessage(message: RegionHeartbeatRequest): RegionHeartbeat {
+export function regionHeartbeatFromMessage(message: RegionHeartbeatRequest): RegionHeartbeat {
   return {
     region:
       message.region === undefined

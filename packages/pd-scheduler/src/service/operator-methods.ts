@@ -38,7 +38,7 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
     bindCall(pd, pdMethods.scatterRegion, ScatterRegionResponse, 'bootstrapped', (request) => {
       const ids = request.regionsId.length > 0 ? request.regionsId : [request.regionId]
       for (const id of ids) checkRegion(pd, id)
-      const failed = pd.coordinator.scatter(ids, request.group || defaultScatterGroup)
+      const failed = pd.coordinator.scatterer(ids, request.group || defaultScatterGroup)
       return { finishedPercentage: percentage(ids.length - failed.length, ids.length), failedRegionsId: failed }
     }),
     bindCall(pd, pdMethods.splitRegions, SplitRegionsResponse, 'bootstrapped', async ({ splitKeys }) => {
@@ -52,7 +52,7 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
       'bootstrapped',
       async ({ splitKeys, group }) => {
         const { ids, finishedPercentage } = await splitAt(pd, clock, splitKeys)
-        const failed = pd.coordinator.scatter(ids, group || defaultScatterGroup)
+        const failed = pd.coordinator.scatterer(ids, group || defaultScatterGroup)
         return {
           regionsId: ids,
           splitFinishedPercentage: finishedPercentage,

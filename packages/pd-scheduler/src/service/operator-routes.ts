@@ -40,8 +40,8 @@ export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/operators/{id}',
-      handle: (call) => {
-        const record = coordinator.record(idOf(call))
+      handle: (request) => {
+        const record = coordinator.record(regionIdParameter(request))
         if (record === undefined) throw new HttpError(500, 'operator not found')
         return `status: ${statusNames[record.status]}, operator: ${formatOperator(record)}`
       },
@@ -49,8 +49,8 @@ export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'DELETE',
       path: '/operators/{id}',
-      handle: (call) => {
-        if (!coordinator.cancel(idOf(call))) throw new HttpError(500, 'operator not found')
+      handle: (request) => {
+        if (!coordinator.cancel(regionIdParameter(request))) throw new HttpError(500, 'operator not found')
         return 'The pending operator is canceled.'
       },
     },
@@ -62,7 +62,7 @@ export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
         if (request.name === 'scatter-regions') {
           return { 'processed-percentage': scatterRegions(pd, request, 'region_ids').percentage, error: '' }
         }
-        if (!create(pd, request)) throw new HttpError(500, describeBlocker(pd, request))
+        if (!startOperator(pd, request)) throw new HttpError(500, describeBlocker(pd, request))
         return 'The operator is created.'
       },
     },
@@ -107,7 +107,7 @@ function formatOperator(record: OperatorRecord): string {
 
 /** Explains why a valid operator could not be started. */
 function describeBlocker({ coordinator }: EmbeddedPlacementDriver, request: JsonObject): string {
-  const id = number(request, request.name === 'merge-region' ? 'source_region_id' : 'region_id')
+  const id = integerField(request, request.name === 'merge-region' ? 'source_region_id' : 'region_id')
   if (coordinator.operators.running(id) !== undefined) return `region ${id} already has an operator`
   if (!coordinator.canDispatch(id)) return `the leader of region ${id} has no heartbeat stream to PD`
   return 'the region already has the requested placement, or a store has reached its store-limit'
@@ -118,15 +118,15 @@ function describeBlocker({ coordinator }: EmbeddedPlacementDriver, request: Json
  * @returns false if it cannot start now
  * @throws HttpError if the request is invalid
  */
-function create(pd: EmbeddedPlacementDriver, request: JsonObject): boolean {
+function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolean {
   const { coordinator } = pd
   const name = String(request.name)
   if (name === 'merge-region') {
-    const [source, target] = [regionOf(pd, request, 'source_region_id'), regionOf(pd, request, 'target_region_id')]
+    const [source, target] = [findRegion(pd, request, 'source_region_id'), findRegion(pd, request, 'target_region_id')]
     if (!areAdjacent(source, target)) throw new HttpError(400, 'the two regions are not adjacent')
     return coordinator.merge(source.region.id, target.region.id)
   }
-  const state = regionOf(pd, request, 'region_id')
+  const state = findRegion(pd, request, 'region_id')
   const { id } = state.region
   const all = storeIds(state.region.peers)
   const voterStores = storeIds(state.region.peers.filter(isVoter))
@@ -134,15 +134,18 @@ function create(pd: EmbeddedPlacementDriver, request: JsonObject): boolean {
     coordinator.relocate(id, `admin-${name}`, voters, leader, learners)
   switch (name) {
     case 'transfer-leader':
-      return relocate(voterStores, requirePeerOn(voterStores, number(request, 'to_store_id')))
+      return relocate(voterStores, requirePeerOn(voterStores, integerField(request, 'to_store_id')))
     case 'add-peer':
-      return relocate([...voterStores, requireNoPeerOn(pd, voterStores, number(request, 'store_id'))])
+      return relocate([...voterStores, requireNoPeerOn(pd, voterStores, integerField(request, 'store_id'))])
     case 'add-learner': {
       const learners = all.filter((store) => !voterStores.includes(store))
-      return relocate(voterStores, undefined, [...learners, requireNoPeerOn(pd, all, number(request, 'store_id'))])
+      return relocate(voterStores, undefined, [
+        ...learners,
+        requireNoPeerOn(pd, all, integerField(request, 'store_id')),
+      ])
     }
     case 'remove-peer': {
-      const remaining = without(all, number(request, 'store_id'))
+      const remaining = without(all, integerField(request, 'store_id'))
       const voters = remaining.filter((store) => voterStores.includes(store))
       return relocate(
         voters,
@@ -152,13 +155,13 @@ function create(pd: EmbeddedPlacementDriver, request: JsonObject): boolean {
     }
     case 'transfer-peer':
       return relocate([
-        ...without(voterStores, number(request, 'from_store_id')),
-        requireNoPeerOn(pd, voterStores, number(request, 'to_store_id')),
+        ...without(voterStores, integerField(request, 'from_store_id')),
+        requireNoPeerOn(pd, voterStores, integerField(request, 'to_store_id')),
       ])
     case 'transfer-region': {
-      const stores = numbers(request, 'to_store_ids')
+      const stores = integerListField(request, 'to_store_ids')
       for (const store of stores) if (!all.includes(store)) requireNoPeerOn(pd, all, store)
-      const roles = rolesOf(request, stores.length)
+      const roles = parsePeerRoles(request, stores.length)
       if (roles === undefined) return relocate(stores)
       const learners = stores.filter((_, index) => roles[index] === 'learner')
       const leader = stores.find((_, index) => roles[index] === 'leader')
@@ -167,29 +170,29 @@ function create(pd: EmbeddedPlacementDriver, request: JsonObject): boolean {
       return relocate(voters, leader, learners)
     }
     case 'split-region':
-      return coordinator.split(id, policyOf(request), keysOf(request))
+      return coordinator.split(id, parseSplitPolicy(request), parseSplitKeys(request))
     case 'scatter-region':
-      return coordinator.scatter([id], String(request.group ?? '')).length === 0
+      return coordinator.scatterer([id], String(request.group ?? '')).length === 0
     default:
       throw new HttpError(400, `unknown operator ${name}`)
   }
 }
 
-function number(request: JsonObject, name: string): number {
+function integerField(request: JsonObject, name: string): number {
   const value = request[name]
   if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw new HttpError(400, `${name} should be a number`)
   return value
 }
 
-function numbers(request: JsonObject, name: string): number[] {
+function integerListField(request: JsonObject, name: string): number[] {
   const value = request[name]
   if (!Array.isArray(value) || value.length === 0 || !value.every(Number.isSafeInteger))
     throw new HttpError(400, `${name} should be a list of numbers`)
   return [...new Set(value as number[])]
 }
 
-function regionOf(pd: EmbeddedPlacementDriver, request: JsonObject, name: string): RegionState {
-  const id: RegionId = number(request, name)
+function findRegion(pd: EmbeddedPlacementDriver, request: JsonObject, name: string): RegionState {
+  const id: RegionId = integerField(request, name)
   const state = pd.regions.byId(id)
   if (state === undefined) throw new HttpError(400, `region ${id} not found`)
   return state
@@ -215,7 +218,7 @@ function without(voterStores: readonly StoreId[], id: StoreId): StoreId[] {
 const peerRoles = ['leader', 'voter', 'follower', 'learner'] as const
 
 /** One role per store. `undefined` if the request has no roles, in which case all peers are voters. */
-function rolesOf({ peer_roles: roles }: JsonObject, count: number): (typeof peerRoles)[number][] | undefined {
+function parsePeerRoles({ peer_roles: roles }: JsonObject, count: number): (typeof peerRoles)[number][] | undefined {
   if (roles === undefined || roles === null) return undefined
   const isValid = Array.isArray(roles) && roles.length === count && roles.every((role) => peerRoles.includes(role))
   if (!isValid) throw new HttpError(400, `peer_roles must have one of ${peerRoles.join(', ')} for each store`)
@@ -224,13 +227,13 @@ function rolesOf({ peer_roles: roles }: JsonObject, count: number): (typeof peer
 
 const policies = { scan: 'scan', approximate: 'approximate', usekey: 'use-keys' } as const
 
-function policyOf(request: JsonObject): 'scan' | 'approximate' | 'use-keys' {
+function parseSplitPolicy(request: JsonObject): 'scan' | 'approximate' | 'use-keys' {
   const name = String(request.policy ?? 'scan').toLowerCase()
   if (name === 'scan' || name === 'approximate' || name === 'usekey') return policies[name]
   throw new HttpError(400, `policy must be scan, approximate or usekey, got ${name}`)
 }
 
-function keysOf({ keys = [] }: JsonObject): Uint8Array[] {
+function parseSplitKeys({ keys = [] }: JsonObject): Uint8Array[] {
   if (!Array.isArray(keys)) throw new HttpError(400, 'keys should be a list of hex strings')
   try {
     return keys.map((key) => fromHex(String(key)))
@@ -244,8 +247,8 @@ function areAdjacent({ region: left }: RegionState, { region: right }: RegionSta
   return follows(left.endKey, right.startKey) || follows(right.endKey, left.startKey)
 }
 
-function idOf(call: RouteRequest): RegionId {
-  const text = call.parameter('id')
+function regionIdParameter(request: RouteRequest): RegionId {
+  const text = request.parameter('id')
   if (!/^\d{1,15}$/.test(text)) throw new HttpError(400, `"${text}" is not a valid id`)
   return Number(text)
 }

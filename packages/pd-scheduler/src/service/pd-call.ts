@@ -18,7 +18,7 @@ import { PdNotLeaderError } from '../member/member-errors.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 
 /** The preconditions of an RPC. Each level includes the preceding ones (pd v6.1.0, server/grpc_service.go). */
-export type CallRule =
+export type CallPrecondition =
   /** `open` is for clients that request the member list and do not know the cluster id yet. */
   'open' | 'same-cluster' | 'bootstrapped'
 
@@ -47,25 +47,25 @@ interface WithResponseHeader {
 export function bindCall<Req extends WithRequestHeader, Res extends WithResponseHeader>(
   pd: EmbeddedPlacementDriver,
   method: MethodDefinition<Req, Res>,
-  reply: MessageDefinition<Res>,
-  rule: CallRule,
+  responseType: MessageDefinition<Res>,
+  precondition: CallPrecondition,
   handle: (request: Req) => MaybePromise<Omit<Partial<Res>, 'header'>>,
 ): MethodBinding {
   const succeed = (fields: Omit<Partial<Res>, 'header'>): Res => {
-    const message = reply.create(fields as Partial<Res>)
+    const message = responseType.create(fields as Partial<Res>)
     message.header = responseHeader(pd)
     return message
   }
   const fail = (error: unknown): Res => {
-    const message = reply.create()
+    const message = responseType.create()
     message.header = responseHeader(pd, toHeaderError(error))
     return message
   }
   return unary(method, (request, call) => {
     try {
       checkForwarding(pd, call)
-      if (rule !== 'open') checkClusterId(pd, request.header)
-      if (rule === 'bootstrapped') pd.checkBootstrapped()
+      if (precondition !== 'open') checkClusterId(pd, request.header)
+      if (precondition === 'bootstrapped') pd.checkBootstrapped()
       const result = handle(request)
       return isPromise(result) ? result.then(succeed).catch(fail) : succeed(result)
     } catch (error) {
@@ -85,8 +85,8 @@ export function responseHeader(pd: EmbeddedPlacementDriver, error?: HeaderError)
 export function checkForwarding(pd: EmbeddedPlacementDriver, call: RpcCall): void {
   const host = call.metadata('pd-forwarded-host')
   if (host === undefined || host === '') return
-  const wanted = withoutScheme(host)
-  if (pd.clientUrls.some((url) => withoutScheme(url) === wanted)) return
+  const requestedHost = withoutScheme(host)
+  if (pd.clientUrls.some((url) => withoutScheme(url) === requestedHost)) return
   throw new RpcStatusError(rpcStatus.unavailable, `not leader: ${host} is not a member of this cluster`)
 }
 
@@ -105,10 +105,10 @@ export function toHeaderError(error: unknown): HeaderError {
   if (error instanceof HeaderError) return error
   if (error instanceof NotBootstrappedError) return new HeaderError(ErrorType.NOT_BOOTSTRAPPED, error.message)
   if (error instanceof StoreTombstoneError) return new HeaderError(ErrorType.STORE_TOMBSTONE, error.message)
-  throw isBug(error) ? error : toStatusError(error)
+  throw isUnexpectedError(error) ? error : toStatusError(error)
 }
 
-function isBug(error: unknown): boolean {
+function isUnexpectedError(error: unknown): boolean {
   return !(error instanceof StrataError) || error instanceof AssertionError
 }
 
@@ -119,7 +119,7 @@ export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof ClosedError || error instanceof PdNotLeaderError)
     return new RpcStatusError(rpcStatus.unavailable, 'not leader', cause)
   if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, cause)
-  const status = isBug(error) ? rpcStatus.internal : rpcStatus.unknown
+  const status = isUnexpectedError(error) ? rpcStatus.internal : rpcStatus.unknown
   return new RpcStatusError(status, error instanceof Error ? error.message : String(error), cause)
 }
 

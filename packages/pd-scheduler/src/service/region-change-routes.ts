@@ -1,6 +1,6 @@
 import type { RegionId } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { hexKey, limitOf } from './http-parameters.ts'
+import { limitParameter, parseHexKey } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
 import { percentage, splitAt } from './region-splits.ts'
@@ -29,7 +29,7 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
         const { split_keys: keys } = parseJsonObjectBody(body)
         if (!Array.isArray(keys) || keys.length === 0)
           throw new HttpError(400, 'split_keys must be a list of hex-encoded keys')
-        const { ids, finishedPercentage } = await splitAt(pd, pd.clock, keys.map(hexKey))
+        const { ids, finishedPercentage } = await splitAt(pd, pd.clock, keys.map(parseHexKey))
         return { 'processed-percentage': finishedPercentage, 'regions-id': ids }
       },
     },
@@ -38,8 +38,8 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
       path: '/regions/accelerate-schedule',
       handle: ({ body, query }) => {
         const range = parseJsonObjectBody(body)
-        const [start, end] = [keyIn(range, 'start_key'), keyIn(range, 'end_key')]
-        const found = pd.regions.scan(start, end, limitOf(query, defaultAccelerateLimit))
+        const [start, end] = [parseKeyField(range, 'start_key'), parseKeyField(range, 'end_key')]
+        const found = pd.regions.scan(start, end, limitParameter(query, defaultAccelerateLimit))
         pd.coordinator.checkNow(found.map(({ region }) => region.id))
         return `Accelerate regions scheduling in a given range [${range.start_key},${range.end_key})`
       },
@@ -48,7 +48,11 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'GET',
       path: '/regions/replicated',
       handle: ({ query }) => {
-        const found = pd.regions.scan(hexKey(query.get('startKey') ?? ''), hexKey(query.get('endKey') ?? ''), 0)
+        const found = pd.regions.scan(
+          parseHexKey(query.get('startKey') ?? ''),
+          parseHexKey(query.get('endKey') ?? ''),
+          0,
+        )
         return found.every((state) => pd.coordinator.isReplicated(state)) ? 'REPLICATED' : 'INPROGRESS'
       },
     },
@@ -66,19 +70,21 @@ export function scatterRegions(
 ): { readonly percentage: number } {
   const hasRange = typeof request.start_key === 'string' && typeof request.end_key === 'string'
   const ids = hasRange
-    ? pd.regions.scan(keyIn(request, 'start_key'), keyIn(request, 'end_key'), 0).map(({ region }) => region.id)
-    : idsIn(request, idsName)
-  const failed = pd.coordinator.scatter(ids, typeof request.group === 'string' ? request.group : '')
+    ? pd.regions
+        .scan(parseKeyField(request, 'start_key'), parseKeyField(request, 'end_key'), 0)
+        .map(({ region }) => region.id)
+    : parseIdsField(request, idsName)
+  const failed = pd.coordinator.scatterer(ids, typeof request.group === 'string' ? request.group : '')
   return { percentage: percentage(ids.length - failed.length, ids.length) }
 }
 
-function keyIn(body: JsonObject, name: string): Uint8Array {
+function parseKeyField(body: JsonObject, name: string): Uint8Array {
   const value = body[name]
   if (typeof value !== 'string') throw new HttpError(400, `${name} must be a hex-encoded key`)
-  return hexKey(value)
+  return parseHexKey(value)
 }
 
-function idsIn(body: JsonObject, name: string): RegionId[] {
+function parseIdsField(body: JsonObject, name: string): RegionId[] {
   const value = body[name]
   if (!Array.isArray(value) || !value.every((id) => Number.isSafeInteger(id) && id > 0))
     throw new HttpError(400, `${name} must be a list of ids`)

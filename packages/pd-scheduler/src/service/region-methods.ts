@@ -77,13 +77,13 @@ function scanRanges(
       throw new HeaderError(ErrorType.UNKNOWN, 'invalid key range: ranges must be ascending and must not overlap')
     }
     previousEnd = endKey
-    const rest = limit === 0 ? 0 : limit - found.length
-    if (limit > 0 && rest === 0) break
+    const remainingLimit = limit === 0 ? 0 : limit - found.length
+    if (limit > 0 && remainingLimit === 0) break
     // Only the last region of the previous range can appear again. It does not count against the limit.
     const last = found.at(-1)
-    const scanned = pd.routes.scan(startKey, endKey, rest === 0 ? 0 : rest + 1)
-    const fresh = scanned.filter((state) => state !== last)
-    const taken = limit === 0 ? fresh : fresh.slice(0, rest)
+    const scanned = pd.routes.scan(startKey, endKey, remainingLimit === 0 ? 0 : remainingLimit + 1)
+    const newRegions = scanned.filter((state) => state !== last)
+    const taken = limit === 0 ? newRegions : newRegions.slice(0, remainingLimit)
     const isTruncated = limit > 0 && found.length + taken.length === limit
     if (containAll && !covers(scanned, startKey, endKey, isTruncated)) {
       throw new HeaderError(

@@ -3,7 +3,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { RegionState } from '../region-state.ts'
 import { isVoter } from '../schedule/operator-step.ts'
 import { regionJson, regionsJson } from './http-json.ts'
-import { hexKey, idParameter, integerQuery, keyOf, limitOf } from './http-parameters.ts'
+import { idParameter, integerQuery, keyParameter, limitParameter, parseHexKey } from './http-parameters.ts'
 import { HttpError, percentDecode, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
@@ -18,15 +18,15 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/region/id/{id}',
-      handle: (call) => orNull(regions.byId(idParameter(call))),
+      handle: (request) => orNull(regions.byId(idParameter(request))),
     },
     {
       method: 'GET',
       path: '/region/key/{key}',
-      handle: (call) => {
-        const bytes = percentDecode(call.parameter('key'))
-        const isHex = call.query.get('format') === 'hex'
-        return orNull(regions.byKey(isHex ? hexKey(new TextDecoder().decode(bytes)) : bytes))
+      handle: (request) => {
+        const bytes = percentDecode(request.parameter('key'))
+        const isHex = request.query.get('format') === 'hex'
+        return orNull(regions.byKey(isHex ? parseHexKey(new TextDecoder().decode(bytes)) : bytes))
       },
     },
     { method: 'GET', path: '/regions', handle: () => regionsJson(all()) },
@@ -34,21 +34,25 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/regions/key',
-      handle: (call) => {
-        const found = regions.scan(keyOf(call, 'key'), keyOf(call, 'end_key'), limitOf(call.query))
+      handle: (request) => {
+        const found = regions.scan(
+          keyParameter(request, 'key'),
+          keyParameter(request, 'end_key'),
+          limitParameter(request.query),
+        )
         return regionsJson(found)
       },
     },
     {
       method: 'GET',
       path: '/regions/store/{id}',
-      handle: (call) => regionsJson(regions.onStore(idParameter(call))),
+      handle: (request) => regionsJson(regions.onStore(idParameter(request))),
     },
     {
       method: 'GET',
       path: '/regions/sibling/{id}',
-      handle: (call) => {
-        const id = idParameter(call)
+      handle: (request) => {
+        const id = idParameter(request)
         const state = regions.byId(id)
         if (state === undefined) throw new HttpError(404, `region ${id} not found`)
         const { startKey, endKey } = state.region
@@ -73,10 +77,10 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
       return {
         method: 'GET',
         path: `/regions/${name}`,
-        handle: ({ query }) => regionsJson(topRegions(all(), metricOf, limitOf(query))),
+        handle: ({ query }) => regionsJson(topRegions(all(), metricOf, limitParameter(query))),
       }
     }),
-    { method: 'GET', path: '/regions/range-holes', handle: () => holes(all()) },
+    { method: 'GET', path: '/regions/range-holes', handle: () => findRangeHoles(all()) },
   ]
 }
 
@@ -93,14 +97,14 @@ const maxRegionKeyCount = 1_440_000
 
 /** The predicates of `pd-ctl region check`, by name. */
 export function regionChecks(pd: EmbeddedPlacementDriver): Readonly<Record<string, (state: RegionState) => boolean>> {
-  const isLeaving = (storeId: number) => pd.storeRecord(storeId)?.meta.state !== 'up'
+  const isStoreNotUp = (storeId: number) => pd.storeRecord(storeId)?.meta.state !== 'up'
   return {
     'miss-peer': ({ region }) => region.peers.length < pd.rules.index.peerCount(region),
     'extra-peer': ({ region }) => region.peers.length > pd.rules.index.peerCount(region),
     'pending-peer': ({ pendingPeers }) => pendingPeers.length > 0,
     'down-peer': ({ downPeers }) => downPeers.length > 0,
     'learner-peer': ({ region }) => region.peers.some((peer) => !isVoter(peer)),
-    'offline-peer': ({ region }) => region.peers.some(({ storeId }) => isLeaving(storeId)),
+    'offline-peer': ({ region }) => region.peers.some(({ storeId }) => isStoreNotUp(storeId)),
     'empty-region': ({ approximateSizeMiB }) => approximateSizeMiB <= 1,
     'oversized-region': ({ approximateSizeMiB, approximateKeyCount }) =>
       approximateSizeMiB >= maxRegionSizeMiB || approximateKeyCount >= maxRegionKeyCount,
@@ -129,10 +133,10 @@ function topRegions(states: RegionState[], metricOf: (state: RegionState) => num
 function histogram(
   states: readonly RegionState[],
   metricOf: (state: RegionState) => number,
-  wanted: number | undefined,
+  requestedWidth: number | undefined,
   minWidth: number,
 ): Json {
-  const width = Math.max(minWidth, wanted ?? minWidth)
+  const width = Math.max(minWidth, requestedWidth ?? minWidth)
   const counts = new Map<number, number>()
   for (const state of states) {
     const start = Math.floor(metricOf(state) / width) * width
@@ -144,16 +148,16 @@ function histogram(
 }
 
 /** Key ranges that no known region covers, each as a pair of hex keys. */
-function holes(states: readonly RegionState[]): Json {
+function findRangeHoles(states: readonly RegionState[]): Json {
   const found: [string, string][] = []
   let from = ''
-  let isOpen = states.length === 0
+  let hasTrailingHole = states.length === 0
   for (const { region } of states) {
     const start = toHex(region.startKey)
     if (start !== from) found.push([from, start])
     from = toHex(region.endKey)
-    isOpen = from !== ''
+    hasTrailingHole = from !== ''
   }
-  if (isOpen) found.push([from, ''])
+  if (hasTrailingHole) found.push([from, ''])
   return found
 }

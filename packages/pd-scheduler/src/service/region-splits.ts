@@ -14,7 +14,7 @@ export async function splitAt(
   const deadline = clock.now() + splitTimeoutMs
   for (;;) {
     const missing = keys.filter((key) => regionStartingAt(pd, key) === undefined)
-    const keysByRegion = byRegion(pd, missing)
+    const keysByRegion = groupKeysByRegion(pd, missing)
     // After a split, the two regions send their heartbeats separately. In between, some keys have no known region.
     const isAwaitingHeartbeat = missing.some((key) => pd.regions.byKey(key) === undefined)
     // Waiting is pointless if no leader has a heartbeat stream on which it could receive the operator.
@@ -24,7 +24,7 @@ export async function splitAt(
       return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - missing.length, keys.length) }
     }
     // Retry in each round: a region that was just split may contain further keys, and a busy region may be free now.
-    for (const [id, inside] of keysByRegion) pd.coordinator.split(id, 'use-keys', inside)
+    for (const [id, regionKeys] of keysByRegion) pd.coordinator.split(id, 'use-keys', regionKeys)
     await sleep(clock, splitPollIntervalMs)
   }
 }
@@ -34,16 +34,16 @@ function regionStartingAt(pd: EmbeddedPlacementDriver, key: Uint8Array): RegionI
   return region !== undefined && equalBytes(region.startKey, key) ? region.id : undefined
 }
 
-function byRegion(pd: EmbeddedPlacementDriver, keys: readonly Uint8Array[]): Map<RegionId, Uint8Array[]> {
+function groupKeysByRegion(pd: EmbeddedPlacementDriver, keys: readonly Uint8Array[]): Map<RegionId, Uint8Array[]> {
   const found = new Map<RegionId, Uint8Array[]>()
   for (const key of keys) {
     const id = pd.regions.byKey(key)?.region.id
     if (id === undefined) continue
-    const inside = found.get(id) ?? []
-    inside.push(key)
-    found.set(id, inside)
+    const regionKeys = found.get(id) ?? []
+    regionKeys.push(key)
+    found.set(id, regionKeys)
   }
-  for (const inside of found.values()) inside.sort(compareBytes)
+  for (const regionKeys of found.values()) regionKeys.sort(compareBytes)
   return found
 }
 

@@ -18,7 +18,7 @@ const pdErrors: ReadonlyMap<unknown, readonly [status: number, name: string]> = 
 ])
 
 /** Runs a rule, label or checker request, and converts its errors to PD's status codes and messages. */
-export async function withRuleStatus<T>(request: () => T | Promise<T>): Promise<T> {
+export async function withRuleHttpErrors<T>(request: () => T | Promise<T>): Promise<T> {
   try {
     return await request()
   } catch (error) {

@@ -10,58 +10,58 @@ import {
   withoutRules,
   withRules,
 } from '../schedule/placement/rule-changes.ts'
-import { Fields, groupJson, readGroup, readRule, ruleJson } from '../schedule/placement/rule-format.ts'
+import { groupJson, JsonFieldReader, readGroup, readRule, ruleJson } from '../schedule/placement/rule-format.ts'
 import { groupOf, type RuleSet, ruleKey, sortedGroups, sortedRules } from '../schedule/placement/rule-set.ts'
-import { hexKey, idParameter, nameParameter } from './http-parameters.ts'
+import { idParameter, nameParameter, parseHexKey } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { parseJsonBody } from './json-body.ts'
 import type { Json } from './json-format.ts'
-import { withRuleStatus } from './rule-errors.ts'
+import { withRuleHttpErrors } from './rule-errors.ts'
 
 /** Routes for `pd-ctl config placement-rules` (pd v6.1.0, server/api/rule.go). */
 export function ruleRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { rules } = pd
-  const get = (path: string, handle: (call: RouteRequest) => unknown): Route => ({
+  const get = (path: string, handle: (request: RouteRequest) => unknown): Route => ({
     method: 'GET',
     path,
-    handle: (call) => whileEnabled(pd, () => handle(call) as Json),
+    handle: (request) => withRulesEnabled(pd, () => handle(request) as Json),
   })
   const change = (
     method: 'POST' | 'DELETE',
     path: string,
-    edit: (call: RouteRequest) => (current: RuleSet) => RuleSet,
-    done: string,
+    edit: (request: RouteRequest) => (current: RuleSet) => RuleSet,
+    successMessage: string,
   ): Route => ({
     method,
     path,
-    handle: (call) =>
-      whileEnabled(pd, async () => {
-        await rules.change(edit(call))
-        return done
+    handle: (request) =>
+      withRulesEnabled(pd, async () => {
+        await rules.change(edit(request))
+        return successMessage
       }),
   })
   return [
     get('/config/rules', () => sortedRules(rules.set).map(ruleJson)),
     change('POST', '/config/rules', putRules, 'Update rules successfully.'),
     change('POST', '/config/rules/batch', changeRules, 'Batch operations successfully.'),
-    get('/config/rules/group/{group}', (call) => rulesOf(rules.set, nameParameter(call, 'group'))),
-    get('/config/rules/region/{id}', (call) => {
-      const id = idParameter(call)
+    get('/config/rules/group/{group}', (request) => groupRulesJson(rules.set, nameParameter(request, 'group'))),
+    get('/config/rules/region/{id}', (request) => {
+      const id = idParameter(request)
       const state = pd.regions.byId(id)
       if (state === undefined) throw new HttpError(404, new UnknownRegionError(id).message)
-      return orNull((rules.index.of(state.region) ?? []).map(ruleJson))
+      return orNull((rules.index.forRegion(state.region) ?? []).map(ruleJson))
     }),
-    get('/config/rules/key/{key}', (call) => rules.index.at(hexKey(call.parameter('key'))).map(ruleJson)),
-    get('/config/rule/{group}/{id}', (call) => {
-      const [group, id] = [nameParameter(call, 'group'), nameParameter(call, 'id')]
+    get('/config/rules/key/{key}', (request) => rules.index.at(parseHexKey(request.parameter('key'))).map(ruleJson)),
+    get('/config/rule/{group}/{id}', (request) => {
+      const [group, id] = [nameParameter(request, 'group'), nameParameter(request, 'id')]
       const rule = rules.set.rules.get(ruleKey(group, id))
       if (rule === undefined) throw new HttpError(404, `rule ${id} of group ${group} not found`)
       return ruleJson(rule)
     }),
     change('POST', '/config/rule', putRule, 'Update rule successfully.'),
     change('DELETE', '/config/rule/{group}/{id}', deleteRule, 'Delete rule successfully.'),
-    get('/config/rule_group/{id}', (call) => {
-      const id = nameParameter(call, 'id')
+    get('/config/rule_group/{id}', (request) => {
+      const id = nameParameter(request, 'id')
       const group = sortedGroups(rules.set).find((each) => each.id === id)
       if (group === undefined) throw new HttpError(404, `rule group ${id} not found`)
       return groupJson(group)
@@ -71,15 +71,15 @@ export function ruleRoutes(pd: EmbeddedPlacementDriver): Route[] {
     change('DELETE', '/config/rule_group/{id}', resetGroup, 'Delete rule group successfully.'),
     get('/config/placement-rule', () => sortedGroups(rules.set).map(({ id }) => bundleJson(rules.set, id))),
     change('POST', '/config/placement-rule', putBundles, 'Update rules and groups successfully.'),
-    get('/config/placement-rule/{group}', (call) => bundleJson(rules.set, nameParameter(call, 'group'))),
+    get('/config/placement-rule/{group}', (request) => bundleJson(rules.set, nameParameter(request, 'group'))),
     change('POST', '/config/placement-rule/{group}', putBundle, 'Update group and rules successfully.'),
     change('DELETE', '/config/placement-rule/{group}', deleteBundles, 'Delete group and rules successfully.'),
   ]
 }
 
-function whileEnabled<T>(pd: EmbeddedPlacementDriver, handle: () => T | Promise<T>): Promise<T> {
+function withRulesEnabled<T>(pd: EmbeddedPlacementDriver, handle: () => T | Promise<T>): Promise<T> {
   if (!pd.placement.enablePlacementRules) throw new HttpError(412, 'placement rules feature is disabled')
-  return withRuleStatus(handle)
+  return withRuleHttpErrors(handle)
 }
 
 /** Returns `null` for an empty list, because PD serializes a nil slice here. */
@@ -87,7 +87,7 @@ function orNull<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list
 }
 
-function rulesOf(set: RuleSet, group: string) {
+function groupRulesJson(set: RuleSet, group: string) {
   return orNull(
     sortedRules(set)
       .filter(({ groupId }) => groupId === group)
@@ -98,7 +98,7 @@ function rulesOf(set: RuleSet, group: string) {
 /** A group with its rules. An unknown group has no rules. */
 function bundleJson(set: RuleSet, id: string) {
   const { index, override } = groupOf(set, id)
-  return { group_id: id, group_index: index, group_override: override, rules: rulesOf(set, id) }
+  return { group_id: id, group_index: index, group_override: override, rules: groupRulesJson(set, id) }
 }
 
 function putRule({ body }: RouteRequest) {
@@ -107,19 +107,19 @@ function putRule({ body }: RouteRequest) {
 }
 
 function putRules({ body }: RouteRequest) {
-  const rules = listIn(body).map((each) => readRule(each))
+  const rules = parseJsonArrayBody(body).map((each) => readRule(each))
   return (set: RuleSet) => withRules(set, rules)
 }
 
-function deleteRule(call: RouteRequest) {
-  const [group, id] = [nameParameter(call, 'group'), nameParameter(call, 'id')]
+function deleteRule(request: RouteRequest) {
+  const [group, id] = [nameParameter(request, 'group'), nameParameter(request, 'id')]
   return (set: RuleSet) => withoutRules(set, (rule) => rule.groupId === group && rule.id === id)
 }
 
 /** Adds and deletes rules in one change. `delete_by_id_prefix` deletes all rules of the group whose ids begin with `id`. */
 function changeRules({ body }: RouteRequest) {
-  const edits = listIn(body).map((each): ((set: RuleSet) => RuleSet) => {
-    const fields = new Fields(each)
+  const edits = parseJsonArrayBody(body).map((each): ((set: RuleSet) => RuleSet) => {
+    const fields = new JsonFieldReader(each)
     const action = fields.string('action')
     if (action === 'add') {
       const rule = readRule(each)
@@ -127,7 +127,7 @@ function changeRules({ body }: RouteRequest) {
     }
     if (action !== 'del') throw new HttpError(400, `action must be add or del, got "${action}"`)
     const [group, id] = [fields.string('group_id'), fields.string('id')]
-    const matches = fields.flag('delete_by_id_prefix')
+    const matches = fields.boolean('delete_by_id_prefix')
       ? (rule: PlacementRule) => rule.id.startsWith(id)
       : (rule: PlacementRule) => rule.id === id
     return (set) => withoutRules(set, (rule) => rule.groupId === group && matches(rule))
@@ -140,20 +140,20 @@ function putGroup({ body }: RouteRequest) {
   return (set: RuleSet) => withGroup(set, group)
 }
 
-function resetGroup(call: RouteRequest) {
-  const id = nameParameter(call, 'id')
+function resetGroup(request: RouteRequest) {
+  const id = nameParameter(request, 'id')
   return (set: RuleSet) => withoutGroup(set, id)
 }
 
 /** Replaces all groups and their rules; with `partial`, only those of the request. */
 function putBundles({ body, query }: RouteRequest) {
-  const bundles = listIn(body).map((each) => bundleIn(each))
+  const bundles = parseJsonArrayBody(body).map((each) => parseBundle(each))
   return (set: RuleSet) => withBundles(query.has('partial') ? set : withoutBundles(set, () => true), bundles)
 }
 
-function putBundle(call: RouteRequest) {
-  const id = nameParameter(call, 'group')
-  const bundle = bundleIn(parseJsonBody(call.body), id)
+function putBundle(request: RouteRequest) {
+  const id = nameParameter(request, 'group')
+  const bundle = parseBundle(parseJsonBody(request.body), id)
   if (bundle.group.id !== id) {
     throw new HttpError(400, `group id ${bundle.group.id} does not match request URI ${id}`)
   }
@@ -161,28 +161,28 @@ function putBundle(call: RouteRequest) {
 }
 
 /** Deletes a group with its rules; with `regexp`, all groups whose ids match the expression. */
-function deleteBundles(call: RouteRequest) {
-  const id = nameParameter(call, 'group')
-  const pattern = call.query.has('regexp') ? patternOf(id) : undefined
+function deleteBundles(request: RouteRequest) {
+  const id = nameParameter(request, 'group')
+  const pattern = request.query.has('regexp') ? compileRegExp(id) : undefined
   return (set: RuleSet) => withoutBundles(set, (group) => pattern?.test(group) ?? group === id)
 }
 
-function bundleIn(json: unknown, defaultId = ''): RuleBundle {
-  const fields = new Fields(json)
+function parseBundle(json: unknown, defaultId = ''): RuleBundle {
+  const fields = new JsonFieldReader(json)
   const id = fields.string('group_id') || defaultId
   return {
-    group: { id, index: fields.integer('group_index'), override: fields.flag('group_override') },
+    group: { id, index: fields.integer('group_index'), override: fields.boolean('group_override') },
     rules: fields.list('rules').map((rule) => readRule(rule, id)),
   }
 }
 
-function listIn(body: string): readonly unknown[] {
+function parseJsonArrayBody(body: string): readonly unknown[] {
   const value = parseJsonBody(body)
   if (!Array.isArray(value)) throw new HttpError(400, 'the request body must be a JSON array')
   return value
 }
 
-function patternOf(text: string): RegExp {
+function compileRegExp(text: string): RegExp {
   try {
     return new RegExp(text)
   } catch {

@@ -20,77 +20,77 @@ import type { Json } from './json-format.ts'
 export function schedulerRoutes({ coordinator }: EmbeddedPlacementDriver): Route[] {
   const { schedulers } = coordinator
   return [
-    { method: 'GET', path: '/schedulers', handle: ({ query }) => names(schedulers, query.get('status')) },
+    { method: 'GET', path: '/schedulers', handle: ({ query }) => listSchedulerNames(schedulers, query.get('status')) },
     {
       method: 'POST',
       path: '/schedulers',
       async handle({ body }) {
         const request = parseJsonObjectBody(body)
         if (typeof request.name !== 'string') throw new HttpError(400, 'missing scheduler name')
-        await withStatus(schedulers.add(request.name, request))
+        await withSchedulerHttpErrors(schedulers.add(request.name, request))
         return 'The scheduler is created.'
       },
     },
     {
       method: 'DELETE',
       path: '/schedulers/{name}',
-      async handle(call) {
-        const name = call.parameter('name')
+      async handle(request) {
+        const name = request.parameter('name')
         // `evict-leader-scheduler-4` refers to one store of a scheduler that may cover several.
-        const [, manyStores, storeId] = /^((?:evict|grant)-leader-scheduler)-(\d+)$/.exec(name) ?? []
-        if (manyStores !== undefined) {
-          await withStatus(schedulers.removeStore(manyStores, Number(storeId)))
+        const [, schedulerName, storeId] = /^((?:evict|grant)-leader-scheduler)-(\d+)$/.exec(name) ?? []
+        if (schedulerName !== undefined) {
+          await withSchedulerHttpErrors(schedulers.removeStore(schedulerName, Number(storeId)))
           return null
         }
-        await withStatus(schedulers.remove(name))
+        await withSchedulerHttpErrors(schedulers.remove(name))
         return 'The scheduler is removed.'
       },
     },
     {
       method: 'POST',
       path: '/schedulers/{name}',
-      async handle(call) {
-        const { delay } = parseJsonObjectBody(call.body)
+      async handle(request) {
+        const { delay } = parseJsonObjectBody(request.body)
         if (typeof delay !== 'number' || !Number.isSafeInteger(delay)) throw new HttpError(400, 'missing pause time')
         // On this route, PD returns 500 for an unknown scheduler.
-        await withStatus(async () => schedulers.pause(call.parameter('name'), delay * 1000), 500)
+        await withSchedulerHttpErrors(async () => schedulers.pause(request.parameter('name'), delay * 1000), 500)
         return 'Pause or resume the scheduler successfully.'
       },
     },
     {
       method: 'GET',
       path: '/schedulers/diagnostic/{name}',
-      handle: (call) => withStatus(async () => diagnosis(schedulers, call.parameter('name'))),
+      handle: (request) => withSchedulerHttpErrors(async () => diagnosticJson(schedulers, request.parameter('name'))),
     },
     {
       method: 'GET',
       path: '/scheduler-config/{name}/list',
-      handle: (call) => settingsOf(schedulers, call),
+      handle: (request) => settingsOf(schedulers, request),
     },
     {
       method: 'POST',
       path: '/scheduler-config/{name}/config',
-      handle: (call) => configure(schedulers, call, parseJsonObjectBody(call.body)),
+      handle: (request) => configure(schedulers, request, parseJsonObjectBody(request.body)),
     },
     {
       method: 'DELETE',
       path: '/scheduler-config/{name}/delete/{store}',
-      async handle(call) {
-        const id = Number(call.parameter('store'))
-        if (!Number.isSafeInteger(id)) throw new HttpError(400, `"${call.parameter('store')}" is not a valid id`)
-        const left = await withStatus(schedulers.removeStore(call.parameter('name'), id))
-        return left === 'last' ? 'The last store has been deleted' : null
+      async handle(request) {
+        const id = Number(request.parameter('store'))
+        if (!Number.isSafeInteger(id)) throw new HttpError(400, `"${request.parameter('store')}" is not a valid id`)
+        const outcome = await withSchedulerHttpErrors(schedulers.removeStore(request.parameter('name'), id))
+        return outcome === 'last' ? 'The last store has been deleted' : null
       },
     },
     {
       method: 'GET',
       path: '/scheduler-config/{name}/roles',
-      handle: async (call) => ((await settingsOf(schedulers, call)) as { roles?: Json }).roles ?? null,
+      handle: async (request) => ((await settingsOf(schedulers, request)) as { roles?: Json }).roles ?? null,
     },
     {
       method: 'POST',
       path: '/scheduler-config/{name}/roles',
-      handle: (call) => configure(schedulers, call, { roles: parseJsonBody(call.body) }),
+      handle: (request) => configure(schedulers, request, { roles: parseJsonBody(request.body) }),
     },
   ]
 }
@@ -99,7 +99,7 @@ export function schedulerRoutes({ coordinator }: EmbeddedPlacementDriver): Route
  * Lists scheduler names, optionally filtered by status. An empty filtered list is `null`, because PD serializes a nil
  * slice there.
  */
-function names(schedulers: SchedulerSet, status: string | null): Json {
+function listSchedulerNames(schedulers: SchedulerSet, status: string | null): Json {
   if (status === 'disabled') return orNull(schedulers.removedDefaults())
   const all = schedulers.list()
   if (status === 'paused') return orNull(all.filter(({ activity }) => activity === 'paused').map(({ name }) => name))
@@ -110,12 +110,12 @@ function orNull(list: readonly string[]): Json {
   return list.length === 0 ? null : list
 }
 
-function settingsOf(schedulers: SchedulerSet, call: RouteRequest): Promise<Json> {
-  return withStatus(async () => schedulers.status(call.parameter('name')).settings as Json)
+function settingsOf(schedulers: SchedulerSet, request: RouteRequest): Promise<Json> {
+  return withSchedulerHttpErrors(async () => schedulers.status(request.parameter('name')).settings as Json)
 }
 
-async function configure(schedulers: SchedulerSet, call: RouteRequest, change: Readonly<Record<string, unknown>>) {
-  const hasChanged = await withStatus(schedulers.configure(call.parameter('name'), change))
+async function configure(schedulers: SchedulerSet, request: RouteRequest, change: Readonly<Record<string, unknown>>) {
+  const hasChanged = await withSchedulerHttpErrors(schedulers.configure(request.parameter('name'), change))
   return hasChanged ? 'success' : 'no changed'
 }
 
@@ -123,10 +123,16 @@ async function configure(schedulers: SchedulerSet, call: RouteRequest, change: R
  * Like `GET /schedulers/diagnostic/NAME` in later PD versions, but for every scheduler. A removed default scheduler is
  * `disabled`.
  */
-function diagnosis(schedulers: SchedulerSet, name: string): Json {
+function diagnosticJson(schedulers: SchedulerSet, name: string): Json {
   if (schedulers.removedDefaults().includes(name)) return { name, status: 'disabled', summary: '', timestamp: 0 }
-  const { activity, summary, pendingMoves, updatedAtMs }: SchedulerStatus = schedulers.status(name)
-  return { name, status: activity, summary, timestamp: Math.floor(updatedAtMs / 1000), waiting_moves: pendingMoves }
+  const { activity, summary, pendingOperatorCount, updatedAtMs }: SchedulerStatus = schedulers.status(name)
+  return {
+    name,
+    status: activity,
+    summary,
+    timestamp: Math.floor(updatedAtMs / 1000),
+    waiting_moves: pendingOperatorCount,
+  }
 }
 
 /** PD's error codes, which prefix its error messages. Tools match on them. */
@@ -137,7 +143,7 @@ const errorNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
 ])
 
 /** Converts user errors to HTTP errors with PD's status codes and messages. */
-async function withStatus<T>(change: Promise<T> | (() => Promise<T>), notFound = 404): Promise<T> {
+async function withSchedulerHttpErrors<T>(change: Promise<T> | (() => Promise<T>), notFoundStatus = 404): Promise<T> {
   try {
     return await (typeof change === 'function' ? change() : change)
   } catch (error) {
@@ -147,6 +153,6 @@ async function withStatus<T>(change: Promise<T> | (() => Promise<T>), notFound =
     const name = errorNames.get(error.constructor)
     const text = name === undefined ? error.message : `[PD:scheduler:${name}]${error.message}`
     const isMissing = error instanceof SchedulerNotFoundError || error instanceof SchedulerStoreNotFoundError
-    throw new HttpError(isMissing ? notFound : 500, text)
+    throw new HttpError(isMissing ? notFoundStatus : 500, text)
   }
 }

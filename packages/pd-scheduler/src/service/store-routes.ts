@@ -4,7 +4,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreLimitType } from '../schedule/store-limit.ts'
 import type { StoreRecord } from '../stores.ts'
 import { storeJson } from './http-json.ts'
-import { idParameter, integerQuery, withStatus } from './http-parameters.ts'
+import { idParameter, integerQuery, withHttpErrors } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
 import type { Json } from './json-format.ts'
@@ -12,32 +12,36 @@ import type { Json } from './json-format.ts'
 /** Routes for `pd-ctl store` and `pd-ctl label` (pd v6.1.0, server/api/store.go and label.go). */
 export function storeRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
-    { method: 'GET', path: '/stores', handle: ({ query }) => storesJson(pd, storesIn(pd, query.getAll('state'))) },
+    {
+      method: 'GET',
+      path: '/stores',
+      handle: ({ query }) => storesJson(pd, findStoresByState(pd, query.getAll('state'))),
+    },
     {
       method: 'DELETE',
       path: '/stores/remove-tombstone',
       handle: async () => {
-        await withStatus(pd.removeTombstones())
+        await withHttpErrors(pd.removeTombstones())
         return 'Remove tombstone successfully.'
       },
     },
-    { method: 'GET', path: '/store/{id}', handle: (call) => storeJson(pd, findStore(pd, call)) },
+    { method: 'GET', path: '/store/{id}', handle: (request) => storeJson(pd, findStore(pd, request)) },
     {
       method: 'DELETE',
       path: '/store/{id}',
-      handle: async (call) => {
-        await withStatus(pd.removeStore(idParameter(call), { force: call.query.has('force') }))
+      handle: async (request) => {
+        await withHttpErrors(pd.removeStore(idParameter(request), { force: request.query.has('force') }))
         return 'The store is set as Offline.'
       },
     },
     {
       method: 'POST',
       path: '/store/{id}/state',
-      handle: async (call) => {
-        const state = call.query.get('state') ?? ''
+      handle: async (request) => {
+        const state = request.query.get('state') ?? ''
         if (!/^(up|offline)$/i.test(state)) throw new HttpError(400, `state must be Up or Offline, got "${state}"`)
-        const id = idParameter(call)
-        await withStatus(
+        const id = idParameter(request)
+        await withHttpErrors(
           state.toLowerCase() === 'up' ? pd.cancelStoreRemoval(id) : pd.removeStore(id, { force: false }),
         )
         return "The store's state is updated."
@@ -46,38 +50,38 @@ export function storeRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'POST',
       path: '/store/{id}/label',
-      handle: async (call) => {
-        const labels = labelsIn(parseJsonObjectBody(call.body))
-        await withStatus(pd.setStoreLabels(idParameter(call), labels, { replace: call.query.has('force') }))
+      handle: async (request) => {
+        const labels = parseLabels(parseJsonObjectBody(request.body))
+        await withHttpErrors(pd.setStoreLabels(idParameter(request), labels, { replace: request.query.has('force') }))
         return "The store's label is updated."
       },
     },
     {
       method: 'POST',
       path: '/store/{id}/weight',
-      handle: async (call) => {
-        const body = parseJsonObjectBody(call.body)
-        const weights = { leader: weightIn(body, 'leader'), region: weightIn(body, 'region') }
-        await withStatus(pd.setStoreWeights(idParameter(call), weights))
+      handle: async (request) => {
+        const body = parseJsonObjectBody(request.body)
+        const weights = { leader: parseWeight(body, 'leader'), region: parseWeight(body, 'region') }
+        await withHttpErrors(pd.setStoreWeights(idParameter(request), weights))
         return "The store's weight is updated."
       },
     },
     {
       method: 'POST',
       path: '/store/{id}/limit',
-      handle: async (call) => {
-        const { id } = findStore(pd, call).meta
-        await setLimits(pd, [id], call)
+      handle: async (request) => {
+        const { id } = findStore(pd, request).meta
+        await setLimits(pd, [id], request)
         return "The store's limit is updated."
       },
     },
-    { method: 'GET', path: '/stores/limit', handle: ({ query }) => storeLimitsJson(pd, hasTombstones(query)) },
+    { method: 'GET', path: '/stores/limit', handle: ({ query }) => storeLimitsJson(pd, includesTombstones(query)) },
     {
       method: 'POST',
       path: '/stores/limit',
-      handle: async (call) => {
-        const { labels } = parseJsonObjectBody(call.body)
-        await setLimits(pd, labels === undefined ? 'all' : storesWith(pd, labelsIn(Object(labels))), call)
+      handle: async (request) => {
+        const { labels } = parseJsonObjectBody(request.body)
+        await setLimits(pd, labels === undefined ? 'all' : findStoresByLabels(pd, parseLabels(Object(labels))), request)
         return 'Set store limit successfully.'
       },
     },
@@ -86,7 +90,7 @@ export function storeRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'GET',
       path: '/labels/stores',
       handle: ({ query }) => {
-        const [name, value] = [patternOf(query, 'name'), patternOf(query, 'value')]
+        const [name, value] = [regExpParameter(query, 'name'), regExpParameter(query, 'value')]
         const all = pd.storeRecords({ includeTombstones: false })
         return storesJson(
           pd,
@@ -107,16 +111,16 @@ export function storeLimitsJson(pd: EmbeddedPlacementDriver, includeTombstones =
 
 /** Applies limits given in the format of {@link storeLimitsJson}. Removed stores are ignored. @throws HttpError */
 export async function changeStoreLimits(pd: EmbeddedPlacementDriver, limits: unknown): Promise<void> {
-  const changes = Object.entries(Object(limits)).flatMap(([id, wanted]) =>
-    bothFlows.map((flow) => {
-      const rate: unknown = Object(wanted)[flow]
-      if (typeof rate === 'number' && rate > 0) return { id: Number(id), flow, rate }
+  const changes = Object.entries(Object(limits)).flatMap(([id, requested]) =>
+    allLimitTypes.map((limitType) => {
+      const rate: unknown = Object(requested)[limitType]
+      if (typeof rate === 'number' && rate > 0) return { id: Number(id), limitType, rate }
       throw new HttpError(400, `store-limit must be greater than 0, got ${JSON.stringify(rate)} for store ${id}`)
     }),
   )
-  for (const { id, flow, rate } of changes) {
+  for (const { id, limitType, rate } of changes) {
     const isKnown = pd.storeRecord(id) !== undefined && pd.storeRecord(id)?.meta.state !== 'tombstone'
-    if (isKnown && pd.storeLimit(id, flow) !== rate) await withStatus(pd.setStoreLimit([id], flow, rate))
+    if (isKnown && pd.storeLimit(id, limitType) !== rate) await withHttpErrors(pd.setStoreLimit([id], limitType, rate))
   }
 }
 
@@ -124,27 +128,27 @@ function storesJson(pd: EmbeddedPlacementDriver, records: readonly StoreRecord[]
   return { count: records.length, stores: records.map((record) => storeJson(pd, record)) }
 }
 
-const stateOfNumber = { 0: 'up', 1: 'offline', 2: 'tombstone' } as const
+const stateByNumber = { 0: 'up', 1: 'offline', 2: 'tombstone' } as const
 
 /** @param states protobuf enum values; if empty, all states except tombstone */
-function storesIn(pd: EmbeddedPlacementDriver, states: readonly string[]): StoreRecord[] {
-  const wanted = states.map((text) => {
-    if (text === '0' || text === '1' || text === '2') return stateOfNumber[text]
+function findStoresByState(pd: EmbeddedPlacementDriver, states: readonly string[]): StoreRecord[] {
+  const requested = states.map((text) => {
+    if (text === '0' || text === '1' || text === '2') return stateByNumber[text]
     throw new HttpError(400, `unknown store state "${text}"`)
   })
   return pd
-    .storeRecords({ includeTombstones: wanted.length > 0 })
-    .filter(({ meta }) => wanted.length === 0 || wanted.includes(meta.state))
+    .storeRecords({ includeTombstones: requested.length > 0 })
+    .filter(({ meta }) => requested.length === 0 || requested.includes(meta.state))
 }
 
-function findStore(pd: EmbeddedPlacementDriver, call: RouteRequest): StoreRecord {
-  const id = idParameter(call)
+function findStore(pd: EmbeddedPlacementDriver, request: RouteRequest): StoreRecord {
+  const id = idParameter(request)
   const record = pd.storeRecord(id)
   if (record === undefined) throw new HttpError(404, new StoreNotFoundError(id).message)
   return record
 }
 
-function labelsIn(body: JsonObject): { readonly key: string; readonly value: string }[] {
+function parseLabels(body: JsonObject): { readonly key: string; readonly value: string }[] {
   return Object.entries(body).map(([key, value]) => {
     if (typeof value !== 'string')
       throw new HttpError(400, `label ${key} must be a string, got ${JSON.stringify(value)}`)
@@ -152,7 +156,7 @@ function labelsIn(body: JsonObject): { readonly key: string; readonly value: str
   })
 }
 
-function weightIn(body: JsonObject, name: string): number {
+function parseWeight(body: JsonObject, name: string): number {
   const value = body[name]
   if (typeof value === 'number' && value >= 0) return value
   throw new HttpError(400, `${name} must be a non-negative number, got ${JSON.stringify(value)}`)
@@ -168,27 +172,28 @@ async function setLimits(
   if (typeof rate !== 'number' || !(rate > 0)) {
     throw new HttpError(400, `rate must be a number greater than 0, got ${JSON.stringify(rate)}`)
   }
-  const flows = type === undefined ? bothFlows : bothFlows.filter((flow) => flow === type)
-  if (flows.length === 0) throw new HttpError(400, `type must be add-peer or remove-peer, got ${JSON.stringify(type)}`)
+  const limitTypes = type === undefined ? allLimitTypes : allLimitTypes.filter((limitType) => limitType === type)
+  if (limitTypes.length === 0)
+    throw new HttpError(400, `type must be add-peer or remove-peer, got ${JSON.stringify(type)}`)
   const seconds = integerQuery(query, 'ttlSecond') ?? 0
   if (seconds <= 0) {
-    for (const flow of flows) await withStatus(pd.setStoreLimit(stores, flow, rate))
+    for (const limitType of limitTypes) await withHttpErrors(pd.setStoreLimit(stores, limitType, rate))
     return
   }
   if (stores !== 'all') throw new HttpError(400, 'ttlSecond is only supported when setting the limit of all stores')
   const option = { 'add-peer': 'addPeerPerMinute', 'remove-peer': 'removePeerPerMinute' } as const
-  const changes = Object.fromEntries(flows.map((flow) => [option[flow], rate]))
-  await withStatus(pd.settings.changeFor(changes, seconds * 1000))
+  const changes = Object.fromEntries(limitTypes.map((limitType) => [option[limitType], rate]))
+  await withHttpErrors(pd.settings.changeWithTtl(changes, seconds * 1000))
 }
 
-const bothFlows: readonly StoreLimitType[] = ['add-peer', 'remove-peer']
+const allLimitTypes: readonly StoreLimitType[] = ['add-peer', 'remove-peer']
 
-function hasTombstones(query: URLSearchParams): boolean {
+function includesTombstones(query: URLSearchParams): boolean {
   return query.get('include_tombstone') === 'true'
 }
 
 /** Stores that have all of these labels. */
-function storesWith(pd: EmbeddedPlacementDriver, labels: readonly { key: string; value: string }[]): StoreId[] {
+function findStoresByLabels(pd: EmbeddedPlacementDriver, labels: readonly { key: string; value: string }[]): StoreId[] {
   return pd
     .storeRecords({ includeTombstones: false })
     .filter(({ meta }) =>
@@ -205,7 +210,7 @@ function allLabels(pd: EmbeddedPlacementDriver): Json {
 }
 
 /** Compiles a query parameter to a case-insensitive regular expression. */
-function patternOf(query: URLSearchParams, name: string): RegExp {
+function regExpParameter(query: URLSearchParams, name: string): RegExp {
   const text = query.get(name) ?? ''
   try {
     return new RegExp(text, 'i')

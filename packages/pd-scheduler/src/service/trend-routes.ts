@@ -17,15 +17,15 @@ export function trendRoutes(pd: EmbeddedPlacementDriver): Route[] {
         const from = integerQuery(query, 'from') ?? 0
         const stores = pd.storeRecords({ includeTombstones: false })
         return {
-          stores: stores.map((record) => trendOf(pd, record)),
-          history: { start: from, end: Math.floor(pd.clock.unixMs() / 1000), entries: movesSince(pd, from) },
+          stores: stores.map((record) => storeTrendJson(pd, record)),
+          history: { start: from, end: Math.floor(pd.clock.unixMs() / 1000), entries: historyEntriesSince(pd, from) },
         }
       },
     },
   ]
 }
 
-function trendOf(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
+function storeTrendJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
   const { meta, report } = record
   const { regionCount, leaderCount } = pd.regions.load(meta.id)
   const flows = (kind: FlowKind) =>
@@ -54,11 +54,11 @@ function trendOf(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
  * Counts the leader and replica moves of operators that succeeded since `fromSeconds`, by kind, source store and target
  * store.
  */
-function movesSince(pd: EmbeddedPlacementDriver, fromSeconds: number): Json {
+function historyEntriesSince(pd: EmbeddedPlacementDriver, fromSeconds: number): Json {
   const counts = new Map<string, OperatorMove & { count: number }>()
   for (const record of pd.coordinator.records()) {
     if (record.status !== 'success' || (finishedUnixMs(record) ?? 0) < fromSeconds * 1000) continue
-    for (const move of record.moves) {
+    for (const move of record.pendingPeerChanges) {
       const key = `${move.kind} ${move.from} ${move.to}`
       const known = counts.get(key) ?? { ...move, count: 0 }
       counts.set(key, { ...known, count: known.count + 1 })

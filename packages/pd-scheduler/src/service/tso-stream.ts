@@ -18,7 +18,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
 
 /** Maximum number of queued requests per stream. At the limit the stream is paused; no request is rejected. */
-const maxWaiting = 1024
+const maxQueuedRequests = 1024
 
 /**
  * The Tso stream: one response per request, in order. Most requests are served synchronously.
@@ -37,9 +37,9 @@ export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry:
   })
 }
 
-interface WaitingRequest {
+interface QueuedRequest {
   readonly request: TsoRequest
-  readonly since: Instant
+  readonly receivedAt: Instant
   /** Returns the request's bytes to the server's memory quota. */
   readonly release: (() => void) | undefined
 }
@@ -49,11 +49,11 @@ class TsoStream {
   readonly #stream: RpcStream<TsoRequest, TsoResponse>
   readonly #clock: Clock
   readonly #duration: Histogram
-  readonly #waiting: WaitingRequest[] = []
+  readonly #queue: QueuedRequest[] = []
   /** True while the request at the head of the queue waits for the disk or the clock. */
-  #awaiting = false
+  #isHeadBlocked = false
   /** True while the stream applies backpressure. */
-  #full = false
+  #isWriteBufferFull = false
   #paused = false
   #halfClosed = false
   #ended = false
@@ -71,15 +71,15 @@ class TsoStream {
     stream.onMessage((request) => this.#receive(request))
     stream.onHalfClose(() => {
       this.#halfClosed = true
-      this.#advance()
+      this.#processQueue()
     })
     stream.onDrain(() => {
-      this.#full = false
-      this.#advance()
+      this.#isWriteBufferFull = false
+      this.#processQueue()
     })
     stream.signal.addEventListener('abort', () => {
       this.#ended = true
-      for (const { release } of this.#waiting.splice(0)) release?.()
+      for (const { release } of this.#queue.splice(0)) release?.()
     })
     try {
       checkForwarding(pd, stream)
@@ -90,65 +90,65 @@ class TsoStream {
 
   #receive(request: TsoRequest): void {
     if (this.#ended) return
-    this.#waiting.push({ request, since: this.#clock.now(), release: this.#stream.retainMessage?.() })
-    this.#advance()
-    if (this.#waiting.length >= maxWaiting && !this.#paused) {
+    this.#queue.push({ request, receivedAt: this.#clock.now(), release: this.#stream.retainMessage?.() })
+    this.#processQueue()
+    if (this.#queue.length >= maxQueuedRequests && !this.#paused) {
       this.#paused = true
       this.#stream.pause()
     }
   }
 
-  #advance(): void {
+  #processQueue(): void {
     try {
-      while (!this.#awaiting && !this.#full && !this.#ended) {
-        const next = this.#waiting[0]
+      while (!this.#isHeadBlocked && !this.#isWriteBufferFull && !this.#ended) {
+        const next = this.#queue[0]
         if (next === undefined) break
         this.#check(next.request)
         const timestamp = this.#pd.tryTimestamps(next.request.count)
         if (timestamp === undefined) {
-          this.#waitFor(next)
+          this.#allocateAsync(next)
           return
         }
-        this.#waiting.shift()?.release?.()
+        this.#queue.shift()?.release?.()
         this.#respond(next, timestamp)
       }
     } catch (error) {
       this.#fail(error)
       return
     }
-    if (this.#paused && this.#waiting.length < maxWaiting / 2) {
+    if (this.#paused && this.#queue.length < maxQueuedRequests / 2) {
       this.#paused = false
       this.#stream.resume()
     }
-    if (this.#halfClosed && this.#waiting.length === 0 && !this.#ended) {
+    if (this.#halfClosed && this.#queue.length === 0 && !this.#ended) {
       this.#ended = true
       this.#stream.end()
     }
   }
 
-  #waitFor(next: WaitingRequest): void {
-    this.#awaiting = true
+  #allocateAsync(next: QueuedRequest): void {
+    this.#isHeadBlocked = true
     this.#pd.timestamps(next.request.count).then(
       (timestamp) => {
         // The stream may have closed in the meantime. Discarding the timestamp is harmless.
         if (this.#ended) return
-        this.#awaiting = false
-        this.#waiting.shift()?.release?.()
+        this.#isHeadBlocked = false
+        this.#queue.shift()?.release?.()
         this.#respond(next, timestamp)
-        this.#advance()
+        this.#processQueue()
       },
       (error) => this.#fail(error),
     )
   }
 
-  #respond({ request, since }: WaitingRequest, timestamp: Timestamp): void {
+  #respond({ request, receivedAt }: QueuedRequest, timestamp: Timestamp): void {
     const drained = this.#stream.write({
       header: responseHeader(this.#pd),
       count: request.count,
       timestamp: { physical: physicalMs(timestamp), logical: logicalPart(timestamp), suffixBits: 0 },
     })
-    this.#duration.observe((this.#clock.now() - since) / 1000)
-    if (!drained) this.#full = true
+    this.#duration.observe((this.#clock.now() - receivedAt) / 1000)
+    if (!drained) this.#isWriteBufferFull = true
   }
 
   #check(request: TsoRequest): void {
@@ -161,7 +161,7 @@ class TsoStream {
   #fail(error: unknown): void {
     if (this.#ended) return
     this.#ended = true
-    for (const { release } of this.#waiting.splice(0)) release?.()
+    for (const { release } of this.#queue.splice(0)) release?.()
     this.#stream.fail(toStatusError(error))
   }
 }

@@ -1,5 +1,5 @@
 import type { Profiler } from 'node:inspector'
-import { frameOf } from '../call-frame.ts'
+import { toFrame } from '../call-frame.ts'
 import type { ProfileBuilder, SampleType, StackId } from '../stacks/profile-builder.ts'
 import { beginRecording } from './cpu-sampler.ts'
 
@@ -29,17 +29,19 @@ const nsInUs = 1000
  */
 export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile): void {
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile
-  const stacks = stacksOf(builder, nodes)
+  const stacks = buildStacks(builder, nodes)
   const idle = new Set(nodes.filter(isIdle).map(({ id }) => id))
   const injected = new Set(nodes.filter(isInjected).map(({ id }) => id))
   const sums = new Map<number, { count: number; us: number }>()
   let timeUs = startTime
   const times = timeDeltas.map((delta) => (timeUs += delta))
-  const seen = samples.map((node, index) => ({ node, at: times[index]! })).filter(({ node }) => !injected.has(node))
-  for (const [index, { node, at }] of seen.entries()) {
+  const realSamples = samples
+    .map((node, index) => ({ node, at: times[index]! }))
+    .filter(({ node }) => !injected.has(node))
+  for (const [index, { node, at }] of realSamples.entries()) {
     const from = index === 0 ? startTime : at
     // V8 can report samples out of order by a few microseconds.
-    const us = Math.max(0, (seen[index + 1]?.at ?? endTime) - from)
+    const us = Math.max(0, (realSamples[index + 1]?.at ?? endTime) - from)
     const sum = sums.get(node)
     if (sum === undefined) sums.set(node, { count: 1, us })
     else {
@@ -57,7 +59,7 @@ export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile
 }
 
 /** Returns the stack ID of each node. V8 lists callers before their callees. */
-function stacksOf(builder: ProfileBuilder, nodes: readonly Profiler.ProfileNode[]): Map<number, StackId> {
+function buildStacks(builder: ProfileBuilder, nodes: readonly Profiler.ProfileNode[]): Map<number, StackId> {
   const stacks = new Map<number, StackId>()
   // The first node is `(root)`, which is on every stack and carries no information.
   const [root, ...others] = nodes
@@ -66,7 +68,7 @@ function stacksOf(builder: ProfileBuilder, nodes: readonly Profiler.ProfileNode[
   for (const { id, children = [] } of nodes) for (const child of children) callers.set(child, id)
   stacks.set(root.id, 0)
   for (const { id, callFrame } of others) {
-    stacks.set(id, builder.stack(stacks.get(callers.get(id)!)!, builder.frame(frameOf(callFrame))))
+    stacks.set(id, builder.stack(stacks.get(callers.get(id)!)!, builder.frame(toFrame(callFrame))))
   }
   return stacks
 }

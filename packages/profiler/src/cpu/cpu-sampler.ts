@@ -41,7 +41,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   })
   const session = new inspector.Session()
   session.connect()
-  const sampler = `stratakv ${random.uint32()}`
+  const namePrefix = `stratakv ${random.uint32()}`
   const running = new Set<string>()
   const ended = new Map<string, Profiler.Profile>()
   let startedCount = 0
@@ -61,7 +61,7 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   }
   return {
     begin() {
-      const name = `${sampler} ${startedCount++}`
+      const name = `${namePrefix} ${startedCount++}`
       running.add(name)
       beginRecording(inspector.console, name)
       return { end: () => end(name) }

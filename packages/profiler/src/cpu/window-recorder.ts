@@ -14,7 +14,7 @@ export class WindowRecorder {
   readonly #locate: LocateFrame | undefined
   #window: CpuRecording
   /** Finished windows that have not been merged yet. */
-  #ended: Profiler.Profile[] = []
+  #finishedWindows: Profiler.Profile[] = []
   #builder: ProfileBuilder
 
   constructor(sampler: CpuSampler, frequencyHz: number, locate?: LocateFrame) {
@@ -33,13 +33,13 @@ export class WindowRecorder {
     const window = this.#window
     // Start the new window first; otherwise the sampler would restart, which is slow.
     this.#window = this.#sampler.begin()
-    this.#ended.push(window.end())
+    this.#finishedWindows.push(window.end())
   }
 
   /** Merges the finished windows. */
-  add(): void {
-    for (const window of this.#ended) addCpuProfile(this.#builder, window)
-    this.#ended = []
+  mergeFinishedWindows(): void {
+    for (const window of this.#finishedWindows) addCpuProfile(this.#builder, window)
+    this.#finishedWindows = []
   }
 
   /**
@@ -47,21 +47,21 @@ export class WindowRecorder {
    * {@link encodeParts}.
    */
   take(times: ProfileTimes): Iterable<Profile> {
-    this.add()
+    this.mergeFinishedWindows()
     const builder = this.#builder
     this.#builder = this.#newBuilder()
-    return builder.parts(times, { of: cpuSampleTypes.at(-1)!, amount: 1e9 / this.#frequencyHz })
+    return builder.parts(times, { sampleType: cpuSampleTypes.at(-1)!, amount: 1e9 / this.#frequencyHz })
   }
 
   /** Discards the windows finished since the last `take`. */
   drop(): void {
-    this.#ended = []
+    this.#finishedWindows = []
     this.#builder = this.#newBuilder()
   }
 
   /** Stops the current window. Only `take` may be called afterwards. */
   end(): void {
-    this.#ended.push(this.#window.end())
+    this.#finishedWindows.push(this.#window.end())
   }
 
   #newBuilder(): ProfileBuilder {

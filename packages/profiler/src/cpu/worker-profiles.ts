@@ -1,8 +1,8 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import type { Profile } from 'pprof-format'
 import { type LocateFrame, nanosInMs, type ProfileTimes } from '../stacks/profile-builder.ts'
-import { decodeProfile } from '../stacks/profile-bytes.ts'
-import { ProfileMerge } from '../stacks/profile-merge.ts'
+import { decodeProfile } from '../stacks/profile-codec.ts'
+import { ProfileMerger } from '../stacks/profile-merge.ts'
 import type { WorkerCommand, WorkerResponse } from './worker-recorder.ts'
 
 /**
@@ -15,7 +15,7 @@ export class WorkerProfiles {
   readonly #ports = new Set<MessagePort>()
   #isRecording = false
   /** Encoded profiles received from the workers and not yet collected. Each worker sends one per `take` command. */
-  #arrived: { readonly role: string; readonly profile: Uint8Array }[] = []
+  #received: { readonly role: string; readonly profile: Uint8Array }[] = []
 
   constructor(frequencyHz: number, locate: LocateFrame) {
     this.#frequencyHz = frequencyHz
@@ -24,14 +24,14 @@ export class WorkerProfiles {
 
   /** Returns a port for one worker to pass to `profileThread`. */
   connect(name: string): MessagePort {
-    const { port1: own, port2: workers } = new MessageChannel()
+    const { port1: mainPort, port2: workerPort } = new MessageChannel()
     const role = threadRole(name)
-    own.on('message', ({ profile }: WorkerResponse) => void this.#arrived.push({ role, profile }))
-    own.on('close', () => void this.#ports.delete(own))
-    own.unref()
-    this.#ports.add(own)
-    if (this.#isRecording) own.postMessage(this.#beginCommand)
-    return workers
+    mainPort.on('message', ({ profile }: WorkerResponse) => void this.#received.push({ role, profile }))
+    mainPort.on('close', () => void this.#ports.delete(mainPort))
+    mainPort.unref()
+    this.#ports.add(mainPort)
+    if (this.#isRecording) mainPort.postMessage(this.#beginCommand)
+    return workerPort
   }
 
   /** Starts recording in all workers. Does nothing if recording has already started. */
@@ -43,11 +43,11 @@ export class WorkerProfiles {
 
   end(): void {
     this.#isRecording = false
-    this.broadcast({ do: 'end' })
+    this.broadcast({ type: 'end' })
   }
 
   get #beginCommand(): WorkerCommand {
-    return { do: 'begin', frequencyHz: this.#frequencyHz }
+    return { type: 'begin', frequencyHz: this.#frequencyHz }
   }
 
   broadcast(command: WorkerCommand): void {
@@ -59,11 +59,11 @@ export class WorkerProfiles {
    * next call.
    */
   async *collect(times: ProfileTimes): AsyncGenerator<{ readonly role: string; readonly parts: Iterable<Profile> }> {
-    const arrived = this.#arrived
-    this.#arrived = []
-    for (const role of new Set(arrived.map((response) => response.role))) {
-      const merge = new ProfileMerge(this.#locate)
-      for (const response of arrived.filter((other) => other.role === role)) {
+    const received = this.#received
+    this.#received = []
+    for (const role of new Set(received.map((response) => response.role))) {
+      const merge = new ProfileMerger(this.#locate)
+      for (const response of received.filter((other) => other.role === role)) {
         const profile = await decodeProfile(response.profile)
         profile.timeNanos = BigInt(times.unixMs) * nanosInMs
         profile.durationNanos = times.durationMs * 1e6

@@ -8,11 +8,11 @@ import { WindowRecorder } from './window-recorder.ts'
  * windows and a worker needs no timer, which would keep it alive.
  */
 export type WorkerCommand =
-  | { readonly do: 'begin'; readonly frequencyHz: number }
-  | { readonly do: 'rotate' }
-  | { readonly do: 'take' }
-  | { readonly do: 'drop' }
-  | { readonly do: 'end' }
+  | { readonly type: 'begin'; readonly frequencyHz: number }
+  | { readonly type: 'rotate' }
+  | { readonly type: 'take' }
+  | { readonly type: 'drop' }
+  | { readonly type: 'end' }
 
 /**
  * The response to `take`: an uncompressed profile.proto message without times. Its buffer is transferred to the main
@@ -49,17 +49,17 @@ export function profileThread(port: MessagePort): void {
     recording = undefined
   }
   const handle = async (command: WorkerCommand) => {
-    if (command.do === 'begin') await begin(command.frequencyHz)
-    else if (command.do === 'take') send()
-    else if (command.do === 'end') end()
-    else if (command.do === 'drop') recording?.recorder.drop()
+    if (command.type === 'begin') await begin(command.frequencyHz)
+    else if (command.type === 'take') send()
+    else if (command.type === 'end') end()
+    else if (command.type === 'drop') recording?.recorder.drop()
     else {
       recording?.recorder.rotate()
-      recording?.recorder.add()
+      recording?.recorder.mergeFinishedWindows()
     }
   }
   // On failure the worker continues without profiling. If the inspector is missing, the main thread reports that.
   port.on('message', (command: WorkerCommand) => void handle(command).catch(() => port.close()))
   port.unref()
-  process.once('exit', () => void handle({ do: 'end' }).catch(() => {}))
+  process.once('exit', () => void handle({ type: 'end' }).catch(() => {}))
 }

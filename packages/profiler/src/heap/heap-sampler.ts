@@ -1,7 +1,7 @@
 import type { HeapProfiler, Session } from 'node:inspector'
 import { getHeapStatistics } from 'node:v8'
 import type { Profile } from 'pprof-format'
-import { frameOf } from '../call-frame.ts'
+import { toFrame } from '../call-frame.ts'
 import { type LocateFrame, ProfileBuilder, type SampleType, type StackId } from '../stacks/profile-builder.ts'
 
 /** Samples live heap objects and records the stack that allocated each. */
@@ -20,7 +20,7 @@ export interface HeapSampler {
 }
 
 /** Heap sampling interval: one allocation is sampled per this many allocated bytes, as in V8 and Go. */
-const sampleBytes = 512 * 1024
+const samplingIntervalBytes = 512 * 1024
 const maxStackDepth = 64
 
 /**
@@ -51,13 +51,13 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
   const module = await import('@datadog/pprof').catch(() => undefined)
   if (module === undefined) return undefined
   const { heap } = module.default ?? module
-  heap.start(sampleBytes, maxStackDepth)
+  heap.start(samplingIntervalBytes, maxStackDepth)
   return {
     isLowOverhead: true,
     capture(unixMs) {
       const builder = new ProfileBuilder([objectsType, spaceType], locate)
       const add = ({ name, scriptName, lineNumber = 0, allocations, children }: AllocationNode, caller: StackId) => {
-        const frame = frameOf({ functionName: name ?? '', url: scriptName, lineNumber: lineNumber - 1 })
+        const frame = toFrame({ functionName: name ?? '', url: scriptName, lineNumber: lineNumber - 1 })
         const stack = builder.stack(caller, builder.frame(frame))
         for (const { sizeBytes, count } of allocations) builder.add(stack, [count, sizeBytes * count])
         for (const child of children) add(child, stack)
@@ -66,7 +66,7 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
       for (const child of (heap.v8Profile() as AllocationNode).children) add(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))
       builder.add(external, [1, getHeapStatistics().external_memory])
-      return builder.parts({ unixMs, durationMs: 0 }, { of: spaceType, amount: sampleBytes })
+      return builder.parts({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
     },
     close: () => heap.stop(),
   }
@@ -76,20 +76,20 @@ async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
   const { Session } = await import('node:inspector')
   const session = new Session()
   session.connect()
-  session.post('HeapProfiler.startSampling', { samplingInterval: sampleBytes, stackDepth: maxStackDepth })
+  session.post('HeapProfiler.startSampling', { samplingInterval: samplingIntervalBytes, stackDepth: maxStackDepth })
   return {
     isLowOverhead: false,
     capture(unixMs) {
       // The inspector does not report object counts.
       const builder = new ProfileBuilder([spaceType], locate)
       const add = ({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode, caller: StackId) => {
-        const stack = builder.stack(caller, builder.frame(frameOf(callFrame)))
+        const stack = builder.stack(caller, builder.frame(toFrame(callFrame)))
         if (selfSize > 0) builder.add(stack, [selfSize])
         for (const child of children) add(child, stack)
       }
       // The head is `(root)`, which is on every stack and carries no information.
       for (const child of samplingProfile(session).head.children) add(child, 0)
-      return builder.parts({ unixMs, durationMs: 0 }, { of: spaceType, amount: sampleBytes })
+      return builder.parts({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
     },
     close: () => session.disconnect(),
   }

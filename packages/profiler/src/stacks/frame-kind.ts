@@ -36,12 +36,12 @@ const packagesDirectory = 'node_modules/'
  * all wrappers are merged under one name here. Their samples often include small WebAssembly functions that V8 has
  * inlined.
  */
-export function functionOf(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
+export function toCodeFunction(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
   checkArgument('frame', frame, is.anyObject)
-  const { name: given, file } = frame
+  const { name: rawName, file } = frame
   // `@datadog/pprof` heap profiles put the line number in the names of anonymous functions. Strip it, because it
   // differs between application versions.
-  const name = given.replace(/^\(anonymous:.*\)$/, '(anonymous)')
+  const name = rawName.replace(/^\(anonymous:.*\)$/, '(anonymous)')
   if (/^(js-to-wasm|wasm-to-js)\b/.test(name))
     return { name: 'call between JavaScript and WebAssembly', file: wasmFile, kind: 'wasm' }
   if (file.startsWith('wasm://')) {
@@ -52,8 +52,8 @@ export function functionOf(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
   }
   if (file === '') return { name: nativeNames[name] ?? name, file, kind: 'native' }
   if (file.startsWith('node:')) return { name, file, kind: 'node' }
-  const inPackage = file.lastIndexOf(packagesDirectory)
+  const packagesOffset = file.lastIndexOf(packagesDirectory)
   // The installation path is irrelevant and differs between nodes.
-  if (inPackage >= 0) return { name, file: file.slice(inPackage + packagesDirectory.length), kind: 'package' }
+  if (packagesOffset >= 0) return { name, file: file.slice(packagesOffset + packagesDirectory.length), kind: 'package' }
   return { name, file, kind: 'source' }
 }

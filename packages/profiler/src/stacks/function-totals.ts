@@ -14,12 +14,12 @@ export interface FunctionTotal extends CodeFunction {
 export function functionTotals(tree: StackTree): FunctionTotal[] {
   checkArgument('tree', tree, stackTreeCheck)
   const { root } = tree
-  const sums = new Map<string, { called: CodeFunction; self: number; total: number; depth: number }>()
+  const sums = new Map<string, { codeFunction: CodeFunction; self: number; total: number; depth: number }>()
   const visit = (caller: StackNode) => {
     for (const [key, { name, file, kind, self, total, callees }] of caller.callees) {
       let sum = sums.get(key)
       if (sum === undefined) {
-        sum = { called: { name, file, kind }, self: 0, total: 0, depth: 0 }
+        sum = { codeFunction: { name, file, kind }, self: 0, total: 0, depth: 0 }
         sums.set(key, sum)
       }
       sum.self += self
@@ -31,7 +31,7 @@ export function functionTotals(tree: StackTree): FunctionTotal[] {
     }
   }
   visit(root)
-  return Array.from(sums.values(), ({ called, self, total }) => ({ ...called, self, total })).sort(
+  return Array.from(sums.values(), ({ codeFunction, self, total }) => ({ ...codeFunction, self, total })).sort(
     (left, right) => right.self - left.self || (functionKey(left) < functionKey(right) ? -1 : 1),
   )
 }

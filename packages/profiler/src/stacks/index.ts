@@ -6,8 +6,8 @@
  * const hour = mergeProfiles(await Promise.all(files.map(decodeProfile)))
  */
 export type { Profile } from 'pprof-format'
-export { flameImage } from './flame-image.ts'
-export { type CodeFunction, type FrameKind, functionOf } from './frame-kind.ts'
+export { renderFlameGraphSvg } from './flame-graph-svg.ts'
+export { type CodeFunction, type FrameKind, toCodeFunction } from './frame-kind.ts'
 export { type FunctionTotal, functionTotals } from './function-totals.ts'
 export {
   type Frame,
@@ -19,8 +19,16 @@ export {
   type SampleType,
   type StackId,
 } from './profile-builder.ts'
-export { decodeProfile, encodeParts, encodeProfile } from './profile-bytes.ts'
-export { framesOf, mergeProfiles, ProfileMerge, timesOf } from './profile-merge.ts'
+export { decodeProfile, encodeParts, encodeProfile } from './profile-codec.ts'
+export {
+  type DiffFunction,
+  type DiffNode,
+  diffFunctions,
+  diffStacks,
+  isNoise,
+  type ProfileDelta,
+} from './profile-diff.ts'
+export { framesOf, mergeProfiles, ProfileMerger, timesOf } from './profile-merge.ts'
 export {
   coveringProfiles,
   maxIntervals,
@@ -28,12 +36,4 @@ export {
   type SelectableProfile,
   snapshotProfiles,
 } from './profile-selection.ts'
-export {
-  type Change,
-  type ChangedFunction,
-  type ChangedNode,
-  changedFunctions,
-  changedStacks,
-  isNoise,
-} from './stack-change.ts'
 export { collapsedStacks, functionKey, type StackNode, type StackTree, stackTree } from './stack-tree.ts'

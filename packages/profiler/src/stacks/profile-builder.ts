@@ -66,7 +66,7 @@ export class ProfileBuilder {
    * Returns the index of a sample type among a sample's values. A new type is appended, and is 0 in earlier samples.
    */
   sampleTypeIndex({ type, unit }: SampleType): number {
-    const index = this.#sampleTypes.findIndex((known) => known.type === type && known.unit === unit)
+    const index = this.#sampleTypes.findIndex((existing) => existing.type === type && existing.unit === unit)
     return index >= 0 ? index : this.#sampleTypes.push({ type, unit }) - 1
   }
 
@@ -75,11 +75,11 @@ export class ProfileBuilder {
   }
 
   /** Returns the ID of a frame, for {@link ProfileBuilder.stack}. Equal frames have the same ID. */
-  frame(running: Frame): number {
-    const { name, file, line } = this.#locate(running)
+  frame(runtimeFrame: Frame): number {
+    const { name, file, line } = this.#locate(runtimeFrame)
     const key = `${line}\n${file}\n${name}`
-    const known = this.#frames.get(key)
-    if (known !== undefined) return known
+    const existing = this.#frames.get(key)
+    if (existing !== undefined) return existing
     const functionKey = `${this.#strings.dedup(name)} ${this.#strings.dedup(file)}`
     let functionId = this.#functions.get(functionKey)
     if (functionId === undefined) {
@@ -94,8 +94,8 @@ export class ProfileBuilder {
   /** Returns the stack that extends `caller` by one frame. */
   stack(caller: StackId, frame: number): StackId {
     const key = caller * idLimit + frame
-    const known = this.#stackIds.get(key)
-    if (known !== undefined) return known
+    const existing = this.#stackIds.get(key)
+    if (existing !== undefined) return existing
     const id = this.#stacks.push({ caller, frame }) - 1
     this.#stackIds.set(key, id)
     return id
@@ -134,26 +134,26 @@ export class ProfileBuilder {
    *
    * @param divisor divides all values
    */
-  *parts({ unixMs, durationMs }: ProfileTimes, { of, amount }: ProfilePeriod, divisor = 1): Generator<Profile> {
+  *parts({ unixMs, durationMs }: ProfileTimes, { sampleType, amount }: ProfilePeriod, divisor = 1): Generator<Profile> {
     const strings = this.#strings
-    for (const samples of slices(this.#samples.values())) {
+    for (const samples of chunked(this.#samples.values())) {
       const sample = samples.map(({ stack, labels, values }) => ({
         locationId: this.#framesOf(stack),
         value: this.#sampleTypes.map((_, index) => Math.round((values[index] ?? 0) / divisor)),
         label: Object.entries(labels).map(([key, text]) => ({ key: strings.dedup(key), str: strings.dedup(text) })),
       }))
-      yield partOf({ sample })
+      yield createProfilePart({ sample })
     }
     let id = 1
-    for (const lines of slices(this.#locations)) {
-      yield partOf({ location: lines.map((line) => ({ id: id++, line: [line] })) })
+    for (const lines of chunked(this.#locations)) {
+      yield createProfilePart({ location: lines.map((line) => ({ id: id++, line: [line] })) })
     }
-    for (const functions of slices(this.#functions)) {
+    for (const functions of chunked(this.#functions)) {
       const numbered = functions.map(([key, functionId]) => {
         const [name, filename] = key.split(' ').map(Number) as [number, number]
         return { id: functionId, name, systemName: name, filename }
       })
-      yield partOf({ function: numbered })
+      yield createProfilePart({ function: numbered })
     }
     const typeOf = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
     // The part with the string table comes last, because the other parts add strings to it.
@@ -161,7 +161,7 @@ export class ProfileBuilder {
       sampleType: this.#sampleTypes.map(typeOf),
       timeNanos: BigInt(Math.round(unixMs)) * nanosInMs,
       durationNanos: Math.round(durationMs * 1e6),
-      periodType: typeOf(of),
+      periodType: typeOf(sampleType),
       period: Math.round(amount),
       stringTable: strings,
     })
@@ -178,14 +178,14 @@ export class ProfileBuilder {
 export const nanosInMs = 1_000_000n
 
 /** Creates a profile part without a string table. The table is in the final part. */
-export function partOf(part: ConstructorParameters<typeof Profile>[0]): Profile {
+export function createProfilePart(part: ConstructorParameters<typeof Profile>[0]): Profile {
   return new Profile({ ...part, stringTable: new StringTable(emptyTableToken) })
 }
 
 /** Number of samples or functions per part. Building and encoding one part takes about a millisecond. */
 const partLength = 200
 
-export function* slices<T>(values: Iterable<T>): Generator<T[]> {
+export function* chunked<T>(values: Iterable<T>): Generator<T[]> {
   let slice: T[] = []
   for (const value of values) {
     if (slice.push(value) < partLength) continue
@@ -197,7 +197,7 @@ export function* slices<T>(values: Iterable<T>): Generator<T[]> {
 
 /** The amount that one sample represents. */
 export interface ProfilePeriod {
-  readonly of: SampleType
+  readonly sampleType: SampleType
   readonly amount: number
 }
 

@@ -23,16 +23,16 @@ type Numeric = number | bigint
  */
 export function mergeProfiles(profiles: Iterable<Profile>): Profile {
   checkArgument('profiles', profiles, is.iterable)
-  const merge = new ProfileMerge()
+  const merge = new ProfileMerger()
   for (const profile of profiles) merge.add(profile)
   return merge.result()
 }
 
 /** An incremental {@link mergeProfiles}, so that the profiles need not all be in memory at once. */
-export class ProfileMerge {
+export class ProfileMerger {
   readonly #builder: ProfileBuilder
   readonly #times: ProfileTimes[] = []
-  #period: { of: SampleType; amount: number } | undefined
+  #period: { sampleType: SampleType; amount: number } | undefined
 
   constructor(locate?: LocateFrame) {
     if (locate !== undefined) checkArgument('locate', locate, is.function)
@@ -42,12 +42,12 @@ export class ProfileMerge {
   add(profile: Profile): void {
     checkArgument('profile', profile, is.anyObject)
     const { strings } = profile.stringTable
-    const sampleTypeOf = (given?: { readonly type: Numeric; readonly unit: Numeric }) => ({
-      type: strings[Number(given?.type ?? 0)]!,
-      unit: strings[Number(given?.unit ?? 0)]!,
+    const sampleTypeOf = (valueType?: { readonly type: Numeric; readonly unit: Numeric }) => ({
+      type: strings[Number(valueType?.type ?? 0)]!,
+      unit: strings[Number(valueType?.unit ?? 0)]!,
     })
     this.#times.push(timesOf(profile))
-    this.#period ??= { of: sampleTypeOf(profile.periodType), amount: 0 }
+    this.#period ??= { sampleType: sampleTypeOf(profile.periodType), amount: 0 }
     this.#period.amount = Math.max(this.#period.amount, Number(profile.period))
     const typeIndexes = profile.sampleType.map((type) => this.#builder.sampleTypeIndex(sampleTypeOf(type)))
     const frames = new Map(
@@ -70,7 +70,7 @@ export class ProfileMerge {
     return this.#builder.build(coveredTimes(this.#times), this.#period)
   }
 
-  /** Like {@link ProfileMerge.result}, but in parts for {@link encodeParts}. @param divisor divides all values */
+  /** Like {@link ProfileMerger.result}, but in parts for {@link encodeParts}. @param divisor divides all values */
   parts(divisor = 1): Iterable<Profile> {
     checkArgument('divisor', divisor, is.anyNumber)
     assert(this.#period !== undefined, 'at least one profile was added')
@@ -86,15 +86,15 @@ export function framesOf(profile: Profile): Map<number, Frame[]> {
     function: functions,
     stringTable: { strings },
   } = profile
-  const byId = new Map(functions.map((known) => [Number(known.id), known]))
+  const byId = new Map(functions.map((fn) => [Number(fn.id), fn]))
   return new Map(
     location.map(({ id, line: lines, address }) => {
       if (lines.length === 0) return [Number(id), [{ name: `0x${address.toString(16)}`, file: '', line: 0 }]]
       const frames = lines.map(({ functionId, line }) => {
-        const known = byId.get(Number(functionId))
+        const fn = byId.get(Number(functionId))
         return {
-          name: strings[Number(known?.name ?? 0)]!,
-          file: strings[Number(known?.filename ?? 0)]!,
+          name: strings[Number(fn?.name ?? 0)]!,
+          file: strings[Number(fn?.filename ?? 0)]!,
           line: Number(line),
         }
       })

@@ -45,14 +45,16 @@ export function coveringProfiles<Entry extends SelectableProfile>(
   const { fromMs, toMs } = range
   const found = entries.filter(({ state }) => state === 'finished')
   const overlapping = found.filter(({ unixMs, durationMs }) => unixMs < toMs && unixMs + durationMs > fromMs)
-  const isHour = ({ durationMs }: Entry) => durationMs === hourMs
+  const isHourlyAggregate = ({ durationMs }: Entry) => durationMs === hourMs
   const hours = overlapping.filter((hour) => {
-    if (!isHour(hour)) return false
+    if (!isHourlyAggregate(hour)) return false
     const isContained = hour.unixMs >= fromMs && hour.unixMs + hourMs <= toMs
-    return isContained || !overlapping.some((entry) => !isHour(entry) && isWithin(entry, hour))
+    return isContained || !overlapping.some((entry) => !isHourlyAggregate(entry) && isWithin(entry, hour))
   })
-  const single = overlapping.filter((entry) => !isHour(entry) && !hours.some((hour) => isWithin(entry, hour)))
-  return downsample([...hours, ...single])
+  const individual = overlapping.filter(
+    (entry) => !isHourlyAggregate(entry) && !hours.some((hour) => isWithin(entry, hour)),
+  )
+  return downsample([...hours, ...individual])
 }
 
 /**

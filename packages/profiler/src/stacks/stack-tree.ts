@@ -1,6 +1,6 @@
 import { checkArgument, is } from '@stratakv/core'
 import type { Profile } from 'pprof-format'
-import { type CodeFunction, functionOf } from './frame-kind.ts'
+import { type CodeFunction, toCodeFunction } from './frame-kind.ts'
 import { framesOf } from './profile-merge.ts'
 
 /** A function on one call path from the root. */
@@ -49,14 +49,14 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
   const { strings } = profile.stringTable
   const root: MutableNode = { name: '', file: '', kind: 'native', self: 0, total: 0, callees: new Map() }
   const tree = { root, sampleValue: Number(profile.period) / divisor }
-  const position = profile.sampleType.findIndex((known) => strings[Number(known.type)] === type)
+  const position = profile.sampleType.findIndex((sampleType) => strings[Number(sampleType.type)] === type)
   if (position < 0) return tree
   const functions = new Map(
     Array.from(framesOf(profile), ([id, frames]) => [
       id,
       frames.map((frame) => {
-        const called = functionOf(frame)
-        return { called, key: functionKey(called) }
+        const codeFunction = toCodeFunction(frame)
+        return { codeFunction, key: functionKey(codeFunction) }
       }),
     ]),
   )
@@ -66,10 +66,10 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
     let node = root
     node.total += value
     for (const id of locationId.toReversed()) {
-      for (const { called, key } of functions.get(Number(id)) ?? []) {
+      for (const { codeFunction, key } of functions.get(Number(id)) ?? []) {
         let callee = node.callees.get(key)
         if (callee === undefined) {
-          callee = { ...called, self: 0, total: 0, callees: new Map() }
+          callee = { ...codeFunction, self: 0, total: 0, callees: new Map() }
           node.callees.set(key, callee)
         }
         node = callee

@@ -1,5 +1,5 @@
 import { type Clock, type FileSystem, type Instant, StrataError } from '@stratakv/core'
-import type { MergedQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
+import type { MergeQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
 import { expiredSegments, type RetentionLimits, type SegmentInfo } from './retention.ts'
 import { parseSegmentName, Segment, segmentLocation } from './segment.ts'
 import { coveringEntries, mergeTimeRange } from './stored-merge.ts'
@@ -17,7 +17,7 @@ export interface ProfileStoreOptions extends RetentionLimits {
 }
 
 /** How long to suspend writes after a failure. */
-const backOffMs = 5 * 60_000
+const backoffMs = 5 * 60_000
 
 /**
  * On-disk profile storage with age and size limits. If the disk is full or failing, profiles are dropped; only `open`
@@ -28,7 +28,7 @@ export class ProfileStore implements Profiles {
   #options: ProfileStoreOptions
   #segments: Segment[]
   /** Serializes writes. */
-  #writing: Promise<void> = Promise.resolve()
+  #writeQueue: Promise<void> = Promise.resolve()
   #failure: { readonly reason: string; readonly until: Instant } | undefined
 
   private constructor(deps: ProfileStoreDeps, options: ProfileStoreOptions, segments: Segment[]) {
@@ -76,14 +76,14 @@ export class ProfileStore implements Profiles {
     return found.sort((left, right) => right.unixMs - left.unixMs)
   }
 
-  async read(wanted: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined> {
+  async read(target: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined> {
     for (const segment of this.#segments) {
       const found = segment.entries.findLast(
         ({ entry: { kind, thread, unixMs, durationMs, state } }) =>
-          kind === wanted.kind &&
-          thread === wanted.thread &&
-          unixMs === wanted.unixMs &&
-          durationMs === wanted.durationMs &&
+          kind === target.kind &&
+          thread === target.thread &&
+          unixMs === target.unixMs &&
+          durationMs === target.durationMs &&
           state === 'finished',
       )
       if (found !== undefined) return segment.read(found)
@@ -91,11 +91,11 @@ export class ProfileStore implements Profiles {
     return undefined
   }
 
-  covering(query: MergedQuery): readonly ProfileEntry[] {
+  covering(query: MergeQuery): readonly ProfileEntry[] {
     return coveringEntries(this, query)
   }
 
-  merged(query: MergedQuery): Promise<Uint8Array | undefined> {
+  merged(query: MergeQuery): Promise<Uint8Array | undefined> {
     return mergeTimeRange(this, query)
   }
 
@@ -106,28 +106,28 @@ export class ProfileStore implements Profiles {
    * @param data empty for an entry that is not `finished`
    */
   put(entry: Omit<ProfileEntry, 'byteCount'>, data: Uint8Array, tier: SegmentInfo['tier'] = 'recent'): Promise<void> {
-    const written = this.#writing.then(() => this.#put({ ...entry, byteCount: data.length }, data, tier))
+    const written = this.#writeQueue.then(() => this.#put({ ...entry, byteCount: data.length }, data, tier))
     // Unexpected errors go to the caller and must not block later writes.
-    this.#writing = written.catch(() => {})
+    this.#writeQueue = written.catch(() => {})
     return written
   }
 
   /** Waits for pending writes. */
   async close(): Promise<void> {
-    await this.#writing
+    await this.#writeQueue
   }
 
   async #put(entry: ProfileEntry, data: Uint8Array, tier: SegmentInfo['tier']): Promise<void> {
     const { fileSystem: fs, clock } = this.#deps
     const location = segmentLocation(this.#options.directory, tier, entry.unixMs)
-    const find = () => this.#segments.find(({ path }) => path === location.path)
+    const findSegment = () => this.#segments.find(({ path }) => path === location.path)
     let reason = this.#failure !== undefined && clock.now() < this.#failure.until ? this.#failure.reason : undefined
     try {
       reason ??= await this.#reclaimSpace()
       if (reason === undefined) {
         await fs.createDirectory(location.path)
-        if (find() === undefined) this.#segments.push(new Segment(fs, location))
-        await find()!.add(entry, data)
+        if (findSegment() === undefined) this.#segments.push(new Segment(fs, location))
+        await findSegment()!.add(entry, data)
         if (this.#failure !== undefined) this.#deps.onErrorChange(undefined)
         this.#failure = undefined
         return
@@ -138,10 +138,10 @@ export class ProfileStore implements Profiles {
     }
     if (reason !== this.#failure?.reason) this.#deps.onErrorChange(reason)
     if (this.#failure === undefined || clock.now() >= this.#failure.until) {
-      this.#failure = { reason, until: clock.now() + backOffMs }
+      this.#failure = { reason, until: clock.now() + backoffMs }
     }
-    if (find() === undefined) this.#segments.push(new Segment(fs, location))
-    find()!.addInMemory(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
+    if (findSegment() === undefined) this.#segments.push(new Segment(fs, location))
+    findSegment()!.addInMemory(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
   }
 
   /** Deletes expired segments. Returns a reason if there is still too little disk space. */
@@ -153,9 +153,9 @@ export class ProfileStore implements Profiles {
     this.#segments = this.#segments.filter((segment) => !expired.has(segment))
     for (const { path } of expired) await fs.removeDirectory(path)
     if (availableBytes >= minFreeBytes) return undefined
-    const { availableBytes: leftBytes } = await fs.diskSpace(directory)
-    if (leftBytes >= minFreeBytes) return undefined
+    const { availableBytes: remainingBytes } = await fs.diskSpace(directory)
+    if (remainingBytes >= minFreeBytes) return undefined
     const toMiB = (bytes: number) => `${Math.floor(bytes / 2 ** 20)} MiB`
-    return `not enough disk space for profiles: ${toMiB(leftBytes)} available, ${toMiB(minFreeBytes)} must stay free`
+    return `not enough disk space for profiles: ${toMiB(remainingBytes)} available, ${toMiB(minFreeBytes)} must stay free`
   }
 }

@@ -9,9 +9,9 @@ export interface SegmentInfo {
 
 export interface RetentionLimits {
   /** Retention of per-interval profiles. */
-  readonly maxRecentMs: number
+  readonly recentRetentionMs: number
   /** Retention of hourly aggregates. */
-  readonly maxMergedMs: number
+  readonly mergedRetentionMs: number
   /** Maximum total size of all profiles. */
   readonly maxBytes: number
   /** Disk space that must stay free. Profiles are deleted when less is available. */
@@ -19,7 +19,7 @@ export interface RetentionLimits {
 }
 
 /** Maximum share of the size limit for hourly aggregates, which would otherwise gradually displace recent profiles. */
-const mergedShare = 1 / 3
+const maxMergedShare = 1 / 3
 
 /**
  * Returns the segments to delete to stay within the limits. The oldest are deleted first, and recent segments are
@@ -35,11 +35,11 @@ export function expiredSegments<S extends SegmentInfo>(
   availableBytes: number,
 ): S[] {
   const oldestFirst = segments.toSorted((left, right) => left.endMs - right.endMs)
-  const maxAge = { recent: limits.maxRecentMs, merged: limits.maxMergedMs }
+  const maxAge = { recent: limits.recentRetentionMs, merged: limits.mergedRetentionMs }
   const expired = new Set(oldestFirst.filter(({ tier, endMs }) => endMs <= now - maxAge[tier]))
-  const of = (tier: SegmentInfo['tier']) =>
+  const keptSegments = (tier: SegmentInfo['tier']) =>
     oldestFirst.filter((segment) => segment.tier === tier && !expired.has(segment))
-  const bytesOf = (list: readonly S[]) => list.reduce((sum, { byteCount }) => sum + byteCount, 0)
+  const totalBytes = (list: readonly S[]) => list.reduce((sum, { byteCount }) => sum + byteCount, 0)
 
   const expireUntil = (list: readonly S[], isEnough: () => boolean) => {
     for (const segment of list) {
@@ -47,11 +47,11 @@ export function expiredSegments<S extends SegmentInfo>(
       expired.add(segment)
     }
   }
-  expireUntil(of('merged'), () => bytesOf(of('merged')) <= limits.maxBytes * mergedShare)
+  expireUntil(keptSegments('merged'), () => totalBytes(keptSegments('merged')) <= limits.maxBytes * maxMergedShare)
   const isWithinLimits = () => {
-    const keptBytes = bytesOf(of('recent')) + bytesOf(of('merged'))
-    return keptBytes <= limits.maxBytes && availableBytes + bytesOf([...expired]) >= limits.minFreeBytes
+    const keptBytes = totalBytes(keptSegments('recent')) + totalBytes(keptSegments('merged'))
+    return keptBytes <= limits.maxBytes && availableBytes + totalBytes([...expired]) >= limits.minFreeBytes
   }
-  expireUntil([...of('recent'), ...of('merged')], isWithinLimits)
+  expireUntil([...keptSegments('recent'), ...keptSegments('merged')], isWithinLimits)
   return oldestFirst.filter((segment) => expired.has(segment))
 }

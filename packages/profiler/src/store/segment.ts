@@ -12,8 +12,8 @@ export interface IndexedEntry {
   readonly crc32: number
 }
 
-const indexName = 'index'
-const dataName = 'data'
+const indexFileName = 'index'
+const dataFileName = 'data'
 
 const hourMs = 3_600_000
 const dayMs = 24 * hourMs
@@ -44,10 +44,10 @@ export class Segment implements SegmentInfo {
 
   /** Reads the index of an existing directory. */
   static async open(fs: FileSystem, location: SegmentLocation): Promise<Segment> {
-    const lines = new TextDecoder().decode(await readFile(fs, `${location.path}/${indexName}`)).split('\n')
-    const dataBytes = (await fs.stat(`${location.path}/${dataName}`))?.sizeBytes ?? 0
-    const indexBytes = (await fs.stat(`${location.path}/${indexName}`))?.sizeBytes ?? 0
-    const entries = withData(
+    const lines = new TextDecoder().decode(await readFile(fs, `${location.path}/${indexFileName}`)).split('\n')
+    const dataBytes = (await fs.stat(`${location.path}/${dataFileName}`))?.sizeBytes ?? 0
+    const indexBytes = (await fs.stat(`${location.path}/${indexFileName}`))?.sizeBytes ?? 0
+    const entries = filterEntriesWithData(
       lines.map(parseLine).filter((entry) => entry !== undefined),
       dataBytes,
     )
@@ -70,12 +70,12 @@ export class Segment implements SegmentInfo {
   async add(entry: ProfileEntry, data: Uint8Array): Promise<void> {
     let offset = 0
     if (data.length > 0) {
-      offset = await this.#append(dataName, data)
+      offset = await this.#append(dataFileName, data)
       this.#byteCount += data.length
     }
     const indexed: IndexedEntry = { entry, offset, crc32: crc32(data) }
     const line = new TextEncoder().encode(`\n${JSON.stringify(indexed)}`)
-    await this.#append(indexName, line)
+    await this.#append(indexFileName, line)
     this.#byteCount += line.length
     this.#entries.push(indexed)
   }
@@ -89,7 +89,7 @@ export class Segment implements SegmentInfo {
   async read({ entry: { byteCount }, offset, crc32: expected }: IndexedEntry): Promise<Uint8Array | undefined> {
     const data = new Uint8Array(byteCount)
     try {
-      await using file = closing(await this.#fs.open(`${this.path}/${dataName}`, 'read'))
+      await using file = asDisposable(await this.#fs.open(`${this.path}/${dataFileName}`, 'read'))
       await file.readAt(data, offset)
     } catch (error) {
       if (error instanceof FileNotFoundError) return undefined
@@ -99,7 +99,7 @@ export class Segment implements SegmentInfo {
   }
 
   async #append(name: string, bytes: Uint8Array): Promise<number> {
-    await using file = closing(await this.#fs.open(`${this.path}/${name}`, 'create'))
+    await using file = asDisposable(await this.#fs.open(`${this.path}/${name}`, 'create'))
     return await file.append([bytes])
   }
 }
@@ -135,7 +135,7 @@ export function parseSegmentName(
  * Keeps the entries whose data exists. A crash can truncate the data file, and later appends then reuse those offsets.
  * An entry is therefore dropped if it extends past the end of the file or into a later entry.
  */
-function withData(entries: readonly IndexedEntry[], dataBytes: number): IndexedEntry[] {
+function filterEntriesWithData(entries: readonly IndexedEntry[], dataBytes: number): IndexedEntry[] {
   let end = dataBytes
   return entries
     .toReversed()
@@ -164,12 +164,12 @@ function parseLine(line: string): IndexedEntry | undefined {
 
 async function readFile(fs: FileSystem, path: string): Promise<Uint8Array> {
   if ((await fs.stat(path)) === undefined) return new Uint8Array()
-  await using file = closing(await fs.open(path, 'read'))
+  await using file = asDisposable(await fs.open(path, 'read'))
   const bytes = new Uint8Array(await file.sizeBytes())
   await file.readAt(bytes, 0)
   return bytes
 }
 
-function closing(file: File): File & AsyncDisposable {
+function asDisposable(file: File): File & AsyncDisposable {
   return Object.assign(file, { [Symbol.asyncDispose]: () => file.close() })
 }

@@ -1,6 +1,6 @@
-import type { MergedQuery, ProfileEntry, Profiles } from '../profile.ts'
-import { decodeProfile, encodeParts } from '../stacks/profile-bytes.ts'
-import { ProfileMerge } from '../stacks/profile-merge.ts'
+import type { MergeQuery, ProfileEntry, Profiles } from '../profile.ts'
+import { decodeProfile, encodeParts } from '../stacks/profile-codec.ts'
+import { ProfileMerger } from '../stacks/profile-merge.ts'
 import { coveringProfiles, snapshotProfiles } from '../stacks/profile-selection.ts'
 
 /**
@@ -8,11 +8,11 @@ import { coveringProfiles, snapshotProfiles } from '../stacks/profile-selection.
  *
  * @returns `count`, the number of readable profiles; if it is 0, the merge has no result
  */
-export async function mergeStored(
+export async function mergeStoredProfiles(
   profiles: Pick<Profiles, 'read'>,
   entries: readonly ProfileEntry[],
-): Promise<{ readonly merge: ProfileMerge; readonly count: number }> {
-  const merge = new ProfileMerge()
+): Promise<{ readonly merge: ProfileMerger; readonly count: number }> {
+  const merge = new ProfileMerger()
   let count = 0
   for (const entry of entries) {
     const data = entry.state === 'finished' ? await profiles.read(entry) : undefined
@@ -29,7 +29,7 @@ const hourMs = 3_600_000
 /** Implements {@link Profiles.covering}. */
 export function coveringEntries(
   profiles: Pick<Profiles, 'list'>,
-  { from, to, kind, thread }: MergedQuery,
+  { from, to, kind, thread }: MergeQuery,
 ): readonly ProfileEntry[] {
   const entries = profiles.list({ from: Math.max(0, from - hourMs), to, kind, ...(thread && { thread }) })
   const range = { fromMs: from, toMs: to }
@@ -39,9 +39,9 @@ export function coveringEntries(
 /** Implements {@link Profiles.merged}. */
 export async function mergeTimeRange(
   profiles: Pick<Profiles, 'list' | 'read'>,
-  query: MergedQuery,
+  query: MergeQuery,
 ): Promise<Uint8Array | undefined> {
-  const { merge, count } = await mergeStored(profiles, coveringEntries(profiles, query))
+  const { merge, count } = await mergeStoredProfiles(profiles, coveringEntries(profiles, query))
   // Heap snapshots are averaged rather than summed.
   return count === 0 ? undefined : encodeParts(merge.parts(query.kind === 'cpu' ? 1 : count))
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { addCpuProfile, cpuSampleTypes } from '../../src/cpu/cpu-profile.ts'
 import { beginRecording } from '../../src/cpu/cpu-sampler.ts'
 import { decodeProfile, functionTotals, ProfileBuilder, stackTree } from '../../src/stacks/index.ts'
-import { encodeParts } from '../../src/stacks/profile-bytes.ts'
+import { encodeParts } from '../../src/stacks/profile-codec.ts'
 
 const frame = (functionName: string) => ({ functionName, scriptId: '1', url: '', lineNumber: 0, columnNumber: 0 })
 
@@ -17,7 +17,7 @@ async function wallOf(recorded: Partial<Profiler.Profile>): Promise<Record<strin
   ]
   const builder = new ProfileBuilder(cpuSampleTypes)
   addCpuProfile(builder, { nodes, startTime: 1000, endTime: 1100, ...recorded })
-  const parts = builder.parts({ unixMs: 0, durationMs: 1 }, { of: cpuSampleTypes[2]!, amount: 1 })
+  const parts = builder.parts({ unixMs: 0, durationMs: 1 }, { sampleType: cpuSampleTypes[2]!, amount: 1 })
   const tree = stackTree(await decodeProfile(await encodeParts(parts)), 'wall', 1000)
   return Object.fromEntries(functionTotals(tree).map(({ name, self }) => [name, self]))
 }

@@ -29,7 +29,7 @@ function profileOf(
     const id = stack.reduce((caller, name) => builder.stack(caller, builder.frame({ name, file: 'a.js', line: 3 })), 0)
     builder.add(id, values, labels)
   }
-  return builder.build({ unixMs, durationMs }, { of: cpu, amount: 10_101_010 })
+  return builder.build({ unixMs, durationMs }, { sampleType: cpu, amount: 10_101_010 })
 }
 
 /** One line per sample, sorted: its stack, its labels and its values. */

@@ -1,9 +1,8 @@
 import { randomBelow, randomFraction, seededRandom } from '@stratakv/core'
 import {
-  changedFunctions,
-  changedStacks,
   collapsedStacks,
-  functionOf,
+  diffFunctions,
+  diffStacks,
   functionTotals,
   isNoise,
   mergeProfiles,
@@ -11,6 +10,7 @@ import {
   ProfileBuilder,
   type StackNode,
   stackTree,
+  toCodeFunction,
 } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
 
@@ -28,7 +28,7 @@ function profileOf(stacks: Stacks, line = 3): Profile {
       [1, value],
     )
   }
-  return builder.build({ unixMs: 1000, durationMs: 10 }, { of: cpu, amount: 10 })
+  return builder.build({ unixMs: 1000, durationMs: 10 }, { sampleType: cpu, amount: 10 })
 }
 
 const treeOf = (stacks: Stacks, line?: number) => stackTree(profileOf(stacks, line), 'cpu')
@@ -102,7 +102,7 @@ describe('the difference of two profiles', () => {
   it('matches functions whose lines have moved, and reports added and removed ones', () => {
     const now = treeOf({ 'main;read': 1000, 'main;burn': 5000, main: 100 }, 3)
     const before = treeOf({ 'main;read': 1050, 'main;old': 800, main: 100 }, 7)
-    const changes = changedFunctions(now, before)
+    const changes = diffFunctions(now, before)
     expect(
       changes.map(({ name, self, selfBefore, isSelfNoise }) => [name, self, selfBefore, isSelfNoise ? 'noise' : '']),
     ).toEqual([
@@ -111,7 +111,7 @@ describe('the difference of two profiles', () => {
       ['read', 1000, 1050, 'noise'],
       ['old', 0, 800, ''],
     ])
-    const main = [...changedStacks(now, before).callees.values()][0]!
+    const main = [...diffStacks(now, before).callees.values()][0]!
     expect([main.total, main.totalBefore, main.isNoise]).toEqual([6100, 1950, false])
     expect([...main.callees.values()].map(({ name, isNoise }) => [name, isNoise])).toEqual([
       ['read', true],
@@ -130,10 +130,10 @@ describe('the difference of two profiles', () => {
   it('has the sums of both profiles', () => {
     for (let seed = 1; seed <= 20; seed++) {
       const [now, before] = [treeOf(randomStacks(seed)), treeOf(randomStacks(seed + 100))]
-      const changes = changedFunctions(now, before)
+      const changes = diffFunctions(now, before)
       expect(sumOf(changes.map(({ self }) => self)), `seed ${seed}`).toBe(now.root.total)
       expect(sumOf(changes.map(({ selfBefore }) => selfBefore)), `seed ${seed}`).toBe(before.root.total)
-      const same = changedFunctions(now, now)
+      const same = diffFunctions(now, now)
       expect(
         same.every(({ isNoise, isSelfNoise }) => isNoise && isSelfNoise),
         `seed ${seed}`,
@@ -149,7 +149,7 @@ it('merging commutes with building a tree', () => {
 })
 
 it('WebAssembly and native functions get readable names', () => {
-  const named = (name: string, file = '') => Object.values(functionOf({ name, file }))
+  const named = (name: string, file = '') => Object.values(toCodeFunction({ name, file }))
   expect(named('(garbage collector)')).toEqual(['garbage collector', '', 'native'])
   expect(named('js-to-wasm:i:i')).toEqual(named('js-to-wasm:ii:'))
   expect(named('crc32', 'wasm://wasm/0a1b')).toEqual(['crc32', 'WebAssembly', 'wasm'])

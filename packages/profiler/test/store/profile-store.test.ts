@@ -8,8 +8,8 @@ const hour = 3_600_000
 const start = Date.UTC(2026, 11, 23, 3)
 const options: ProfileStoreOptions = {
   directory: '/profiles',
-  maxRecentMs: 72 * hour,
-  maxMergedMs: 720 * hour,
+  recentRetentionMs: 72 * hour,
+  mergedRetentionMs: 720 * hour,
   maxBytes: MiB(100),
   minFreeBytes: 0,
 }
@@ -109,7 +109,7 @@ describe('ProfileStore', () => {
     const { store } = await storeOn(disk, { maxBytes: KiB(30) })
     for (let count = 0; count < 12; count++) {
       await store.put({ ...cpu, unixMs: start + count * 900_000 }, data(3000, count))
-      for (let seed = 0; seed < 8; seed++) cuts.push(disk.clonePowerCut(seededRandom(seed + 1)))
+      for (let seed = 0; seed < 8; seed++) cuts.push(disk.cloneAfterPowerFailure(seededRandom(seed + 1)))
     }
     let readCount = 0
     for (const after of cuts) {

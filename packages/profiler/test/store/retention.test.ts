@@ -2,7 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { expiredSegments, type RetentionLimits, type SegmentInfo } from '../../src/store/retention.ts'
 
 const hour = 3_600_000
-const limits: RetentionLimits = { maxRecentMs: 3 * hour, maxMergedMs: 100 * hour, maxBytes: 90, minFreeBytes: 0 }
+const limits: RetentionLimits = {
+  recentRetentionMs: 3 * hour,
+  mergedRetentionMs: 100 * hour,
+  maxBytes: 90,
+  minFreeBytes: 0,
+}
 
 const segment = (tier: SegmentInfo['tier'], endHour: number, byteCount = 1): SegmentInfo => ({
   tier,

@@ -14,7 +14,7 @@ async function profilesOf(kind: 'cpu' | 'heap', values: readonly (number | undef
       if (value === undefined) return undefined
       const builder = new ProfileBuilder([sampleType])
       builder.add(builder.stack(0, builder.frame({ name: 'main', file: 'a.js', line: 1 })), [value])
-      return encodeProfile(builder.build({ unixMs: at * minute, durationMs }, { of: sampleType, amount: 1 }))
+      return encodeProfile(builder.build({ unixMs: at * minute, durationMs }, { sampleType, amount: 1 }))
     }),
   )
   const entries = files.map(

@@ -1,4 +1,4 @@
-import type { BatchFault } from './batch-fault.ts'
+import type { BatchDecodeError } from './batch-decode-error.ts'
 
 export const batchHeaderBytes = 16
 /** Size of a CRC32. One follows the entries, if there are any, and one ends every batch. */
@@ -30,27 +30,27 @@ export interface BatchHeader {
  * Decodes the batch header at offset `at` of `bytes`. Headers have no checksum, so a well-formed header may still be
  * corrupt. It is confirmed when the footer it points to passes its checksum.
  */
-export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | BatchFault {
+export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | BatchDecodeError {
   const available = bytes.length - at
   if (available < batchHeaderBytes) {
     return {
-      fault: 'short',
+      errorKind: 'short',
       offset: Math.max(available, 0),
       detail: `truncated batch header: ${available} of 16 bytes`,
     }
   }
   const totalBytes = readUint56(bytes, at)
   const type = bytes[at + 7]!
-  if (type > 1) return { fault: 'compression', offset: 7, detail: `unknown compression type ${type}` }
+  if (type > 1) return { errorKind: 'compression', offset: 7, detail: `unknown compression type ${type}` }
   if (!(totalBytes >= batchHeaderBytes + minFooterBytes && totalBytes <= Number.MAX_SAFE_INTEGER)) {
-    return { fault: 'length', offset: 0, detail: `invalid batch length ${totalBytes}` }
+    return { errorKind: 'length', offset: 0, detail: `invalid batch length ${totalBytes}` }
   }
   const footerOffset = bytes[at + 8]! * 2 ** 56 + readUint56(bytes, at + 9)
   const entriesBytes = footerOffset - batchHeaderBytes
   const isPlausible = entriesBytes === 0 || entriesBytes > batchChecksumBytes
   if (!(isPlausible && footerOffset >= batchHeaderBytes && footerOffset <= totalBytes - minFooterBytes)) {
     return {
-      fault: 'footer-offset',
+      errorKind: 'footer-offset',
       offset: 8,
       detail: `invalid footer offset ${footerOffset} in a batch of ${totalBytes} bytes`,
     }

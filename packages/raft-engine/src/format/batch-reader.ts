@@ -7,7 +7,7 @@ import {
   varintOverflow,
   varintUnsafe,
 } from '@stratakv/core'
-import type { BatchFault, BatchFaultKind } from './batch-fault.ts'
+import type { BatchDecodeError, BatchDecodeErrorKind } from './batch-decode-error.ts'
 import { type BatchCompression, batchChecksumBytes, maxBatchEntriesBytes } from './batch-header.ts'
 import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './log-items.ts'
 
@@ -43,75 +43,79 @@ export class BatchReader {
     signature: number,
     maxEntriesBytes: number,
     visitor: LogItemVisitor,
-  ): BatchFault | undefined {
+  ): BatchDecodeError | undefined {
     const itemsEnd = footer.length - batchChecksumBytes
     if (itemsEnd < 1)
-      return { fault: 'short', offset: footer.length, detail: `truncated footer of ${footer.length} bytes` }
-    const stored = u32(footer, itemsEnd)
+      return { errorKind: 'short', offset: footer.length, detail: `truncated footer of ${footer.length} bytes` }
+    const stored = readU32(footer, itemsEnd)
     const computed = (this.#checksum.crc32(footer.subarray(0, itemsEnd)) ^ signature) >>> 0
-    if (stored !== computed) return checksumFault('items', itemsEnd, stored, computed)
-    const fault = this.#walk(footer, itemsEnd, maxEntriesBytes, undefined)
-    if (fault === undefined) this.#walk(footer, itemsEnd, maxEntriesBytes, visitor)
+    if (stored !== computed) return checksumMismatch('items', itemsEnd, stored, computed)
+    const error = this.#decodeItems(footer, itemsEnd, maxEntriesBytes, undefined)
+    if (error === undefined) this.#decodeItems(footer, itemsEnd, maxEntriesBytes, visitor)
     if (this.#ends.length > maxRetainedEnds) this.#ends = new Uint32Array(minEndsCount)
     // Do not keep a reference to the footer.
     this.#cursor.reset(emptyBytes, 0, 0)
-    return fault
+    return error
   }
 
   /** Reads all items. Without a visitor, only validates them. */
-  #walk(
+  #decodeItems(
     footer: Uint8Array,
     itemsEnd: number,
     maxEntriesBytes: number,
     visitor: LogItemVisitor | undefined,
-  ): BatchFault | undefined {
+  ): BatchDecodeError | undefined {
     const cursor = this.#cursor
     cursor.reset(footer, 0, itemsEnd)
     this.#entriesEnd = 0
     const itemCount = cursor.next()
-    if (itemCount < 0) return this.#badVarint(itemCount, 'length', 'the item count')
+    if (itemCount < 0) return this.#varintError(itemCount, 'length', 'the item count')
     for (let item = 0; item < itemCount; item++) {
-      const fault = this.#item(maxEntriesBytes, visitor)
-      if (fault !== undefined) return fault
+      const error = this.#decodeItem(maxEntriesBytes, visitor)
+      if (error !== undefined) return error
     }
     if (cursor.at !== itemsEnd) {
-      return this.#fault('trailing', `${itemsEnd - cursor.at} trailing bytes after ${itemCount} items`)
+      return this.#createError('trailing', `${itemsEnd - cursor.at} trailing bytes after ${itemCount} items`)
     }
     return undefined
   }
 
-  #item(maxEntriesBytes: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
+  #decodeItem(maxEntriesBytes: number, visitor: LogItemVisitor | undefined): BatchDecodeError | undefined {
     const cursor = this.#cursor
     const regionId = cursor.next()
-    if (regionId < 0) return this.#badVarint(regionId, 'region', 'a region id')
-    const type = this.#byte()
+    if (regionId < 0) return this.#varintError(regionId, 'region', 'a region id')
+    const type = this.#readByte()
     switch (type) {
       case itemTypes.entries:
-        return this.#entries(regionId, maxEntriesBytes, visitor)
+        return this.#decodeEntries(regionId, maxEntriesBytes, visitor)
       case itemTypes.command:
-        return this.#command(regionId, visitor)
+        return this.#decodeCommand(regionId, visitor)
       case itemTypes.keyValue:
-        return this.#keyValue(regionId, visitor)
+        return this.#decodeKeyValue(regionId, visitor)
       case -1:
-        return this.#short('an item type')
+        return this.#truncatedError('an item type')
       default:
-        return this.#fault('item-type', `unknown item type ${type}`)
+        return this.#createError('item-type', `unknown item type ${type}`)
     }
   }
 
-  #entries(regionId: number, maxEntriesBytes: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
+  #decodeEntries(
+    regionId: number,
+    maxEntriesBytes: number,
+    visitor: LogItemVisitor | undefined,
+  ): BatchDecodeError | undefined {
     const cursor = this.#cursor
     const count = cursor.next()
-    if (count < 0) return this.#badVarint(count, 'length', 'an entry count')
+    if (count < 0) return this.#varintError(count, 'length', 'an entry count')
     if (count === 0) return undefined
     const firstIndex = cursor.next()
-    if (firstIndex < 0) return this.#badVarint(firstIndex, 'index', 'an index')
+    if (firstIndex < 0) return this.#varintError(firstIndex, 'index', 'an index')
     // Compare by subtraction, because a sum above 2^53 would be rounded.
     if (firstIndex > Number.MAX_SAFE_INTEGER - (count - 1)) {
-      return this.#fault('index', `index overflow: ${count} entries starting at ${firstIndex}`)
+      return this.#createError('index', `index overflow: ${count} entries starting at ${firstIndex}`)
     }
     // Each end offset occupies at least one byte, which bounds the allocation that a corrupt count can cause.
-    if (count > cursor.end - cursor.at) return this.#short(`the ends of ${count} entries`)
+    if (count > cursor.end - cursor.at) return this.#truncatedError(`the ends of ${count} entries`)
     if (count > this.#ends.length) this.#ends = new Uint32Array(Math.max(count, this.#ends.length * 2))
     const ends = this.#ends
     const begin = this.#entriesEnd
@@ -119,8 +123,8 @@ export class BatchReader {
     for (let entry = 0; entry < count; entry++) {
       const end = cursor.next()
       if (end < previous || end > maxEntriesBytes) {
-        if (end < 0) return this.#badVarint(end, 'entry-end', "an entry's end")
-        return this.#fault('entry-end', `invalid entry range ${previous} to ${end} in ${maxEntriesBytes} bytes`)
+        if (end < 0) return this.#varintError(end, 'entry-end', "an entry's end")
+        return this.#createError('entry-end', `invalid entry range ${previous} to ${end} in ${maxEntriesBytes} bytes`)
       }
       ends[entry] = end
       previous = end
@@ -130,76 +134,76 @@ export class BatchReader {
     return undefined
   }
 
-  #command(regionId: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
-    const type = this.#byte()
+  #decodeCommand(regionId: number, visitor: LogItemVisitor | undefined): BatchDecodeError | undefined {
+    const type = this.#readByte()
     switch (type) {
       case commandTypes.clean:
         visitor?.clean(regionId)
         return undefined
       case commandTypes.compact: {
         const index = this.#cursor.next()
-        if (index < 0 && index !== varintUnsafe) return this.#badVarint(index, 'index', 'an index')
+        if (index < 0 && index !== varintUnsafe) return this.#varintError(index, 'index', 'an index')
         visitor?.compact(regionId, index === varintUnsafe ? Number.MAX_SAFE_INTEGER : index)
         return undefined
       }
       case -1:
-        return this.#short('a command type')
+        return this.#truncatedError('a command type')
       default:
-        return this.#fault('command-type', `unknown command type ${type}`)
+        return this.#createError('command-type', `unknown command type ${type}`)
     }
   }
 
-  #keyValue(regionId: number, visitor: LogItemVisitor | undefined): BatchFault | undefined {
-    const operation = this.#byte()
+  #decodeKeyValue(regionId: number, visitor: LogItemVisitor | undefined): BatchDecodeError | undefined {
+    const operation = this.#readByte()
     // Check this before reading a key. The Rust engine accepts the operation 0 and then ignores it.
     if (operation !== keyOperations.put && operation !== keyOperations.delete) {
-      if (operation < 0) return this.#short('a key operation')
-      return this.#fault('key-operation', `unknown key operation ${operation}`)
+      if (operation < 0) return this.#truncatedError('a key operation')
+      return this.#createError('key-operation', `unknown key operation ${operation}`)
     }
     const cursor = this.#cursor
-    const keyFault = this.#skipBytes('a key')
-    if (keyFault !== undefined) return keyFault
+    const keyError = this.#skipBytes('a key')
+    if (keyError !== undefined) return keyError
     const keyBegin = this.#spanBegin
     const keyEnd = cursor.at
     if (operation === keyOperations.delete) {
       visitor?.delete(regionId, cursor.bytes.subarray(keyBegin, keyEnd))
       return undefined
     }
-    const valueFault = this.#skipBytes('a value')
-    if (valueFault !== undefined) return valueFault
+    const valueError = this.#skipBytes('a value')
+    if (valueError !== undefined) return valueError
     visitor?.put(regionId, cursor.bytes.subarray(keyBegin, keyEnd), cursor.bytes.subarray(this.#spanBegin, cursor.at))
     return undefined
   }
 
   /** Skips a length-prefixed byte string. On success, the string occupies `[#spanBegin, cursor.at)`. */
-  #skipBytes(what: string): BatchFault | undefined {
+  #skipBytes(what: string): BatchDecodeError | undefined {
     const cursor = this.#cursor
     const length = cursor.next()
-    if (length < 0) return this.#badVarint(length, 'length', `the length of ${what}`)
-    if (length > cursor.end - cursor.at) return this.#short(`${what} of ${length} bytes`)
+    if (length < 0) return this.#varintError(length, 'length', `the length of ${what}`)
+    if (length > cursor.end - cursor.at) return this.#truncatedError(`${what} of ${length} bytes`)
     this.#spanBegin = cursor.at
     cursor.at += length
     return undefined
   }
 
   /** The next byte, or -1 at the end. */
-  #byte(): number {
+  #readByte(): number {
     const cursor = this.#cursor
     return cursor.at < cursor.end ? cursor.bytes[cursor.at++]! : -1
   }
 
-  #badVarint(result: number, whenUnsafe: BatchFaultKind, what: string): BatchFault {
-    if (result === varintOverflow) return this.#fault('varint', `${what} exceeds 64 bits`)
-    if (result === varintUnsafe) return this.#fault(whenUnsafe, `${what} exceeds 2^53 - 1`)
-    return this.#short(what)
+  #varintError(result: number, whenUnsafe: BatchDecodeErrorKind, what: string): BatchDecodeError {
+    if (result === varintOverflow) return this.#createError('varint', `${what} exceeds 64 bits`)
+    if (result === varintUnsafe) return this.#createError(whenUnsafe, `${what} exceeds 2^53 - 1`)
+    return this.#truncatedError(what)
   }
 
-  #short(what: string): BatchFault {
-    return this.#fault('short', `unexpected end of items while reading ${what}`)
+  #truncatedError(what: string): BatchDecodeError {
+    return this.#createError('short', `unexpected end of items while reading ${what}`)
   }
 
-  #fault(fault: BatchFaultKind, detail: string): BatchFault {
-    return { fault, offset: this.#cursor.at, detail }
+  #createError(errorKind: BatchDecodeErrorKind, detail: string): BatchDecodeError {
+    return { errorKind, offset: this.#cursor.at, detail }
   }
 }
 
@@ -212,36 +216,36 @@ export function readEntriesBlock(
   compression: BatchCompression,
   checksum: Checksum,
   compressor: Pick<Compressor, 'decompress'>,
-): Uint8Array | BatchFault {
+): Uint8Array | BatchDecodeError {
   const end = stored.length - batchChecksumBytes
   if (end < 1)
-    return { fault: 'short', offset: stored.length, detail: `truncated entries block of ${stored.length} bytes` }
+    return { errorKind: 'short', offset: stored.length, detail: `truncated entries block of ${stored.length} bytes` }
   const block = stored.subarray(0, end)
-  const expected = u32(stored, end)
+  const expected = readU32(stored, end)
   const computed = checksum.crc32(block)
-  if (expected !== computed) return checksumFault('entries', end, expected, computed)
+  if (expected !== computed) return checksumMismatch('entries', end, expected, computed)
   if (compression === 'none') return block
-  if (end <= rawLengthBytes) return { fault: 'lz4', offset: end, detail: `truncated LZ4 block of ${end} bytes` }
-  const rawLength = u32(block, 0)
+  if (end <= rawLengthBytes) return { errorKind: 'lz4', offset: end, detail: `truncated LZ4 block of ${end} bytes` }
+  const rawLength = readU32(block, 0)
   if (rawLength > maxBatchEntriesBytes) {
-    return { fault: 'lz4', offset: 0, detail: `uncompressed length ${rawLength} is too large` }
+    return { errorKind: 'lz4', offset: 0, detail: `uncompressed length ${rawLength} is too large` }
   }
   try {
     return compressor.decompress(block.subarray(rawLengthBytes), rawLength)
   } catch (error) {
     if (!(error instanceof CompressedBlockError)) throw error
-    return { fault: 'lz4', offset: rawLengthBytes + (error.offset ?? 0), detail: error.message }
+    return { errorKind: 'lz4', offset: rawLengthBytes + (error.offset ?? 0), detail: error.message }
   }
 }
 
-function u32(bytes: Uint8Array, at: number): number {
+function readU32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0
 }
 
-function checksumFault(what: string, offset: number, stored: number, computed: number): BatchFault {
+function checksumMismatch(what: string, offset: number, stored: number, computed: number): BatchDecodeError {
   const hex = (value: number) => value.toString(16).padStart(8, '0')
   return {
-    fault: 'checksum',
+    errorKind: 'checksum',
     offset,
     detail: `checksum mismatch in the ${what}: stored ${hex(stored)}, computed ${hex(computed)}`,
   }

@@ -15,14 +15,14 @@ export interface FileHeader {
 }
 
 /** Why a file header failed to decode. Recovery decides how to handle it. */
-export interface HeaderFault {
+export interface HeaderDecodeError {
   /**
    * - `short`: the header is truncated, but otherwise valid.
    * - `magic`: this is not a log file.
    * - `version`: the format version is unknown.
    * - `alignment`: the alignment is above 2^53 - 1.
    */
-  readonly fault: 'short' | 'magic' | 'version' | 'alignment'
+  readonly errorKind: 'short' | 'magic' | 'version' | 'alignment'
   /** Human-readable description. */
   readonly detail: string
 }
@@ -49,22 +49,22 @@ export function encodeFileHeader(version: FormatVersion): Uint8Array {
 }
 
 /** Decodes the first {@link maxFileHeaderBytes} bytes of a file, or all of it if it is shorter. Bytes after the header are ignored. */
-export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderFault {
+export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderDecodeError {
   checkBytes('bytes', bytes)
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {
-    if (bytes[at] !== magic[at]) return { fault: 'magic', detail: `magic number mismatch at byte ${at}` }
+    if (bytes[at] !== magic[at]) return { errorKind: 'magic', detail: `magic number mismatch at byte ${at}` }
   }
-  if (bytes.length < lengthBytes[1]) return short(bytes, lengthBytes[1])
+  if (bytes.length < lengthBytes[1]) return truncatedHeader(bytes, lengthBytes[1])
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const version = view.getBigUint64(magic.length)
-  if (version !== 1n && version !== 2n) return { fault: 'version', detail: `unknown format version ${version}` }
+  if (version !== 1n && version !== 2n) return { errorKind: 'version', detail: `unknown format version ${version}` }
   if (version === 1n) return { version: 1, lengthBytes: lengthBytes[1], alignmentBytes: 0 }
-  if (bytes.length < lengthBytes[2]) return short(bytes, lengthBytes[2])
+  if (bytes.length < lengthBytes[2]) return truncatedHeader(bytes, lengthBytes[2])
   const alignment = view.getBigUint64(magic.length + 8)
-  if (alignment > Number.MAX_SAFE_INTEGER) return { fault: 'alignment', detail: `invalid alignment ${alignment}` }
+  if (alignment > Number.MAX_SAFE_INTEGER) return { errorKind: 'alignment', detail: `invalid alignment ${alignment}` }
   return { version: 2, lengthBytes: lengthBytes[2], alignmentBytes: Number(alignment) }
 }
 
-function short(bytes: Uint8Array, needed: number): HeaderFault {
-  return { fault: 'short', detail: `truncated file header: ${bytes.length} of ${needed} bytes` }
+function truncatedHeader(bytes: Uint8Array, needed: number): HeaderDecodeError {
+  return { errorKind: 'short', detail: `truncated file header: ${bytes.length} of ${needed} bytes` }
 }

@@ -31,7 +31,7 @@ import {
   toHex,
 } from '@stratakv/core'
 import { entryKey, entryKeyBytes, raftKeysEnd, raftKeysStart } from './raft-keys.ts'
-import { finishDrop, recoverRegions } from './recovery.ts'
+import { finishCompaction, recoverRegions } from './recovery.ts'
 import { countEntries, type RegionLog } from './region-log.ts'
 import { WritePlan } from './write-plan.ts'
 
@@ -61,11 +61,11 @@ export interface KvRaftLogOptions {
    * delete on LevelDB. On RocksDB the range delete needs two thirds of the time and one third of the CPU, so set this
    * to 100 for RocksDB.
    */
-  readonly maxInlineDropCount?: number
+  readonly maxPointDeletes?: number
 }
 
 const kvRaftLogDepsCheck = is.object<KvRaftLogDeps>({ engine: is.kvEngine })
-const kvRaftLogOptionsCheck = is.options<KvRaftLogOptions>({ name: is.string, maxInlineDropCount: is.nonNegative })
+const kvRaftLogOptionsCheck = is.options<KvRaftLogOptions>({ name: is.string, maxPointDeletes: is.nonNegative })
 const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
@@ -78,10 +78,10 @@ export async function openKvRaftLog(deps: KvRaftLogDeps, options: KvRaftLogOptio
   checkArgument('deps', deps, kvRaftLogDepsCheck)
   checkArgument('options', options, kvRaftLogOptionsCheck)
   const { engine } = deps
-  const { name = 'Raft log', maxInlineDropCount = 4096 } = options
+  const { name = 'Raft log', maxPointDeletes = 4096 } = options
   const regions = await recoverRegions(engine, name)
   const usedBytes = await engine.approximateSizeBytes('raft', raftKeysStart, raftKeysEnd)
-  return new KvRaftLog(engine, { name, maxInlineDropCount }, regions, usedBytes)
+  return new KvRaftLog(engine, { name, maxPointDeletes }, regions, usedBytes)
 }
 
 interface PendingWrite {
@@ -97,7 +97,7 @@ class KvRaftLog implements RaftLogEngine {
   readonly #options: Required<KvRaftLogOptions>
   readonly #regions: Map<RegionId, RegionLog>
   /** Writes queued for the next group. The queue is unbounded here: each caller awaits its own promise. */
-  readonly #waiting: PendingWrite[] = []
+  readonly #pendingWrites: PendingWrite[] = []
   #running: Promise<void> | undefined
   /** Readers use this snapshot while a write that overwrites data is in flight. */
   #readSnapshot: SharedSnapshot | undefined
@@ -129,7 +129,7 @@ class KvRaftLog implements RaftLogEngine {
     }
     if (this.#closing !== undefined) return Promise.reject(new ClosedError('Raft log'))
     const settled = new Promise<number>((resolve, reject) => {
-      this.#waiting.push({ changes, sync: options.sync, resolve, reject })
+      this.#pendingWrites.push({ changes, sync: options.sync, resolve, reject })
     })
     // Starting in a microtask lets all writes of the current tick share a batch.
     this.#running ??= Promise.resolve().then(() => this.#run())
@@ -188,9 +188,9 @@ class KvRaftLog implements RaftLogEngine {
     if (from < log.firstIndex) throw new RaftLogCompactedError(regionId, from, log.firstIndex)
     if (to > log.endIndex) throw new RaftLogUnavailableError(regionId, log.endIndex, log.endIndex - 1)
     const readCount = maxBytes === undefined ? maxReadCount : limitedReadCount
-    if (to - from > readCount) return this.#readParts(regionId, from, to, readCount, maxBytes)
+    if (to - from > readCount) return this.#readInChunks(regionId, from, to, readCount, maxBytes)
     const payloads = this.#read(this.#readSnapshot?.reader ?? this.#engine, regionId, from, to - from)
-    return maxBytes === undefined ? payloads : chain(payloads, (all) => all.slice(0, fittingCount(all, maxBytes)))
+    return maxBytes === undefined ? payloads : chain(payloads, (all) => all.slice(0, countWithinLimit(all, maxBytes)))
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {
@@ -262,15 +262,15 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   async #run(): Promise<void> {
-    while (this.#waiting.length > 0) await this.#writeGroup()
+    while (this.#pendingWrites.length > 0) await this.#writeGroup()
     this.#running = undefined
   }
 
   async #writeGroup(): Promise<void> {
-    const plan = new WritePlan(this.#regions, this.#options.maxInlineDropCount)
+    const plan = new WritePlan(this.#regions, this.#options.maxPointDeletes)
     const group: (PendingWrite & { readonly writtenBytes: number })[] = []
-    while (this.#waiting.length > 0 && plan.byteCount < maxGroupBytes) {
-      const write = this.#waiting.shift()!
+    while (this.#pendingWrites.length > 0 && plan.byteCount < maxGroupBytes) {
+      const write = this.#pendingWrites.shift()!
       try {
         if (this.#poison !== undefined) throw new RaftLogPoisonedError({ cause: this.#poison })
         group.push({ ...write, writtenBytes: plan.add(write.changes) })
@@ -297,7 +297,7 @@ class KvRaftLog implements RaftLogEngine {
     this.#readSnapshot = undefined
     for (const { resolve, writtenBytes } of group) resolve(writtenBytes)
     try {
-      for (const [regionId, { from, to }] of plan.drops()) await finishDrop(this.#engine, regionId, from, to)
+      for (const [regionId, { from, to }] of plan.drops()) await finishCompaction(this.#engine, regionId, from, to)
     } catch (error) {
       // The floor record still hides the undeleted entries, so the log stays correct and only wastes space. Later
       // writes fail, because the engine rejects them.
@@ -306,7 +306,7 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   /** Reads entries in chunks from one snapshot, so that the byte limit applies before all of them are in memory. */
-  async #readParts(
+  async #readInChunks(
     regionId: RegionId,
     from: LogIndex,
     to: LogIndex,
@@ -320,7 +320,7 @@ class KvRaftLog implements RaftLogEngine {
       let remainingBytes = maxBytes
       for (let at = from, count = firstCount; at < to; count = Math.min(count * 4, maxReadCount)) {
         const part = await this.#read(shared.reader, regionId, at, Math.min(count, to - at))
-        const fitting = fittingCount(part, remainingBytes, { includeFirst: at === from })
+        const fitting = countWithinLimit(part, remainingBytes, { includeFirst: at === from })
         for (let index = 0; index < fitting; index++) {
           payloads.push(part[index]!)
           remainingBytes -= part[index]!.length
@@ -394,7 +394,7 @@ class SharedSnapshot {
 /**
  * Returns how many leading payloads fit in `maxBytes`. With `includeFirst`, the first one counts even if it is larger.
  */
-function fittingCount(
+function countWithinLimit(
   payloads: readonly Uint8Array[],
   maxBytes: number,
   { includeFirst }: { readonly includeFirst: boolean } = { includeFirst: true },

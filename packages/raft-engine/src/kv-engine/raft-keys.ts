@@ -62,15 +62,15 @@ export function encodeFloor(index: LogIndex): Uint8Array {
 
 /** Returns `undefined` if the value is invalid. */
 export function decodeFloor(value: Uint8Array): LogIndex | undefined {
-  return value.length === 8 ? uint64At(value, 0) : undefined
+  return value.length === 8 ? readUint64(value, 0) : undefined
 }
 
 export function decodeKey(encoded: Uint8Array): RaftKey {
-  const regionId = encoded.length < regionKeyBytes ? undefined : uint64At(encoded, prefix.length)
+  const regionId = encoded.length < regionKeyBytes ? undefined : readUint64(encoded, prefix.length)
   if (regionId === undefined) return { kind: 'foreign' }
   switch (encoded[regionKeyBytes - 1]) {
     case entrySuffix: {
-      const index = encoded.length === entryKeyBytes ? uint64At(encoded, regionKeyBytes) : undefined
+      const index = encoded.length === entryKeyBytes ? readUint64(encoded, regionKeyBytes) : undefined
       return index === undefined ? { kind: 'foreign' } : { kind: 'entry', regionId, index }
     }
     case stateSuffix:
@@ -111,7 +111,7 @@ function putUint32(target: Uint8Array, at: number, value: number): void {
 }
 
 /** Returns `undefined` if the number is not a safe integer. */
-function uint64At(bytes: Uint8Array, at: number): number | undefined {
+function readUint64(bytes: Uint8Array, at: number): number | undefined {
   let value = 0
   for (let index = at; index < at + 8; index++) value = value * 256 + bytes[index]!
   return Number.isSafeInteger(value) ? value : undefined

@@ -23,7 +23,7 @@ import type { RegionLog } from './region-log.ts'
 const expectedValueCount = 4
 
 /** The stored state of a region. */
-interface FoundRegion {
+interface RecoveredRegion {
   /** The engine has the entries `[firstIndex, endIndex)`. Those below `floor` are compacted. */
   readonly firstIndex: LogIndex
   readonly endIndex: LogIndex
@@ -61,12 +61,17 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
   } finally {
     iterator.close()
   }
-  for (const { regionId, from, floor } of dropped) await finishDrop(engine, regionId, from, floor)
+  for (const { regionId, from, floor } of dropped) await finishCompaction(engine, regionId, from, floor)
   return logs
 }
 
 /** Completes a log compaction: deletes the entries below `floor` (the first valid index), and then the floor record. */
-export async function finishDrop(engine: KvEngine, regionId: RegionId, from: LogIndex, floor: LogIndex): Promise<void> {
+export async function finishCompaction(
+  engine: KvEngine,
+  regionId: RegionId,
+  from: LogIndex,
+  floor: LogIndex,
+): Promise<void> {
   // The entries must be durably deleted before the floor is. Otherwise a leftover entry would become valid again.
   await engine.deleteRange('raft', entryKey(regionId, from), entryKey(regionId, floor), {
     sync: engine.supports.durable,
@@ -79,7 +84,7 @@ async function readRegion(
   iterator: EngineIterator,
   first: Exclude<RaftKey, { kind: 'foreign' }>,
   name: string,
-): Promise<FoundRegion> {
+): Promise<RecoveredRegion> {
   const { regionId } = first
   let [firstIndex, endIndex] = [0, 0]
   if (first.kind === 'entry') {

@@ -17,7 +17,7 @@ import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 const maxWriteBytes: number = MiB(512)
 
 /** Entries `[from, to)` of a region that are compacted but not yet deleted from the engine. */
-export interface PendingDrop {
+export interface PendingRangeDelete {
   readonly from: LogIndex
   readonly to: LogIndex
 }
@@ -25,7 +25,7 @@ export interface PendingDrop {
 /** A region's state after the planned writes, and the entries to delete after the batch. */
 interface PlannedRegion {
   readonly log: RegionLog | undefined
-  readonly drop: PendingDrop | undefined
+  readonly drop: PendingRangeDelete | undefined
 }
 
 /** Merges many writes into one engine batch and tracks the resulting region state. Does no I/O. */
@@ -35,16 +35,16 @@ export class WritePlan {
   needsReadSnapshot = false
   byteCount = 0
   readonly #current: ReadonlyMap<RegionId, RegionLog>
-  readonly #maxInlineDropCount: number
+  readonly #maxPointDeletes: number
   readonly #planned = new Map<RegionId, PlannedRegion>()
 
   /**
    * A log compaction of more than `maxPointDeletes` entries uses a range delete after the batch instead of point
    * deletes in it.
    */
-  constructor(current: ReadonlyMap<RegionId, RegionLog>, maxInlineDropCount: number) {
+  constructor(current: ReadonlyMap<RegionId, RegionLog>, maxPointDeletes: number) {
     this.#current = current
-    this.#maxInlineDropCount = maxInlineDropCount
+    this.#maxPointDeletes = maxPointDeletes
   }
 
   /** The new state of each region that the batch changes, or `undefined` for a removed region. */
@@ -53,7 +53,7 @@ export class WritePlan {
   }
 
   /** Entries to delete after the engine has written the batch. */
-  *drops(): IterableIterator<readonly [RegionId, PendingDrop]> {
+  *drops(): IterableIterator<readonly [RegionId, PendingRangeDelete]> {
     for (const [regionId, { drop }] of this.#planned) if (drop !== undefined) yield [regionId, drop]
   }
 
@@ -63,7 +63,7 @@ export class WritePlan {
    * @throws RaftLogGapError, RaftLogCompactedError, RaftLogBatchTooLargeError
    */
   add(changes: readonly RaftLogChange[]): number {
-    const write = new PlannedWrite((regionId) => this.#lookup(regionId), this.#maxInlineDropCount)
+    const write = new PlannedWrite((regionId) => this.#lookup(regionId), this.#maxPointDeletes)
     for (const change of changes) write.add(change)
     if (write.byteCount > maxWriteBytes) throw new RaftLogBatchTooLargeError(write.byteCount, maxWriteBytes)
     for (const [regionId, region] of write.planned) this.#planned.set(regionId, region)
@@ -84,28 +84,28 @@ class PlannedWrite {
   readonly planned = new Map<RegionId, PlannedRegion>()
   needsReadSnapshot = false
   byteCount = 0
-  readonly #before: (regionId: RegionId) => PlannedRegion
-  readonly #maxInlineDropCount: number
+  readonly #lookupRegion: (regionId: RegionId) => PlannedRegion
+  readonly #maxPointDeletes: number
 
-  constructor(before: (regionId: RegionId) => PlannedRegion, maxInlineDropCount: number) {
-    this.#before = before
-    this.#maxInlineDropCount = maxInlineDropCount
+  constructor(lookupRegion: (regionId: RegionId) => PlannedRegion, maxPointDeletes: number) {
+    this.#lookupRegion = lookupRegion
+    this.#maxPointDeletes = maxPointDeletes
   }
 
   /** @throws RaftLogGapError, RaftLogCompactedError */
   add(change: RaftLogChange): void {
     const { regionId } = change
-    const region = this.planned.get(regionId) ?? this.#before(regionId)
+    const region = this.planned.get(regionId) ?? this.#lookupRegion(regionId)
     switch (change.type) {
       case 'append':
         if (change.entries.length > 0) this.#append(region, change)
         return
       case 'compact':
-        this.#dropTo(regionId, region, Math.min(change.index, region.log?.endIndex ?? 0))
+        this.#compactTo(regionId, region, Math.min(change.index, region.log?.endIndex ?? 0))
         return
       case 'clean': {
         for (const [key] of region.log?.values.values() ?? []) this.#delete(valueKey(regionId, key))
-        const emptied = this.#dropTo(regionId, region, region.log?.endIndex ?? 0)
+        const emptied = this.#compactTo(regionId, region, region.log?.endIndex ?? 0)
         this.planned.set(regionId, { ...emptied, log: undefined })
         return
       }
@@ -154,12 +154,12 @@ class PlannedWrite {
   }
 
   /** Drops the entries below `index`, which must not be beyond the end of the log. */
-  #dropTo(regionId: RegionId, region: PlannedRegion, index: LogIndex): PlannedRegion {
+  #compactTo(regionId: RegionId, region: PlannedRegion, index: LogIndex): PlannedRegion {
     const { log } = region
     if (log === undefined || index <= log.firstIndex) return region
     this.needsReadSnapshot = true
     let { drop } = region
-    if (drop !== undefined || index - log.firstIndex > this.#maxInlineDropCount) {
+    if (drop !== undefined || index - log.firstIndex > this.#maxPointDeletes) {
       drop = this.#putFloor(regionId, drop?.from ?? log.firstIndex, index)
     } else {
       for (let at = log.firstIndex; at < index; at++) this.#delete(entryKey(regionId, at))
@@ -169,7 +169,7 @@ class PlannedWrite {
     return dropped
   }
 
-  #putFloor(regionId: RegionId, from: LogIndex, to: LogIndex): PendingDrop {
+  #putFloor(regionId: RegionId, from: LogIndex, to: LogIndex): PendingRangeDelete {
     this.#put(floorKey(regionId), encodeFloor(to))
     return { from, to }
   }

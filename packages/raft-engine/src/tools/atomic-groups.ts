@@ -1,4 +1,4 @@
-import { groupPartOfItem, ItemList, type LogItem } from './item-list.ts'
+import { decodeGroupMarkerItem, ItemList, type LogItem } from './item-list.ts'
 import { LogFileScan } from './log-file-scan.ts'
 import type { LogFile } from './log-listing.ts'
 import type { LogToolContext } from './tool-deps.ts'
@@ -11,7 +11,7 @@ export function batchId(file: LogFile, offset: number): string {
 /** Returns the batch's atomic group marker, or undefined if it has none. */
 export function findGroupMarker(items: readonly LogItem[]) {
   for (const item of items) {
-    const part = groupPartOfItem(item)
+    const part = decodeGroupMarkerItem(item)
     if (part !== undefined) return { groupId: item.regionId, part }
   }
   return undefined
@@ -21,7 +21,7 @@ export function findGroupMarker(items: readonly LogItem[]) {
  * Returns the ids of batches in incomplete atomic groups, which recovery ignores. A `begin` batch supersedes earlier
  * batches with the same group id, and a `middle` or `end` batch without a preceding `begin` is an orphan.
  */
-export async function incompleteGroupBatches(
+export async function findIncompleteGroupBatches(
   deps: LogToolContext,
   files: readonly LogFile[],
 ): Promise<ReadonlySet<string>> {

@@ -1,7 +1,7 @@
 import { batchChecksumBytes } from '../format/batch-header.ts'
 import { LogBatchWriter } from '../format/batch-writer.ts'
 import type { FormatVersion } from '../format/file-header.ts'
-import { type LogItem, payloadsOf } from './item-list.ts'
+import { type LogItem, slicePayloads } from './item-list.ts'
 import type { ScannedBatch } from './log-file-scan.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
@@ -54,7 +54,7 @@ export class BatchRewriter {
 function addItem(writer: LogBatchWriter, item: LogItem, raw: Uint8Array): void {
   switch (item.type) {
     case 'entries':
-      writer.addEntries(item.regionId, item.firstIndex, payloadsOf(item, raw))
+      writer.addEntries(item.regionId, item.firstIndex, slicePayloads(item, raw))
       break
     case 'put':
       writer.addPut(item.regionId, item.key, item.value)

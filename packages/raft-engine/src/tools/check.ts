@@ -87,7 +87,7 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
   checkArgument('options', options, logToolOptionsCheck)
   const context = createToolContext(deps)
   const directory = await listLog(context.fs, options.paths)
-  const check = new LogCheck(context, new ToolProgress(options, directory.totalBytes))
+  const check = new LogChecker(context, new ToolProgress(options, directory.totalBytes))
   for (const file of directory.skipped) check.reportSkipped(file)
   for (const [position, file] of directory.files.entries()) {
     await check.file(file, directory.files[position + 1]?.queue !== file.queue)
@@ -95,7 +95,7 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
   return check.report(directory.files.length, directory.totalBytes)
 }
 
-class LogCheck {
+class LogChecker {
   readonly #deps: LogToolContext
   readonly #progress: ToolProgress
   readonly #list = new ItemList()
@@ -126,13 +126,13 @@ class LogCheck {
       for (;;) {
         const batch = await scan.next(this.#list)
         if (batch === undefined) {
-          const resumesAt = await this.#stopped(scan, isLast)
+          const resumesAt = await this.#reportScanStop(scan, isLast)
           if (resumesAt === undefined) break
           scan.resumeAt(resumesAt)
           continue
         }
-        this.#batch(scan, batch, isLast && scan.offset === scan.sizeBytes)
-        this.#progress.at('read', scan.offset)
+        this.#checkBatch(scan, batch, isLast && scan.offset === scan.sizeBytes)
+        this.#progress.update('read', scan.offset)
       }
       this.#progress.fileDone('read', file.sizeBytes)
     } finally {
@@ -152,13 +152,13 @@ class LogCheck {
     }
   }
 
-  #batch(scan: LogFileScan, batch: ScannedBatch, isVeryLast: boolean): void {
+  #checkBatch(scan: LogFileScan, batch: ScannedBatch, isLastBatchOfQueue: boolean): void {
     const { path, queue } = scan.file
     this.#batchCount++
-    const raw = scan.entriesOf(batch)
-    if ('fault' in raw) {
+    const raw = scan.decodeEntries(batch)
+    if ('errorKind' in raw) {
       // A crash may have torn the last write, which recovery truncates. Anywhere else, data is lost.
-      const severity = isVeryLast ? 'warning' : 'error'
+      const severity = isLastBatchOfQueue ? 'warning' : 'error'
       this.#addFinding(severity, 'entries', path, batch.offset, raw.detail)
     }
     const spans = this.#spans[queue]
@@ -166,7 +166,7 @@ class LogCheck {
       if (item.type === 'entries') {
         this.#entryCount += item.count
         const end = item.ends.at(-1)!
-        if (!('fault' in raw) && end > raw.length) {
+        if (!('errorKind' in raw) && end > raw.length) {
           this.#addFinding(
             'error',
             'entries',
@@ -176,15 +176,15 @@ class LogCheck {
           )
         }
         // In the rewrite queue a hole is normal: it means that the entries before it were compacted.
-        if (queue === 'append' && spans.fitOf(item) === 'hole') {
-          this.#hole(item.regionId, spans.spanOf(item.regionId)!.last, item.firstIndex, path, batch.offset)
+        if (queue === 'append' && spans.classifyAppend(item) === 'hole') {
+          this.#reportHole(item.regionId, spans.getSpan(item.regionId)!.last, item.firstIndex, path, batch.offset)
         }
       }
       spans.apply(item)
     }
   }
 
-  #hole(regionId: RegionId, lastGoodIndex: LogIndex, nextIndex: LogIndex, path: string, offset: number): void {
+  #reportHole(regionId: RegionId, lastGoodIndex: LogIndex, nextIndex: LogIndex, path: string, offset: number): void {
     this.#addFinding(
       'error',
       'hole',
@@ -199,19 +199,19 @@ class LogCheck {
    * Records a finding for the reason that the scan stopped. Returns the offset at which to resume if valid batches
    * follow.
    */
-  async #stopped(scan: LogFileScan, isLast: boolean): Promise<number | undefined> {
+  async #reportScanStop(scan: LogFileScan, isLast: boolean): Promise<number | undefined> {
     const stop: ScanStop = scan.stop!
     const { path } = scan.file
     if (stop.kind === 'end') return undefined
     if (stop.kind === 'header') {
       // A new file whose header is not durable yet. It cannot have any batches.
-      const isNew = isLast && stop.fault.fault === 'short'
-      this.#addFinding(isNew ? 'info' : 'error', 'header', path, 0, `${stop.fault.fault}: ${stop.fault.detail}`)
+      const isNew = isLast && stop.error.errorKind === 'short'
+      this.#addFinding(isNew ? 'info' : 'error', 'header', path, 0, `${stop.error.errorKind}: ${stop.error.detail}`)
       return undefined
     }
-    const { offset, fault } = stop
+    const { offset, error } = stop
     const restBytes = scan.sizeBytes - offset
-    const description = `${fault.fault}: ${fault.detail}`
+    const description = `${error.errorKind}: ${error.detail}`
     const tail = await examineTail(this.#deps, scan, offset)
     if (tail.kind === 'batches') {
       this.#addFinding('error', 'batch', path, offset, `${description}; the next batch is at ${tail.resumesAt}`)

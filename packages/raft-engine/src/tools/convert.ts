@@ -2,14 +2,14 @@ import { checkArgument, FileExistsError, FileIoError, type FileLock, is, RaftLog
 import { batchSignature } from '../format/batch-writer.ts'
 import { encodeFileHeader, type FormatVersion, formatVersionCheck } from '../format/file-header.ts'
 import { logFileName } from '../format/file-name.ts'
-import { batchId, findGroupMarker, incompleteGroupBatches } from './atomic-groups.ts'
+import { batchId, findGroupMarker, findIncompleteGroupBatches } from './atomic-groups.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
 import { examineTail } from './file-tail.ts'
-import { groupPartOfItem, ItemList } from './item-list.ts'
-import { LogDigest, rawOrThrow } from './log-digest.ts'
-import { LogFileOutput } from './log-file-output.ts'
+import { decodeGroupMarkerItem, ItemList } from './item-list.ts'
+import { LogDigest, unwrapEntries } from './log-digest.ts'
 import { LogFileScan } from './log-file-scan.ts'
-import { directoryOf, type LogFile, listLog } from './log-listing.ts'
+import { LogFileWriter } from './log-file-writer.ts'
+import { dirName, type LogFile, listLog } from './log-listing.ts'
 import {
   createToolContext,
   type LogToolContext,
@@ -65,7 +65,7 @@ export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Pr
   const locks: FileLock[] = []
   try {
     const { files } = await listLog(context.fs, options.paths)
-    for (const directory of new Set(files.map(({ path }) => directoryOf(path)))) {
+    for (const directory of new Set(files.map(({ path }) => dirName(path)))) {
       try {
         // An engine creates the lock file, so a directory without one is not in use.
         if ((await context.fs.stat(`${directory}/LOCK`)) !== undefined)
@@ -86,7 +86,11 @@ async function convertLocked(context: LogToolContext, options: ConvertOptions): 
   const { target, version } = options
   if ((await fs.stat(target)) !== undefined) throw new FileExistsError(target)
   const { files, totalBytes } = await listLog(fs, options.paths)
-  const conversion = new Conversion(context, version, await incompleteGroupBatches(context, version === 1 ? files : []))
+  const conversion = new LogConverter(
+    context,
+    version,
+    await findIncompleteGroupBatches(context, version === 1 ? files : []),
+  )
   const part = `${target}.part`
   await fs.removeDirectory(part)
   await fs.createDirectory(part)
@@ -106,11 +110,11 @@ async function convertLocked(context: LogToolContext, options: ConvertOptions): 
     await conversion.verify(file, { ...file, path }, verified)
   }
   await fs.rename(part, target)
-  await fs.syncDirectory(directoryOf(target))
+  await fs.syncDirectory(dirName(target))
   return { fileCount: files.length, batchCount, bytes, skippedCount }
 }
 
-class Conversion {
+class LogConverter {
   readonly #deps: LogToolContext
   readonly #version: FormatVersion
   /** Ids of the batches to skip; see `batchId`. */
@@ -128,7 +132,7 @@ class Conversion {
   async copy(file: LogFile, path: string, isLast: boolean, progress: ToolProgress) {
     const scan = await LogFileScan.open(this.#deps, file)
     try {
-      const output = await LogFileOutput.create(this.#deps.fs, path)
+      const output = await LogFileWriter.create(this.#deps.fs, path)
       try {
         const counts = await this.#copyBatches(scan, output, progress)
         await this.#assertIntact(scan, isLast)
@@ -136,7 +140,7 @@ class Conversion {
         progress.fileDone('write', file.sizeBytes)
         return { ...counts, bytes: output.lengthBytes }
       } catch (error) {
-        await output.abandon()
+        await output.abort()
         throw error
       }
     } finally {
@@ -145,12 +149,12 @@ class Conversion {
   }
 
   async verify(source: LogFile, copy: LogFile, progress: ToolProgress): Promise<void> {
-    const [wanted, got] = [await this.#digest(source, progress), await this.#digest(copy)]
-    if (wanted !== got) throw new RaftLogConversionError(copy.path, `digest is ${got}, expected ${wanted}`)
+    const [expected, actual] = [await this.#digest(source, progress), await this.#digest(copy)]
+    if (expected !== actual) throw new RaftLogConversionError(copy.path, `digest is ${actual}, expected ${expected}`)
     progress.fileDone('verify', source.sizeBytes)
   }
 
-  async #copyBatches(scan: LogFileScan, output: LogFileOutput, progress: ToolProgress) {
+  async #copyBatches(scan: LogFileScan, output: LogFileWriter, progress: ToolProgress) {
     const { file } = scan
     const signature = batchSignature(this.#version, file.seq)
     let [batchCount, skippedCount] = [0, 0]
@@ -159,13 +163,13 @@ class Conversion {
       const batch = await scan.next(this.#list)
       const items = this.#list.take()
       if (batch === undefined) return { batchCount, skippedCount }
-      const raw = rawOrThrow(scan.entriesOf(batch), file.path, batch.offset)
+      const raw = unwrapEntries(scan.decodeEntries(batch), file.path, batch.offset)
       let copy: Uint8Array | undefined
       if (this.#skipped.has(batchId(file, batch.offset))) {
         skippedCount++
       } else if (this.#version === 1 && findGroupMarker(items) !== undefined) {
-        const own = items.filter((item) => groupPartOfItem(item) === undefined)
-        copy = this.#rewriter.assemble(own, raw, batch.header.compression, this.#version, file.seq)
+        const itemsWithoutMarker = items.filter((item) => decodeGroupMarkerItem(item) === undefined)
+        copy = this.#rewriter.assemble(itemsWithoutMarker, raw, batch.header.compression, this.#version, file.seq)
       } else {
         copy = this.#rewriter.withSignature(batch, scan.signature, signature)
       }
@@ -173,7 +177,7 @@ class Conversion {
         batchCount++
         await output.write(copy)
       }
-      progress.at('write', scan.offset)
+      progress.update('write', scan.offset)
     }
   }
 
@@ -184,12 +188,12 @@ class Conversion {
   async #assertIntact(scan: LogFileScan, isLast: boolean): Promise<void> {
     const stop = scan.stop!
     if (stop.kind === 'end') return
-    const isNew = stop.kind === 'header' && stop.fault.fault === 'short'
+    const isNew = stop.kind === 'header' && stop.error.errorKind === 'short'
     if (isLast && isNew) return
     const { path } = scan.file
     const isTornTail =
       isLast && stop.kind === 'batch' && (await examineTail(this.#deps, scan, stop.offset)).kind !== 'batches'
-    if (!isTornTail) throw new RaftLogCorruptionError(path, stop.offset, `${stop.fault.detail}; repair the log first`)
+    if (!isTornTail) throw new RaftLogCorruptionError(path, stop.offset, `${stop.error.detail}; repair the log first`)
   }
 
   async #digest(file: LogFile, progress?: ToolProgress): Promise<string> {
@@ -201,9 +205,9 @@ class Conversion {
         const batch = await scan.next(this.#list)
         const items = this.#list.take()
         if (batch === undefined) break
-        progress?.at('verify', scan.offset)
+        progress?.update('verify', scan.offset)
         if (isSource && this.#skipped.has(batchId(file, batch.offset))) continue
-        digest.addBatch(items, rawOrThrow(scan.entriesOf(batch), file.path, batch.offset))
+        digest.addBatch(items, unwrapEntries(scan.decodeEntries(batch), file.path, batch.offset))
       }
       if (!isSource && scan.stop!.kind !== 'end') throw new RaftLogConversionError(file.path, 'the copy is unreadable')
       return digest.value

@@ -3,7 +3,7 @@ import type { GroupPart } from '../atomic-group.ts'
 import type { BatchCompression } from '../format/batch-header.ts'
 import type { FormatVersion } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
-import { groupPartOfItem, ItemList, type LogItem, payloadsOf } from './item-list.ts'
+import { decodeGroupMarkerItem, ItemList, type LogItem, slicePayloads } from './item-list.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
 import { type LogFile, listLog } from './log-listing.ts'
 import {
@@ -56,7 +56,7 @@ export type DumpRecord =
    */
   | (DumpLocation & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: GroupPart })
   /** A corrupt header, batch or entries block. After a corrupt header or batch, the rest of the file is skipped. */
-  | (DumpLocation & { readonly type: 'fault'; readonly fault: string; readonly detail: string })
+  | (DumpLocation & { readonly type: 'corruption'; readonly errorKind: string; readonly detail: string })
 
 export interface DumpOptions extends LogToolOptions {
   /** Return only items of these regions. Default: all. */
@@ -110,25 +110,31 @@ async function* dumpFile(
       const batch = await scan.next(list)
       if (batch === undefined) break
       const items = list.take().filter(({ regionId }) => regions === undefined || regions.has(regionId))
-      const raw = payloads && items.some(({ type }) => type === 'entries') ? scan.entriesOf(batch) : undefined
-      if (raw !== undefined && 'fault' in raw) {
-        yield { type: 'fault', path, offset: batch.offset, fault: raw.fault, detail: raw.detail }
+      const raw = payloads && items.some(({ type }) => type === 'entries') ? scan.decodeEntries(batch) : undefined
+      if (raw !== undefined && 'errorKind' in raw) {
+        yield { type: 'corruption', path, offset: batch.offset, errorKind: raw.errorKind, detail: raw.detail }
       }
-      for (const item of items) yield recordOf(item, path, batch, raw instanceof Uint8Array ? raw : undefined)
-      progress.at('read', scan.offset)
+      for (const item of items) yield toDumpRecord(item, path, batch, raw instanceof Uint8Array ? raw : undefined)
+      progress.update('read', scan.offset)
     }
     const stop = scan.stop!
     if (stop.kind !== 'end') {
-      yield { type: 'fault', path, offset: stop.offset, fault: stop.fault.fault, detail: stop.fault.detail }
+      yield {
+        type: 'corruption',
+        path,
+        offset: stop.offset,
+        errorKind: stop.error.errorKind,
+        detail: stop.error.detail,
+      }
     }
   } finally {
     await scan.close()
   }
 }
 
-function recordOf(item: LogItem, path: string, batch: ScannedBatch, raw: Uint8Array | undefined): DumpRecord {
+function toDumpRecord(item: LogItem, path: string, batch: ScannedBatch, raw: Uint8Array | undefined): DumpRecord {
   const location = { path, offset: batch.offset }
-  const part = groupPartOfItem(item)
+  const part = decodeGroupMarkerItem(item)
   if (part !== undefined) return { ...location, type: 'atomic-group', groupId: item.regionId, part }
   switch (item.type) {
     case 'entries': {
@@ -142,7 +148,7 @@ function recordOf(item: LogItem, path: string, batch: ScannedBatch, raw: Uint8Ar
         count,
         bytes: ends.at(-1)! - begin,
         compression,
-        ...(raw === undefined ? {} : { payloads: payloadsOf(item, raw).map((payload) => new Uint8Array(payload)) }),
+        ...(raw === undefined ? {} : { payloads: slicePayloads(item, raw).map((payload) => new Uint8Array(payload)) }),
       }
     }
     case 'put':

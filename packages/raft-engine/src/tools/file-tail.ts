@@ -10,7 +10,7 @@ const windowBytes = 1024 * 1024
  * Read budget of the search, as a multiple of the tail size. A limit is needed because random bytes can look like the
  * headers of long batches.
  */
-const searchFactor = 4
+const searchBudgetFactor = 4
 /** Fixed cost that each unbuffered read charges to the search budget. */
 const readCostBytes = 4096
 
@@ -36,10 +36,10 @@ export async function examineTail(deps: LogToolContext, scan: LogFileScan, offse
     const windowLength = Math.min(windowBytes, window.length)
     for (let position = 0; position < windowLength; position++) {
       if (window[position] !== 0) isZero = false
-      if (!isPlausible(window, position)) continue
+      if (!isPlausibleHeader(window, position)) continue
       const header = decodeBatchHeader(window, position)
-      if ('fault' in header) continue
-      if (await search.isOwnBatch(header, at + position)) return { kind: 'batches', resumesAt: at + position }
+      if ('errorKind' in header) continue
+      if (await search.isCurrentBatchAt(header, at + position)) return { kind: 'batches', resumesAt: at + position }
     }
   }
   if (isZero) return { kind: 'zeros' }
@@ -58,12 +58,12 @@ class BatchSearch {
     this.#deps = deps
     this.#scan = scan
     this.#reader = new BatchReader(deps.checksum)
-    this.#budgetBytes = searchFactor * (scan.sizeBytes - offset)
+    this.#budgetBytes = searchBudgetFactor * (scan.sizeBytes - offset)
   }
 
   /** True if a current (not stale) batch of this file starts at `offset`. */
-  async isOwnBatch({ totalBytes, footerOffset, maxEntriesBytes }: BatchHeader, offset: number): Promise<boolean> {
-    const { sizeBytes, signature: own, header } = this.#scan
+  async isCurrentBatchAt({ totalBytes, footerOffset, maxEntriesBytes }: BatchHeader, offset: number): Promise<boolean> {
+    const { sizeBytes, signature: fileSignature, header } = this.#scan
     const footerBytes = totalBytes - footerOffset
     if (totalBytes > sizeBytes - offset) return false
     const isBuffered = this.#scan.isInWindow(offset + footerOffset, footerBytes)
@@ -74,17 +74,17 @@ class BatchSearch {
     const end = footer.length - batchChecksumBytes
     const stored = new DataView(footer.buffer, footer.byteOffset).getUint32(end, true)
     const signature = (stored ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
-    const isStale = header.version === 2 && signature > 0 && signature < own
-    if (signature !== own && !isStale) return false
+    const isStale = header.version === 2 && signature > 0 && signature < fileSignature
+    if (signature !== fileSignature && !isStale) return false
     if (this.#reader.readItems(footer, signature, maxEntriesBytes, noopVisitor) !== undefined) return false
-    if (signature === own) return true
+    if (signature === fileSignature) return true
     this.hasStaleBatch = true
     return false
   }
 }
 
 /** A fast check that rules out most offsets: the header must describe a non-empty batch below 4 GiB. */
-function isPlausible(bytes: Uint8Array, at: number): boolean {
+function isPlausibleHeader(bytes: Uint8Array, at: number): boolean {
   return (
     bytes[at] === 0 &&
     bytes[at + 1] === 0 &&

@@ -58,12 +58,12 @@ export const noopVisitor: LogItemVisitor = { entries() {}, clean() {}, compact()
  * If the item is an atomic group marker, returns the batch's position in the group. A marker's region id is the group
  * id.
  */
-export function groupPartOfItem(item: LogItem): GroupPart | undefined {
+export function decodeGroupMarkerItem(item: LogItem): GroupPart | undefined {
   return item.type === 'put' && isGroupMarker(item.key) ? decodeGroupPart(item.value) : undefined
 }
 
 /** Payloads of the entries of an item, as views of `raw`. Entries that end beyond `raw` are omitted. */
-export function payloadsOf(item: LogItem & { readonly type: 'entries' }, raw: Uint8Array): Uint8Array[] {
+export function slicePayloads(item: LogItem & { readonly type: 'entries' }, raw: Uint8Array): Uint8Array[] {
   const payloads: Uint8Array[] = []
   let begin = item.begin
   for (const end of item.ends) {

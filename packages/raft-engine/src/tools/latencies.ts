@@ -1,10 +1,10 @@
 import { assert } from '@stratakv/core'
 
 /** Number of linear sub-buckets per power of two. */
-const stepsPerDoubling = 64
+const subBucketCount = 64
 /** Exponent of the first bucket. The buckets range from 2^-4 to 2^36 microseconds (about 19 hours). */
-const minDoubling = -4
-const doublingCount = 40
+const minExponent = -4
+const exponentCount = 40
 
 /**
  * Latency statistics in microseconds. Minimum, maximum and average are exact; percentiles are at most 1.6% too high.
@@ -23,7 +23,7 @@ export interface LatencySummary {
 
 /** A latency histogram with a fixed size of 20 KiB. */
 export class LatencyHistogram {
-  readonly #counts = new Float64Array(stepsPerDoubling * doublingCount)
+  readonly #counts = new Float64Array(subBucketCount * exponentCount)
   #count = 0
   #sumUs = 0
   #minUs = Number.POSITIVE_INFINITY
@@ -35,7 +35,7 @@ export class LatencyHistogram {
     this.#sumUs += us
     this.#minUs = Math.min(this.#minUs, us)
     this.#maxUs = Math.max(this.#maxUs, us)
-    this.#counts[bucketOf(us)]!++
+    this.#counts[bucketIndex(us)]!++
   }
 
   summary(): LatencySummary {
@@ -54,25 +54,25 @@ export class LatencyHistogram {
 
   /** Returns the percentile for a fraction between 0 and 1. */
   #percentile(fraction: number): number {
-    const wanted = Math.ceil(this.#count * fraction)
+    const rank = Math.ceil(this.#count * fraction)
     let seen = 0
     for (let bucket = 0; bucket < this.#counts.length; bucket++) {
       seen += this.#counts[bucket]!
-      if (seen >= wanted && seen > 0) return Math.min(upperBound(bucket), this.#maxUs)
+      if (seen >= rank && seen > 0) return Math.min(upperBound(bucket), this.#maxUs)
     }
     return this.#maxUs
   }
 }
 
-function bucketOf(us: number): number {
-  if (us < 2 ** minDoubling) return 0
-  const doubling = Math.floor(Math.log2(us))
-  const within = Math.floor((us / 2 ** doubling - 1) * stepsPerDoubling)
-  const bucket = (doubling - minDoubling) * stepsPerDoubling + Math.min(Math.max(within, 0), stepsPerDoubling - 1)
-  return Math.min(Math.max(bucket, 0), stepsPerDoubling * doublingCount - 1)
+function bucketIndex(us: number): number {
+  if (us < 2 ** minExponent) return 0
+  const exponent = Math.floor(Math.log2(us))
+  const subBucket = Math.floor((us / 2 ** exponent - 1) * subBucketCount)
+  const bucket = (exponent - minExponent) * subBucketCount + Math.min(Math.max(subBucket, 0), subBucketCount - 1)
+  return Math.min(Math.max(bucket, 0), subBucketCount * exponentCount - 1)
 }
 
 function upperBound(bucket: number): number {
-  const doubling = Math.floor(bucket / stepsPerDoubling) + minDoubling
-  return 2 ** doubling * (1 + ((bucket % stepsPerDoubling) + 1) / stepsPerDoubling)
+  const exponent = Math.floor(bucket / subBucketCount) + minExponent
+  return 2 ** exponent * (1 + ((bucket % subBucketCount) + 1) / subBucketCount)
 }

@@ -1,5 +1,5 @@
 import { type Checksum, RaftLogCorruptionError } from '@stratakv/core'
-import { groupPartOfItem, type LogItem } from './item-list.ts'
+import { decodeGroupMarkerItem, type LogItem } from './item-list.ts'
 
 const encoder = new TextEncoder()
 
@@ -20,7 +20,7 @@ export class LogDigest {
   /** Adds the items of a batch, except atomic group markers. `raw` holds the batch's uncompressed entries. */
   addBatch(items: readonly LogItem[], raw: Uint8Array): void {
     for (const item of items) {
-      if (groupPartOfItem(item) === undefined) this.#add(item, raw)
+      if (decodeGroupMarkerItem(item) === undefined) this.#add(item, raw)
     }
   }
 
@@ -57,7 +57,7 @@ export class LogDigest {
 }
 
 /** Returns `raw` if the entries of a batch were decoded successfully. Otherwise throws RaftLogCorruptionError. */
-export function rawOrThrow(raw: Uint8Array | { readonly detail: string }, path: string, offset: number): Uint8Array {
+export function unwrapEntries(raw: Uint8Array | { readonly detail: string }, path: string, offset: number): Uint8Array {
   if (raw instanceof Uint8Array) return raw
   throw new RaftLogCorruptionError(path, offset, raw.detail)
 }

@@ -1,9 +1,9 @@
 import { emptyBytes, type File } from '@stratakv/core'
-import type { BatchFault } from '../format/batch-fault.ts'
+import type { BatchDecodeError } from '../format/batch-decode-error.ts'
 import { type BatchHeader, batchHeaderBytes, decodeBatchHeader } from '../format/batch-header.ts'
 import { BatchReader, readEntriesBlock } from '../format/batch-reader.ts'
 import { batchSignature } from '../format/batch-writer.ts'
-import { decodeFileHeader, type FileHeader, type HeaderFault, maxFileHeaderBytes } from '../format/file-header.ts'
+import { decodeFileHeader, type FileHeader, type HeaderDecodeError, maxFileHeaderBytes } from '../format/file-header.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
 import { isPadding, paddingEnd } from '../format/padding.ts'
 import type { LogFile } from './log-listing.ts'
@@ -22,8 +22,8 @@ export interface ScannedBatch {
 /** Why a scan stopped: end of file, corrupt header, or corrupt batch. */
 export type ScanStop =
   | { readonly kind: 'end' }
-  | { readonly kind: 'header'; readonly offset: 0; readonly fault: HeaderFault }
-  | { readonly kind: 'batch'; readonly offset: number; readonly fault: BatchFault }
+  | { readonly kind: 'header'; readonly offset: 0; readonly error: HeaderDecodeError }
+  | { readonly kind: 'batch'; readonly offset: number; readonly error: BatchDecodeError }
 
 /** Read-only sequential scan over the batches of a log file. Needs memory for the largest batch. */
 export class LogFileScan {
@@ -48,9 +48,9 @@ export class LogFileScan {
     this.file = file
     this.sizeBytes = sizeBytes
     const header = decodeFileHeader(start)
-    if ('fault' in header) {
+    if ('errorKind' in header) {
       this.header = { version: 1, lengthBytes: 0, alignmentBytes: 0 }
-      this.#stop = { kind: 'header', offset: 0, fault: header }
+      this.#stop = { kind: 'header', offset: 0, error: header }
     } else {
       this.header = header
       this.#offset = header.lengthBytes
@@ -87,22 +87,22 @@ export class LogFileScan {
   /** Reads the next batch and passes its items to the visitor. Returns `undefined` when the scan has stopped; see `stop`. */
   async next(visitor: LogItemVisitor): Promise<ScannedBatch | undefined> {
     if (this.#stop !== undefined) return undefined
-    const fault = await this.#skipPadding()
-    if (fault !== undefined || this.#offset === this.sizeBytes) return this.#end(fault)
+    const error = await this.#skipPadding()
+    if (error !== undefined || this.#offset === this.sizeBytes) return this.#stopScan(error)
     const header = decodeBatchHeader(await this.read(this.#offset, batchHeaderBytes), 0)
-    if ('fault' in header) return this.#end(header)
+    if ('errorKind' in header) return this.#stopScan(header)
     if (header.totalBytes > this.sizeBytes - this.#offset) {
       const rest = this.sizeBytes - this.#offset
-      return this.#end({
-        fault: 'short',
+      return this.#stopScan({
+        errorKind: 'short',
         offset: rest,
         detail: `truncated batch: ${rest} of ${header.totalBytes} bytes`,
       })
     }
     const bytes = await this.read(this.#offset, header.totalBytes)
     const footer = bytes.subarray(header.footerOffset)
-    const itemFault = this.#reader.readItems(footer, this.signature, header.maxEntriesBytes, visitor)
-    if (itemFault !== undefined) return this.#end({ ...itemFault, offset: header.footerOffset + itemFault.offset })
+    const itemError = this.#reader.readItems(footer, this.signature, header.maxEntriesBytes, visitor)
+    if (itemError !== undefined) return this.#stopScan({ ...itemError, offset: header.footerOffset + itemError.offset })
     const batch = { offset: this.#offset, header, bytes }
     this.#offset += header.totalBytes
     return batch
@@ -115,7 +115,7 @@ export class LogFileScan {
   }
 
   /** Verifies and decompresses the entries of a batch. */
-  entriesOf({ bytes, header }: ScannedBatch): Uint8Array | BatchFault {
+  decodeEntries({ bytes, header }: ScannedBatch): Uint8Array | BatchDecodeError {
     if (header.footerOffset === batchHeaderBytes) return emptyBytes
     return readEntriesBlock(
       bytes.subarray(batchHeaderBytes, header.footerOffset),
@@ -155,18 +155,18 @@ export class LogFileScan {
   }
 
   /** Skips padding, if there is any at the current offset. */
-  async #skipPadding(): Promise<BatchFault | undefined> {
+  async #skipPadding(): Promise<BatchDecodeError | undefined> {
     const end = paddingEnd(this.#offset, this.header.alignmentBytes)
     if (end === undefined || this.#offset === this.sizeBytes) return undefined
     const header = decodeBatchHeader(await this.read(this.#offset, batchHeaderBytes), 0)
-    if (!('fault' in header)) return undefined
+    if (!('errorKind' in header)) return undefined
     if (end > this.sizeBytes) return header
     if (!isPadding(await this.read(this.#offset, end - this.#offset))) return header
     this.#offset = end
     return undefined
   }
 
-  #end(fault: BatchFault | undefined): undefined {
-    this.#stop = fault === undefined ? { kind: 'end' } : { kind: 'batch', offset: this.#offset, fault }
+  #stopScan(error: BatchDecodeError | undefined): undefined {
+    this.#stop = error === undefined ? { kind: 'end' } : { kind: 'batch', offset: this.#offset, error }
   }
 }

@@ -15,7 +15,7 @@ export interface LogDirectory {
   readonly files: readonly LogFile[]
   /**
    * Files before a sequence gap or a duplicated sequence. The cause is a lost file, or a crash during recycling. The
-   * Rust engine ignores these files. This engine refuses to open the log, except in `tolerate-any-corruption` mode.
+   * Rust engine ignores these files. This engine rejects the log, except in `tolerate-any-corruption` mode.
    */
   readonly skipped: readonly LogFile[]
   /** Total size of `files`. */
@@ -24,7 +24,7 @@ export interface LogDirectory {
 
 /** @throws RaftLogNotFoundError, FileNotFoundError */
 export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogDirectory> {
-  const found = (await Promise.all(paths.map((path) => logFilesAt(fs, path)))).flat()
+  const found = (await Promise.all(paths.map((path) => findLogFiles(fs, path)))).flat()
   if (found.length === 0) throw new RaftLogNotFoundError(paths)
   const queues = (['rewrite', 'append'] as const).map((queue) =>
     splitAtLastGap(found.filter((file) => file.queue === queue).toSorted((left, right) => left.seq - right.seq)),
@@ -37,7 +37,7 @@ export async function listLog(fs: FileSystem, paths: readonly string[]): Promise
   }
 }
 
-async function logFilesAt(fs: FileSystem, path: string): Promise<LogFile[]> {
+async function findLogFiles(fs: FileSystem, path: string): Promise<LogFile[]> {
   const status = await fs.stat(path)
   const names = status?.kind === 'file' ? [baseName(path)] : (await fs.list(path)).map(({ name }) => name)
   const files: LogFile[] = []
@@ -58,7 +58,7 @@ function baseName(path: string): string {
 }
 
 /** The directory that holds a file. */
-export function directoryOf(path: string): string {
+export function dirName(path: string): string {
   const end = path.lastIndexOf('/')
   return end < 0 ? '.' : path.slice(0, Math.max(end, 1))
 }

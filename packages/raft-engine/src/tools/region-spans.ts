@@ -14,7 +14,7 @@ export interface IndexSpan {
  * - `hole`: after a gap.
  * - `below-first`: before the first entry.
  */
-export type EntriesFit = 'next' | 'overlap' | 'hole' | 'below-first'
+export type AppendPosition = 'next' | 'overlap' | 'hole' | 'below-first'
 
 /** Tracks the range of each region's entries while a queue is read. */
 export class RegionSpans {
@@ -25,12 +25,12 @@ export class RegionSpans {
     return this.#regions.size
   }
 
-  spanOf(regionId: RegionId): IndexSpan | undefined {
+  getSpan(regionId: RegionId): IndexSpan | undefined {
     return this.#spans.get(regionId)
   }
 
   /** Call this before `apply`. Returns `next` if the region has no entries. */
-  fitOf({ regionId, firstIndex }: LogItem & { readonly type: 'entries' }): EntriesFit {
+  classifyAppend({ regionId, firstIndex }: LogItem & { readonly type: 'entries' }): AppendPosition {
     const span = this.#spans.get(regionId)
     if (span === undefined || firstIndex === span.last + 1) return 'next'
     if (firstIndex > span.last + 1) return 'hole'
@@ -55,10 +55,10 @@ export class RegionSpans {
 
   #append(item: LogItem & { readonly type: 'entries' }): void {
     const { regionId, firstIndex, count } = item
-    const fit = this.fitOf(item)
+    const appendPosition = this.classifyAppend(item)
     // If the new entries follow a hole or start before the first entry, they replace all existing entries.
-    const isJoined = fit === 'overlap' || (fit === 'next' && this.#spans.has(regionId))
-    const first = isJoined ? this.#spans.get(regionId)!.first : firstIndex
+    const keepsFirstIndex = appendPosition === 'overlap' || (appendPosition === 'next' && this.#spans.has(regionId))
+    const first = keepsFirstIndex ? this.#spans.get(regionId)!.first : firstIndex
     this.#spans.set(regionId, { first, last: firstIndex + count - 1 })
   }
 

@@ -45,7 +45,7 @@ export interface RepairPlan {
    * Files to move out of the log (renamed to `.bak`), because they precede a sequence gap or their sequence is
    * duplicated.
    */
-  readonly setAside: readonly LogFile[]
+  readonly quarantined: readonly LogFile[]
   /** Holes that no rule covers. The plan can be applied only if this is empty. */
   readonly unresolved: readonly LogHole[]
 }
@@ -74,7 +74,7 @@ const fileRepairCheck = is.having<FileRepair>({
 })
 export const repairPlanCheck = is.having<RepairPlan>({
   files: is.arrayOf(fileRepairCheck),
-  setAside: is.arrayOf(logFileCheck),
+  quarantined: is.arrayOf(logFileCheck),
   unresolved: is.arrayOf(logHoleCheck),
 })
 const repairPlanOptionsCheck = is.object<RepairPlanOptions>({
@@ -110,7 +110,7 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
   for (const [position, file] of files.entries()) {
     await planner.file(file, files[position + 1]?.queue !== file.queue)
   }
-  return { ...planner.plan(), setAside: skipped }
+  return { ...planner.plan(), quarantined: skipped }
 }
 
 class RepairPlanner {
@@ -143,11 +143,11 @@ class RepairPlanner {
     const actions: RepairAction[] = []
     const scan = await LogFileScan.open(this.#deps, file)
     try {
-      if (scan.stop?.kind === 'header') this.#header(scan, isLast, actions)
+      if (scan.stop?.kind === 'header') this.#planHeaderRepair(scan, isLast, actions)
       else {
         this.#readableCount++
         this.#version = scan.header.version
-        await this.#batches(scan, isLast, actions)
+        await this.#planBatchRepairs(scan, isLast, actions)
       }
       if (actions.length > 0) this.#files.push({ file, version: this.#version, actions })
       this.#progress.fileDone('read', file.sizeBytes)
@@ -156,42 +156,43 @@ class RepairPlanner {
     }
   }
 
-  plan(): Omit<RepairPlan, 'setAside'> {
+  plan(): Omit<RepairPlan, 'quarantined'> {
     if (this.#readableCount === 0 && this.#unreadable !== undefined) {
       throw new RaftLogCorruptionError(this.#unreadable.path, 0, 'no log file has a readable header')
     }
     return { files: this.#files, unresolved: this.#unresolved }
   }
 
-  #header(scan: LogFileScan, isLast: boolean, actions: RepairAction[]): void {
+  #planHeaderRepair(scan: LogFileScan, isLast: boolean, actions: RepairAction[]): void {
     const stop = scan.stop!
     if (stop.kind !== 'header') return
-    const { fault, detail } = stop.fault
-    if (fault === 'version') throw new RaftLogCorruptionError(scan.file.path, 0, detail)
+    const { errorKind, detail } = stop.error
+    if (errorKind === 'version') throw new RaftLogCorruptionError(scan.file.path, 0, detail)
     // A new file whose header is not durable yet. Recovery writes the header again.
-    if (isLast && fault === 'short') return
+    if (isLast && errorKind === 'short') return
     this.#unreadable ??= scan.file
-    actions.push({ kind: 'empty', offset: 0, lengthBytes: scan.sizeBytes, detail: `${fault}: ${detail}` })
+    actions.push({ kind: 'empty', offset: 0, lengthBytes: scan.sizeBytes, detail: `${errorKind}: ${detail}` })
   }
 
-  async #batches(scan: LogFileScan, isLast: boolean, actions: RepairAction[]): Promise<void> {
+  async #planBatchRepairs(scan: LogFileScan, isLast: boolean, actions: RepairAction[]): Promise<void> {
     for (;;) {
       const batch = await scan.next(this.#list)
       const items = this.#list.take()
       if (batch !== undefined) {
-        const raw = scan.entriesOf(batch)
+        const raw = scan.decodeEntries(batch)
         const { offset } = batch
-        if ('fault' in raw) {
+        if ('errorKind' in raw) {
           actions.push({ kind: 'drop-batch', offset, lengthBytes: batch.header.totalBytes, detail: raw.detail })
         } else {
-          for (const [position, item] of items.entries()) this.#item(scan.file, offset, position, item, actions)
+          for (const [position, item] of items.entries())
+            this.#planItemRepair(scan.file, offset, position, item, actions)
         }
-        this.#progress.at('read', scan.offset)
+        this.#progress.update('read', scan.offset)
         continue
       }
       const stop = scan.stop!
       if (stop.kind !== 'batch') return
-      const detail = `${stop.fault.fault}: ${stop.fault.detail}`
+      const detail = `${stop.error.errorKind}: ${stop.error.detail}`
       const tail = await examineTail(this.#deps, scan, stop.offset)
       if (tail.kind === 'batches' && this.#onCorruption === 'skip') {
         actions.push({ kind: 'skip', offset: stop.offset, lengthBytes: tail.resumesAt - stop.offset, detail })
@@ -204,32 +205,38 @@ class RepairPlanner {
     }
   }
 
-  #item(file: LogFile, offset: number, position: number, item: LogItem, actions: RepairAction[]): void {
+  #planItemRepair(file: LogFile, offset: number, position: number, item: LogItem, actions: RepairAction[]): void {
     const { queue, path } = file
     const spans = this.#spans[queue]
     const { regionId } = item
-    const fit = item.type === 'entries' ? spans.fitOf(item) : undefined
-    const verdict = findVerdict(this.#rules, queue, item, fit)
+    const appendPosition = item.type === 'entries' ? spans.classifyAppend(item) : undefined
+    const verdict = findVerdict(this.#rules, queue, item, appendPosition)
     if (verdict === 'drop-incoming') {
-      actions.push({ kind: 'drop-item', offset, item: position, regionId, detail: describeItem(item, fit) })
+      actions.push({ kind: 'drop-item', offset, item: position, regionId, detail: describeItem(item, appendPosition) })
       return
     }
-    const isHole = fit === 'hole' && queue === 'append'
-    if (verdict === 'drop-existing' && spans.spanOf(regionId) !== undefined) {
-      actions.push({ kind: 'drop-existing', offset, item: position, regionId, detail: describeItem(item, fit) })
+    const isHole = appendPosition === 'hole' && queue === 'append'
+    if (verdict === 'drop-existing' && spans.getSpan(regionId) !== undefined) {
+      actions.push({
+        kind: 'drop-existing',
+        offset,
+        item: position,
+        regionId,
+        detail: describeItem(item, appendPosition),
+      })
       spans.dropEntries(regionId)
     } else if (isHole && verdict === undefined && item.type === 'entries') {
-      const lastGoodIndex = spans.spanOf(regionId)!.last
+      const lastGoodIndex = spans.getSpan(regionId)!.last
       this.#unresolved.push({ regionId, lastGoodIndex, nextIndex: item.firstIndex, path, offset })
     }
     spans.apply(item)
   }
 }
 
-function describeItem(item: LogItem, fit: string | undefined): string {
+function describeItem(item: LogItem, appendPosition: string | undefined): string {
   switch (item.type) {
     case 'entries':
-      return `region ${item.regionId}, entries ${item.firstIndex} to ${item.firstIndex + item.count - 1}, ${fit}`
+      return `region ${item.regionId}, entries ${item.firstIndex} to ${item.firstIndex + item.count - 1}, ${appendPosition}`
     case 'compact':
       return `region ${item.regionId}, compact to ${item.index}`
     default:

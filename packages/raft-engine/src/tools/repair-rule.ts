@@ -1,7 +1,7 @@
 import { checkArgument, is, type RegionId } from '@stratakv/core'
 import { type LogQueue, logQueueCheck } from '../format/file-name.ts'
 import type { LogItem } from './item-list.ts'
-import type { EntriesFit } from './region-spans.ts'
+import type { AppendPosition } from './region-spans.ts'
 import { RaftLogRepairRuleError } from './tool-errors.ts'
 
 /**
@@ -72,7 +72,7 @@ export function parseRepairRule(text: string): RepairRule {
     const [name, value = ''] = part.split('=', 2)
     if (name === 'queue') rule.queue = oneOf(queues, value) ?? fail(`the queue must be one of ${queues.join(', ')}`)
     else if (name === 'regions')
-      rule.regions = value.split(',').map((id) => regionOf(id) ?? fail(`${id} is not a valid region id`))
+      rule.regions = value.split(',').map((id) => parseRegionId(id) ?? fail(`${id} is not a valid region id`))
     else fail(`${part} is neither queue=... nor regions=...`)
   }
   assertRepairRule(rule)
@@ -94,12 +94,12 @@ export function findVerdict(
   rules: readonly RepairRule[],
   queue: LogQueue,
   item: LogItem,
-  fit: EntriesFit | undefined,
+  appendPosition: AppendPosition | undefined,
 ): RepairVerdict | undefined {
   if (item.type === 'put' || item.type === 'delete') return undefined
   return rules.find(
     ({ on, queue: only, regions }) =>
-      (on === item.type || on === fit) &&
+      (on === item.type || on === appendPosition) &&
       (only === undefined || only === queue) &&
       (regions === undefined || regions.includes(item.regionId)),
   )?.verdict
@@ -109,7 +109,7 @@ function oneOf<T extends string>(known: readonly T[], text: string): T | undefin
   return known.find((name) => name === text)
 }
 
-function regionOf(text: string): RegionId | undefined {
+function parseRegionId(text: string): RegionId | undefined {
   const id = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
   return Number.isSafeInteger(id) ? id : undefined
 }

@@ -2,10 +2,10 @@ import { assert, checkArgument, type FileLock, type FileSystem, is, type LogInde
 import { encodeFileHeader } from '../format/file-header.ts'
 import { BatchRewriter } from './batch-rewriter.ts'
 import { ItemList, type LogItem } from './item-list.ts'
-import { rawOrThrow } from './log-digest.ts'
-import { LogFileOutput } from './log-file-output.ts'
+import { unwrapEntries } from './log-digest.ts'
 import { LogFileScan, type ScannedBatch } from './log-file-scan.ts'
-import { directoryOf } from './log-listing.ts'
+import { LogFileWriter } from './log-file-writer.ts'
+import { dirName } from './log-listing.ts'
 import { type FileRepair, type RepairAction, type RepairPlan, repairPlanCheck } from './repair-plan.ts'
 import {
   createToolContext,
@@ -54,8 +54,8 @@ export async function applyRepair(
   }
   const context = createToolContext(deps)
   const { fs } = context
-  const touched = [...plan.files.map(({ file }) => file), ...plan.setAside]
-  const directories = [...new Set(touched.map(({ path }) => directoryOf(path)))]
+  const touched = [...plan.files.map(({ file }) => file), ...plan.quarantined]
+  const directories = [...new Set(touched.map(({ path }) => dirName(path)))]
   const locks: FileLock[] = []
   try {
     for (const directory of directories) locks.push(await fs.lock(`${directory}/LOCK`))
@@ -110,7 +110,7 @@ async function writeTempFile(
   { file, version, actions }: FileRepair,
   progress: ToolProgress,
 ): Promise<void> {
-  const output = await LogFileOutput.create(deps.fs, tempPath(file.path))
+  const output = await LogFileWriter.create(deps.fs, tempPath(file.path))
   try {
     await output.write(encodeFileHeader(version))
     if (actions[0]?.kind !== 'empty') {
@@ -123,7 +123,7 @@ async function writeTempFile(
     }
     await output.finish()
   } catch (error) {
-    await output.abandon()
+    await output.abort()
     throw error
   }
 }
@@ -132,7 +132,7 @@ async function writeBatches(
   scan: LogFileScan,
   rewriter: BatchRewriter,
   actions: readonly RepairAction[],
-  output: LogFileOutput,
+  output: LogFileWriter,
   progress: ToolProgress,
 ): Promise<void> {
   const list = new ItemList()
@@ -152,7 +152,7 @@ async function writeBatches(
     }
     const bytes = currentActions.length === 0 ? batch.bytes : repairBatch(scan, rewriter, batch, items, currentActions)
     if (bytes !== undefined) await output.write(bytes)
-    progress.at('write', scan.offset)
+    progress.update('write', scan.offset)
   }
   if (next < actions.length) throw new RaftLogChangedError(scan.file.path)
 }
@@ -166,39 +166,39 @@ function repairBatch(
 ): Uint8Array | undefined {
   if (actions[0]!.kind === 'drop-batch') return undefined
   const kept = items.flatMap((item, position): LogItem[] => {
-    const own = actions.filter((action) => 'item' in action && action.item === position)
-    if (own.some(({ kind }) => kind === 'drop-item')) return []
+    const itemActions = actions.filter((action) => 'item' in action && action.item === position)
+    if (itemActions.some(({ kind }) => kind === 'drop-item')) return []
     const drop: LogItem = { type: 'compact', regionId: item.regionId, index: maxLogIndex }
-    return own.length === 0 ? [item] : [drop, item]
+    return itemActions.length === 0 ? [item] : [drop, item]
   })
-  const raw = rawOrThrow(scan.entriesOf(batch), scan.file.path, batch.offset)
+  const raw = unwrapEntries(scan.decodeEntries(batch), scan.file.path, batch.offset)
   return rewriter.assemble(kept, raw, batch.header.compression, scan.header.version, scan.file.seq)
 }
 
 /** Replaces the old files with the new ones, and renames the quarantined files. Rolls back on failure. */
-async function swapFiles(fs: FileSystem, { files, setAside }: RepairPlan): Promise<RepairReport['changed']> {
+async function swapFiles(fs: FileSystem, { files, quarantined }: RepairPlan): Promise<RepairReport['changed']> {
   const changed: { path: string; backup: string }[] = []
   try {
     for (const { file } of files) {
       const { path } = file
-      const backup = await freeName(fs, `${path}.bak`)
+      const backup = await findUnusedName(fs, `${path}.bak`)
       await backUp(fs, path, backup)
-      await fs.syncDirectory(directoryOf(path))
+      await fs.syncDirectory(dirName(path))
       await fs.rename(tempPath(path), path)
       changed.push({ path, backup })
-      await fs.syncDirectory(directoryOf(path))
+      await fs.syncDirectory(dirName(path))
     }
-    for (const { path } of setAside) {
-      const backup = await freeName(fs, `${path}.bak`)
+    for (const { path } of quarantined) {
+      const backup = await findUnusedName(fs, `${path}.bak`)
       await fs.rename(path, backup)
       changed.push({ path, backup })
-      await fs.syncDirectory(directoryOf(path))
+      await fs.syncDirectory(dirName(path))
     }
     return changed
   } catch (error) {
     for (const { path, backup } of changed.toReversed()) {
       await fs.rename(backup, path)
-      await fs.syncDirectory(directoryOf(path))
+      await fs.syncDirectory(dirName(path))
     }
     throw error
   }
@@ -209,7 +209,7 @@ async function backUp(fs: FileSystem, path: string, backup: string): Promise<voi
   if (fs.supports.link) return fs.link(path, backup)
   const source = await fs.open(path, 'read')
   try {
-    const output = await LogFileOutput.create(fs, backup)
+    const output = await LogFileWriter.create(fs, backup)
     try {
       for (let at = 0; ; ) {
         const chunk = new Uint8Array(1024 * 1024)
@@ -220,7 +220,7 @@ async function backUp(fs: FileSystem, path: string, backup: string): Promise<voi
       }
       await output.finish()
     } catch (error) {
-      await output.abandon()
+      await output.abort()
       throw error
     }
   } finally {
@@ -229,10 +229,10 @@ async function backUp(fs: FileSystem, path: string, backup: string): Promise<voi
 }
 
 /** Finds an unused name, so that backups from earlier repairs are kept. */
-async function freeName(fs: FileSystem, wanted: string): Promise<string> {
+async function findUnusedName(fs: FileSystem, preferred: string): Promise<string> {
   for (let number = 1; ; number++) {
     assert(number < 10_000, 'a file must have fewer than 10,000 backups')
-    const name = number === 1 ? wanted : `${wanted}.${number}`
+    const name = number === 1 ? preferred : `${preferred}.${number}`
     if ((await fs.stat(name)) === undefined) return name
   }
 }

@@ -155,7 +155,7 @@ const stressDepsCheck = is.object<StressDeps>({ engine: is.raftLogEngine, clock:
 export async function stressRaftLog(deps: StressDeps, options: StressOptions = {}): Promise<StressReport> {
   checkArgument('deps', deps, stressDepsCheck)
   checkArgument('options', options, stressOptionsCheck)
-  return new Stress(deps, resolveOptions(options)).run()
+  return new StressRunner(deps, resolveOptions(options)).run()
 }
 
 /**
@@ -174,7 +174,7 @@ function resolveOptions(options: StressOptions): ResolvedOptions {
   return resolved
 }
 
-class Stress {
+class StressRunner {
   readonly #engine: RaftLogEngine
   readonly #clock: Clock
   readonly #random: Random
@@ -214,13 +214,13 @@ class Stress {
     })
     const readers = this.#readerCounts.map((_, reader) => this.#read(reader))
     // The first failure stops all tasks. Each still finishes its current operation.
-    const parts = [...writers, ...readers, this.#purge()].map((part) =>
-      part.catch((error: unknown) => {
+    const tasks = [...writers, ...readers, this.#purge()].map((task) =>
+      task.catch((error: unknown) => {
         this.#isStopped = true
         return { error }
       }),
     )
-    const failed = (await Promise.all(parts)).find((part) => part !== undefined)
+    const failed = (await Promise.all(tasks)).find((task) => task !== undefined)
     if (failed !== undefined) throw failed.error
     const elapsedMs = this.#elapsedMs()
     const summarize = (latencies: LatencyHistogram, counts: readonly number[]): StressRoleStats => {
@@ -246,14 +246,14 @@ class Stress {
   async #write(writer: number): Promise<void> {
     const { regionCount, writerCount, batchRegionCount, sync, writeRate } = this.#options
     const payloads = stressPayloads(this.#random, this.#options)
-    const own = Math.floor((regionCount - writer - 1) / writerCount) + 1
+    const ownedRegionCount = Math.floor((regionCount - writer - 1) / writerCount) + 1
     const throttle = this.#throttle(writeRate)
     while (!this.#hasEnded() && this.#batchCount < this.#options.maxBatchCount) {
       this.#batchCount++
-      const first = randomBelow(this.#random, own)
+      const first = randomBelow(this.#random, ownedRegionCount)
       const changes: RaftLogChange[] = []
       for (let step = 0; step < batchRegionCount; step++) {
-        changes.push(...this.#changesOf(1 + writer + ((first + step) % own) * writerCount, payloads()))
+        changes.push(...this.#buildChanges(1 + writer + ((first + step) % ownedRegionCount) * writerCount, payloads()))
       }
       const startedAt = this.#clock.now()
       // Do not use `+=` with `await`: other writers change the sum meanwhile.
@@ -267,7 +267,7 @@ class Stress {
     }
   }
 
-  #changesOf(regionId: RegionId, entries: readonly Uint8Array[]): RaftLogChange[] {
+  #buildChanges(regionId: RegionId, entries: readonly Uint8Array[]): RaftLogChange[] {
     const { compactCount } = this.#options
     const last = this.#engine.lastIndex(regionId)
     const firstIndex = last === undefined ? 1 : last + 1
@@ -381,11 +381,11 @@ function assertOptions(options: ResolvedOptions): void {
   if (writerCount > regionCount || readerCount > regionCount) {
     throw new StressOptionsError('regionCount', `there are more writers or readers than regions (${regionCount})`)
   }
-  const minOwn = Math.floor(regionCount / writerCount)
-  if (batchRegionCount > minOwn) {
+  const minRegionsPerWriter = Math.floor(regionCount / writerCount)
+  if (batchRegionCount > minRegionsPerWriter) {
     throw new StressOptionsError(
       'batchRegionCount',
-      `${batchRegionCount} regions in a batch, but a writer may have only ${minOwn}`,
+      `${batchRegionCount} regions in a batch, but a writer may have only ${minRegionsPerWriter}`,
     )
   }
 }

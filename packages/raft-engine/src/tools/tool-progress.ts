@@ -12,7 +12,7 @@ export class ToolProgress {
   }
 
   /** Reports progress within the current file. Throws if the operation was aborted. */
-  at(phase: LogToolProgress['phase'], offset: number): void {
+  update(phase: LogToolProgress['phase'], offset: number): void {
     this.#options.signal?.throwIfAborted()
     this.#report(phase, this.#completedBytes + offset)
   }

@@ -102,7 +102,7 @@ describe('concurrent writes', () => {
       const clones: { disk: MemoryDisk; syncedCount: number; knownCount: number }[] = []
       const cut = (): void => {
         const { syncedCount, states } = workload.written
-        clones.push({ disk: disk.clonePowerCut(cuts), syncedCount, knownCount: states.length })
+        clones.push({ disk: disk.cloneAfterPowerFailure(cuts), syncedCount, knownCount: states.length })
       }
       const fileSystem = new InterceptedFileSystem(disk, async (_call, run) => {
         const result = await run()

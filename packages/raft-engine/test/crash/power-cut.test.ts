@@ -21,7 +21,7 @@ describe('a power failure', () => {
       const clones: { disk: MemoryDisk; syncedCount: number; knownCount: number }[] = []
       const cut = (): void => {
         const { syncedCount, states } = workload.written
-        clones.push({ disk: disk.clonePowerCut(cuts), syncedCount, knownCount: states.length })
+        clones.push({ disk: disk.cloneAfterPowerFailure(cuts), syncedCount, knownCount: states.length })
       }
       // Between any two calls, and within a sync both before and after it persists the data.
       const fileSystem = new InterceptedFileSystem(disk, async (_call, run) => {
@@ -40,7 +40,7 @@ describe('a power failure', () => {
           // The recovered state is durable: a second power failure does not change it.
           if (randomBelow(cuts, 4) === 0) {
             const count = await workload.written.check(clone, options, { syncedCount, knownCount })
-            await workload.written.check(clone.clonePowerCut(cuts), options, {
+            await workload.written.check(clone.cloneAfterPowerFailure(cuts), options, {
               syncedCount: count,
               knownCount: count + 1,
             })
@@ -64,7 +64,7 @@ describe('a power failure', () => {
       for (let life = 0; life < 5; life++) {
         const during: MemoryDisk[] = []
         const stop = disk.onSync(() => {
-          if (randomBelow(cuts, 3) === 0) during.push(disk.clonePowerCut(cuts))
+          if (randomBelow(cuts, 3) === 0) during.push(disk.cloneAfterPowerFailure(cuts))
         })
         const engine = await openRaftEngine({ fileSystem: disk, clock }, options)
         stop()
@@ -72,7 +72,7 @@ describe('a power failure', () => {
         for (const clone of during)
           await workload.written.check(clone, options, { syncedCount, knownCount: states.length })
         for (let round = 0; round < roundCount / 4; round++) await workload.round(engine)
-        const cut = disk.clonePowerCut(cuts)
+        const cut = disk.cloneAfterPowerFailure(cuts)
         const { syncedCount: synced, states: known } = workload.written
         await engine.close()
         const count = await workload.written.check(cut, options, { syncedCount: synced, knownCount: known.length })

@@ -44,7 +44,7 @@ it('a power failure during a rewrite of the rewrite queue loses no entry', async
   const engine = await openBeforeRewrite(disk)
   const [, lastOld] = engine.stats.rewriteSpan
   const cuts: MemoryDisk[] = []
-  disk.onSync(() => void cuts.push(disk.clonePowerCut()))
+  disk.onSync(() => void cuts.push(disk.cloneAfterPowerFailure()))
   await engine.purge()
   expect(engine.stats.rewriteSpan).toEqual([lastOld + 1, lastOld + 3])
   for (const cut of cuts) expect(await read(await open(cut), 2, 8)).toEqual([2, 3, 4, 5, 6, 7])
@@ -62,7 +62,7 @@ it('the first file of an atomic group is kept when its entries are compacted dur
   onWrite = () => engine.write([{ type: 'compact', regionId: 1, index: 6 }], synced)
   await engine.purge()
   expect(engine.firstIndex(1)).toBe(6)
-  expect(await read(await open(disk.clonePowerCut()), 6, 8)).toEqual([6, 7])
+  expect(await read(await open(disk.cloneAfterPowerFailure()), 6, 8)).toEqual([6, 7])
 })
 
 it('a read in flight returns its entries although a rewrite moves them', async () => {
@@ -94,7 +94,7 @@ it('recovers entries that were overwritten from below the first index of the app
   const engine = await openBeforeRewrite(disk)
   await engine.write(append(1, 8, 2), synced)
   await engine.write(append(1, 5, 2), synced)
-  const again = await open(disk.clonePowerCut())
+  const again = await open(disk.cloneAfterPowerFailure())
   expect(again.lastIndex(1)).toBe(6)
   expect((await again.entries(1, 4, 7)).map(({ length }) => length)).toEqual([KiB(50), 10, 10])
 })
@@ -106,7 +106,7 @@ it.each(['ENOSPC', 'EIO'] as const)('a write succeeds when only preallocation fa
   const armed = fileSystem.arm({ on: 'allocate', nth: 1, times: 100, fault: { type: 'error', errno } })
   await engine.write(append(1, 1), synced)
   expect(armed.firedCount).toBeGreaterThan(0)
-  expect(await read(await open(disk.clonePowerCut()), 1, 2)).toEqual([1])
+  expect(await read(await open(disk.cloneAfterPowerFailure()), 1, 2)).toEqual([1])
 })
 
 it('unsynced entries that were recovered after a process crash survive a power failure', async () => {
@@ -122,5 +122,5 @@ it('unsynced entries that were recovered after a process crash survive a power f
   await (await open(disk)).write(append(1, 1, 1, KiB(20)), { sync: false })
   expect((await open(disk)).lastIndex(1)).toBe(1)
   for (let seed = 1; seed <= 5; seed++)
-    expect((await open(disk.clonePowerCut(seededRandom(seed)))).lastIndex(1)).toBe(1)
+    expect((await open(disk.cloneAfterPowerFailure(seededRandom(seed)))).lastIndex(1)).toBe(1)
 })

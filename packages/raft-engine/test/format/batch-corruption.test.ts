@@ -9,7 +9,7 @@ import { crc32, littleEndian, varint } from './naive-batch.ts'
 describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
   it('is detected for truncation at any offset', () => {
     for (let length = 0; length < bytes.length; length++) {
-      expect(readBatch(bytes.subarray(0, length)), `${length} bytes`).toMatchObject({ fault: 'short' })
+      expect(readBatch(bytes.subarray(0, length)), `${length} bytes`).toMatchObject({ errorKind: 'short' })
     }
   })
 
@@ -20,7 +20,7 @@ describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
       // The compression type is irrelevant for a batch without entries.
       const isHarmless = bit === 7 * 8 && bytes[15] === 16
       if (isHarmless) expect(readBatch(flipped)).toEqual(readBatch(bytes))
-      else expect(readBatch(flipped), `bit ${bit & 7} of byte ${bit >> 3}`).toHaveProperty('fault')
+      else expect(readBatch(flipped), `bit ${bit & 7} of byte ${bit >> 3}`).toHaveProperty('errorKind')
     }
   })
 
@@ -30,7 +30,7 @@ describe.each(goldenBatches)('corruption of a batch: $name', ({ bytes }) => {
         if (bytes[at] === value || (at === 7 && value === 1)) continue
         const changed = bytes.slice()
         changed[at] = value
-        expect(readBatch(changed), `byte ${at} = ${value}`).toHaveProperty('fault')
+        expect(readBatch(changed), `byte ${at} = ${value}`).toHaveProperty('errorKind')
       }
     }
   })
@@ -46,7 +46,7 @@ describe('a batch header', () => {
   }
 
   it('is invalid if it is all zeros, as in preallocated space', () => {
-    expect(decodeBatchHeader(new Uint8Array(64), 0)).toMatchObject({ fault: 'length' })
+    expect(decodeBatchHeader(new Uint8Array(64), 0)).toMatchObject({ errorKind: 'length' })
   })
 
   it.each([
@@ -65,8 +65,8 @@ describe('a batch header', () => {
     [100n, 0, 2n ** 64n - 1n, 'footer-offset'],
     [100n, 0, 2n ** 63n + 16n, 'footer-offset'],
     [100n, 0, 2n ** 56n + 16n, 'footer-offset'],
-  ])('of %d bytes, type %d and footer at %d is rejected for its %s', (totalBytes, type, footerOffset, fault) => {
-    expect(header(totalBytes, type, footerOffset)).toMatchObject({ fault })
+  ])('of %d bytes, type %d and footer at %d is rejected for its %s', (totalBytes, type, footerOffset, errorKind) => {
+    expect(header(totalBytes, type, footerOffset)).toMatchObject({ errorKind })
   })
 
   it.each([
@@ -89,9 +89,9 @@ describe('a batch header', () => {
     const page = new Uint8Array(100)
     page.set(goldenBatches[0]!.bytes, 42)
     expect(decodeBatchHeader(page, 42)).toMatchObject({ totalBytes: 58 })
-    expect(decodeBatchHeader(page, 85)).toMatchObject({ fault: 'short', offset: 15 })
-    expect(decodeBatchHeader(page, 100)).toMatchObject({ fault: 'short', offset: 0 })
-    expect(decodeBatchHeader(page, 200)).toMatchObject({ fault: 'short', offset: 0 })
+    expect(decodeBatchHeader(page, 85)).toMatchObject({ errorKind: 'short', offset: 15 })
+    expect(decodeBatchHeader(page, 100)).toMatchObject({ errorKind: 'short', offset: 0 })
+    expect(decodeBatchHeader(page, 200)).toMatchObject({ errorKind: 'short', offset: 0 })
   })
 })
 
@@ -157,14 +157,14 @@ describe('items that pass the checksum', () => {
     ['entry-end', [1, 5, 1, 1, 1, varint(2n ** 63n)]],
     ['varint', [1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 2, 2, 1]],
     ['varint', [1, 5, 2, 2, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x81, 0]],
-  ] as [string, (number | number[])[]][])('are rejected as %s: %j', (fault, items) => {
+  ] as [string, (number | number[])[]][])('are rejected as %s: %j', (errorKind, items) => {
     // Each follows a valid item: no part of the batch may be applied.
-    expect(read(footerOf(...items))).toMatchObject({ fault })
+    expect(read(footerOf(...items))).toMatchObject({ errorKind })
     expect(calls).toEqual([])
   })
 
   it('are not partially applied if a later item is malformed', () => {
-    expect(read(footerOf(2, clean, 5, 9))).toMatchObject({ fault: 'item-type', offset: 6 })
+    expect(read(footerOf(2, clean, 5, 9))).toMatchObject({ errorKind: 'item-type', offset: 6 })
     expect(calls).toEqual([])
   })
 
@@ -201,7 +201,7 @@ describe('items that pass the checksum', () => {
 
   it('are reported as short if the footer holds only a checksum', () => {
     for (let length = 0; length < 5; length++) {
-      expect(read(new Uint8Array(length))).toMatchObject({ fault: 'short', offset: length })
+      expect(read(new Uint8Array(length))).toMatchObject({ errorKind: 'short', offset: length })
     }
   })
 })
@@ -224,24 +224,24 @@ describe('a block of entries', () => {
   })
 
   it.each([1, 2, 3, 4])('of %d bytes is not valid LZ4', (length) => {
-    expect(read(new Uint8Array(length), 'lz4')).toMatchObject({ fault: 'lz4' })
+    expect(read(new Uint8Array(length), 'lz4')).toMatchObject({ errorKind: 'lz4' })
   })
 
   it.each(['', '00', '00 00 00 00'])('of %j is short', (hex) => {
-    expect(readEntriesBlock(fromHex(hex), 'none', checksum, compressor)).toMatchObject({ fault: 'short' })
+    expect(readEntriesBlock(fromHex(hex), 'none', checksum, compressor)).toMatchObject({ errorKind: 'short' })
   })
 
   it('must decompress to exactly its recorded length', () => {
     for (const rawLength of ['27', '29', '00', 'FF']) {
       expect(read(fromHex(`${rawLength} 00 00 00 1F 61 01 00 0F 50 61 61 61 61 61`), 'lz4')).toMatchObject({
-        fault: 'lz4',
+        errorKind: 'lz4',
       })
     }
   })
 
   it('cannot force an allocation larger than it can decompress to', () => {
     for (const rawLength of ['FF FF FF 7F', '00 00 00 80', 'FF FF FF FF', '00 00 00 7E']) {
-      expect(read(fromHex(`${rawLength} 1F 61 01 00 0F 50 61 61 61 61 61`), 'lz4')).toMatchObject({ fault: 'lz4' })
+      expect(read(fromHex(`${rawLength} 1F 61 01 00 0F 50 61 61 61 61 61`), 'lz4')).toMatchObject({ errorKind: 'lz4' })
     }
   })
 })

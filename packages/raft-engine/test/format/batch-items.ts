@@ -1,6 +1,6 @@
 import type { Checksum, Compressor } from '@stratakv/core'
 import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'
-import type { BatchFault } from '../../src/format/batch-fault.ts'
+import type { BatchDecodeError } from '../../src/format/batch-decode-error.ts'
 import { decodeBatchHeader } from '../../src/format/batch-header.ts'
 import { BatchReader, readEntriesBlock } from '../../src/format/batch-reader.ts'
 import type { LogBatchWriter } from '../../src/format/batch-writer.ts'
@@ -64,28 +64,28 @@ class Collector implements LogItemVisitor {
 }
 
 /** Reads a whole batch with its entries. Nothing may follow the batch. */
-export function readBatch(batch: Uint8Array, signature = 0): Item[] | BatchFault {
+export function readBatch(batch: Uint8Array, signature = 0): Item[] | BatchDecodeError {
   const header = decodeBatchHeader(batch, 0)
-  if ('fault' in header) return header
+  if ('errorKind' in header) return header
   if (header.totalBytes > batch.length) {
-    return { fault: 'short', offset: batch.length, detail: `${batch.length} bytes of ${header.totalBytes}` }
+    return { errorKind: 'short', offset: batch.length, detail: `${batch.length} bytes of ${header.totalBytes}` }
   }
   const footer = batch.subarray(header.footerOffset, header.totalBytes)
   const collector = new Collector()
-  const fault = new BatchReader(checksum).readItems(footer, signature, header.maxEntriesBytes, collector)
-  if (fault !== undefined) {
-    if (collector.items.length > 0) throw new Error(`partially applied before ${fault.detail}`)
-    return fault
+  const error = new BatchReader(checksum).readItems(footer, signature, header.maxEntriesBytes, collector)
+  if (error !== undefined) {
+    if (collector.items.length > 0) throw new Error(`partially applied before ${error.detail}`)
+    return error
   }
-  let raw: Uint8Array | BatchFault = new Uint8Array(0)
+  let raw: Uint8Array | BatchDecodeError = new Uint8Array(0)
   if (header.footerOffset > 16) {
     raw = readEntriesBlock(batch.subarray(16, header.footerOffset), header.compression, checksum, compressor)
-    if ('fault' in raw) return raw
+    if ('errorKind' in raw) return raw
   }
   for (const { item, begin, ends } of collector.spans) {
     let at = begin
     for (const end of ends) {
-      if (end > raw.length) return { fault: 'entry-end', offset: end, detail: `past ${raw.length} bytes` }
+      if (end > raw.length) return { errorKind: 'entry-end', offset: end, detail: `past ${raw.length} bytes` }
       item.payloads.push(raw.slice(at, end))
       at = end
     }

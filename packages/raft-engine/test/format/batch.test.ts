@@ -41,7 +41,7 @@ describe.each(goldenBatches)('golden batch: $name', ({ items, bytes, signed, com
       const batch = writer.bytes(sealed.offset, sealed.totalBytes)
       expect(batch.slice(-4)).toEqual(crc)
       expect(readBatch(batch, Number(seq))).toEqual(items)
-      expect(readBatch(batch, Number(seq) + 1)).toMatchObject({ fault: 'checksum' })
+      expect(readBatch(batch, Number(seq) + 1)).toMatchObject({ errorKind: 'checksum' })
     }
     writer.sign(sealed, 1, 258)
     expect(writer.bytes(sealed.offset, sealed.totalBytes)).toEqual(bytes)
@@ -136,7 +136,7 @@ describe('any batch', () => {
         let at = 0
         for (const [location, items] of batches.entries()) {
           const header = decodeBatchHeader(group, at)
-          if ('fault' in header) throw new Error(header.detail)
+          if ('errorKind' in header) throw new Error(header.detail)
           expect(header.totalBytes).toBe(sealed[location]!.totalBytes)
           expect(readBatch(group.subarray(at, at + header.totalBytes))).toEqual(items.filter(isItem))
           at += header.totalBytes

@@ -36,7 +36,9 @@ describe.each(versions)('version %d', (version) => {
 
   it('reports any truncation as short', () => {
     for (let length = 0; length < golden[version].length; length++) {
-      expect(decodeFileHeader(golden[version].subarray(0, length)), `${length} bytes`).toMatchObject({ fault: 'short' })
+      expect(decodeFileHeader(golden[version].subarray(0, length)), `${length} bytes`).toMatchObject({
+        errorKind: 'short',
+      })
     }
   })
 
@@ -44,7 +46,7 @@ describe.each(versions)('version %d', (version) => {
     for (let bit = 0; bit < 61 * 8; bit++) {
       const flipped = golden[version].slice()
       flipped[bit >> 3]! ^= 1 << (bit & 7)
-      expect(decodeFileHeader(flipped), `bit ${bit}`).toMatchObject({ fault: bit < 53 * 8 ? 'magic' : 'version' })
+      expect(decodeFileHeader(flipped), `bit ${bit}`).toMatchObject({ errorKind: bit < 53 * 8 ? 'magic' : 'version' })
     }
   })
 })
@@ -56,7 +58,7 @@ it('exposes the size of the longest header', () => {
 it.each([0n, 3n, 256n, 2n ** 32n + 1n, 2n ** 64n - 1n])('rejects unknown version %d', (version) => {
   const header = golden[2].slice()
   new DataView(header.buffer).setBigUint64(53, version)
-  expect(decodeFileHeader(header)).toEqual({ fault: 'version', detail: `unknown format version ${version}` })
+  expect(decodeFileHeader(header)).toEqual({ errorKind: 'version', detail: `unknown format version ${version}` })
 })
 
 it.each([1n, 16n, 4096n, 2n ** 40n])('reads an alignment of %d', (alignment) => {
@@ -68,7 +70,7 @@ it.each([1n, 16n, 4096n, 2n ** 40n])('reads an alignment of %d', (alignment) => 
 it('rejects an alignment that is not a safe integer', () => {
   const header = golden[2].slice()
   new DataView(header.buffer).setBigUint64(61, 2n ** 53n)
-  expect(decodeFileHeader(header)).toEqual({ fault: 'alignment', detail: 'invalid alignment 9007199254740992' })
+  expect(decodeFileHeader(header)).toEqual({ errorKind: 'alignment', detail: 'invalid alignment 9007199254740992' })
 })
 
 it('reads from the middle of a buffer', () => {

@@ -52,7 +52,7 @@ async function caught(call: () => unknown): Promise<unknown> {
 
 it('writes the bytes that FORMAT.md shows', async () => {
   const engine = createMemoryEngine()
-  const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 1 })
+  const log = await openKvRaftLog({ engine }, { maxPointDeletes: 1 })
   await log.write([append(2, 7, 'e'), put(2, 'R', 's'), put(2, 'RR', 't'), append(2 ** 40, 1, 'x')], unsynced)
   expect(await keysOf(engine)).toEqual([
     '01020000000000000002010000000000000007 65',
@@ -132,7 +132,7 @@ describe('long logs', () => {
 
   it('may restart at a lower index after a compaction in the same write', async () => {
     const engine = recordingEngine()
-    const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 3 })
+    const log = await openKvRaftLog({ engine }, { maxPointDeletes: 3 })
     await log.write([many(1, 10, 20)], unsynced)
     await log.write([{ type: 'clean', regionId: 1 }, append(1, 5, 'a', 'b', 'c', 'd', 'e', 'f', 'g')], unsynced)
     expect([log.firstIndex(1), log.lastIndex(1), await log.entry(1, 11)]).toEqual([5, 11, bytes('g')])
@@ -172,13 +172,13 @@ describe('opening', () => {
     await log.close()
   })
 
-  for (const maxInlineDropCount of [2, 4096]) {
-    it(`recovers whole writes after a crash at any engine operation (inline drop limit ${maxInlineDropCount})`, async () => {
+  for (const maxPointDeletes of [2, 4096]) {
+    it(`recovers whole writes after a crash at any engine operation (point delete limit ${maxPointDeletes})`, async () => {
       for (const seed of [3, 7, 31, 127]) {
         const generator = new RaftLogGenerator(seed)
         const model = new ReferenceRaftLog()
         const engine = recordingEngine()
-        const log = await openKvRaftLog({ engine }, { maxInlineDropCount })
+        const log = await openKvRaftLog({ engine }, { maxPointDeletes })
         /** The state of the log, by the number of engine operations after which it must be found. */
         const states: { readonly operationCount: number; readonly state: string[] }[] = []
         for (let step = 0; step < 60; step++) {
@@ -198,7 +198,7 @@ describe('opening', () => {
           const expected = states.findLast(({ operationCount }) => operationCount <= count)?.state ?? []
           for (const part of ['all', 'half'] as const) {
             const crashed = await replayed(engine.operations.slice(0, count), part)
-            const after = await openKvRaftLog({ engine: crashed }, { maxInlineDropCount })
+            const after = await openKvRaftLog({ engine: crashed }, { maxPointDeletes })
             const where = `seed ${seed}, after ${count} operations, ${part} of the last`
             expect([where, ...(await describeRaftLog(after))]).toEqual([where, ...expected])
             // Recovery completed any pending compaction, and no compacted entry remains.
@@ -250,7 +250,7 @@ describe('errors', () => {
     const engine = recordingEngine((operation) => {
       if (operation.type === 'deleteRange') throw new NoSpaceError('/disk')
     })
-    const log = await openKvRaftLog({ engine }, { maxInlineDropCount: 2 })
+    const log = await openKvRaftLog({ engine }, { maxPointDeletes: 2 })
     await log.write([many(1, 1, 10)], unsynced)
     await log.write([{ type: 'compact', regionId: 1, index: 9 }], unsynced)
     expect([log.firstIndex(1), await log.entry(1, 9)]).toEqual([9, bytes('9')])

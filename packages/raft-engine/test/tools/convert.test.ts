@@ -63,7 +63,7 @@ describe('convertLog', () => {
       skippedCount: 0,
     })
     // The result is durable under its final name.
-    expect(await contentsOf(disk.clonePowerCut(seededRandom(9)), target)).toEqual(wanted)
+    expect(await contentsOf(disk.cloneAfterPowerFailure(seededRandom(9)), target)).toEqual(wanted)
   })
 
   it('converts a log with files of both versions', async () => {

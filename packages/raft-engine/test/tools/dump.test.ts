@@ -86,11 +86,11 @@ describe('dumpLog', () => {
     await flipBit(disk, pathOf(rewrite), batchOffsets(rewrite)[1]! + 18)
     const records = await dump(disk, { payloads: true })
     expect(records.map(({ type }) => type)).toEqual([
-      ...['file', 'atomic-group', 'entries', 'fault'],
-      ...['file', 'fault', 'entries', 'put', 'delete', 'compact', 'clean'],
+      ...['file', 'atomic-group', 'entries', 'corruption'],
+      ...['file', 'corruption', 'entries', 'put', 'delete', 'compact', 'clean'],
     ])
-    expect(records[3]).toMatchObject({ fault: 'checksum', path: pathOf(rewrite), offset: batchOffsets(rewrite)[1] })
-    expect(records[5]).toMatchObject({ fault: 'checksum', path: pathOf(append), offset: 69 })
+    expect(records[3]).toMatchObject({ errorKind: 'checksum', path: pathOf(rewrite), offset: batchOffsets(rewrite)[1] })
+    expect(records[5]).toMatchObject({ errorKind: 'checksum', path: pathOf(append), offset: 69 })
     expect(records[6]).not.toHaveProperty('payloads')
   })
 })

@@ -127,7 +127,7 @@ describe('a log that the engine wrote', () => {
       expect(findings.filter(({ severity, code }) => severity === 'error' && code !== 'hole')).toEqual([])
       expect(await planRepair(deps, { paths: [directory], onCorruption, rules })).toEqual({
         files: [],
-        setAside: [],
+        quarantined: [],
         unresolved: [],
       })
       const repairedFiles = (await stateAt(disk)) as typeof whole

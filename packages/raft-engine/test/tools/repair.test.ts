@@ -30,7 +30,7 @@ import {
 
 const first: FixtureFile = { seq: 1, batches: [[entries(1, 1, 3)], [entries(2, 7, 9), put(2, 'k', 'v')]] }
 const second: FixtureFile = { seq: 2, batches: [[entries(1, 4, 5)], [entries(2, 10, 12)], [entries(1, 6, 6)]] }
-const nothingToDo = { files: [], setAside: [], unresolved: [] }
+const nothingToDo = { files: [], quarantined: [], unresolved: [] }
 const dropAll: Item = { type: 'compact', regionId: 1, index: Number.MAX_SAFE_INTEGER }
 
 async function plan(fileSystem: FileSystem, options: Partial<RepairPlanOptions> = {}) {
@@ -218,7 +218,7 @@ describe('repair', () => {
 
   it('sets aside files before a gap, because the engine rejects a log with a gap', async () => {
     const disk = await diskWith(first, { ...second, seq: 3 })
-    expect((await plan(disk)).setAside).toMatchObject([{ path: pathOf(first), seq: 1 }])
+    expect((await plan(disk)).quarantined).toMatchObject([{ path: pathOf(first), seq: 1 }])
     const open = () =>
       openRaftEngine({ fileSystem: disk, clock: systemClock() }, { directory, recoveryMode: 'absolute-consistency' })
     await expect(open()).rejects.toThrow(RaftLogCorruptionError)
@@ -274,7 +274,7 @@ describe('an interrupted repair', () => {
         })
         const plannedHere = await planRepair({ fileSystem: disk }, { paths: [directory] })
         await applyRepair({ fileSystem: broken }, plannedHere).catch(() => {})
-        const after = disk.clonePowerCut(seededRandom(seed + nth))
+        const after = disk.cloneAfterPowerFailure(seededRandom(seed + nth))
         const contents = await contentsOf(after)
         for (const [name, bytes] of old) {
           const now = contents.get(name)

@@ -172,7 +172,7 @@ describe('stressRaftLog', () => {
     { entryBytes: -1 },
     { timeMs: -1 },
     { writeRate: Number.NaN },
-  ])('refuses %j', async (options) => {
+  ])('rejects %j', async (options) => {
     const deps = { engine: createMemoryRaftLog(), clock: simulatedClock(), random: seededRandom(1) }
     await expect(stressRaftLog(deps, options)).rejects.toThrow(StressOptionsError)
     expect(() => checkStressOptions(options)).toThrow(StressOptionsError)

@@ -40,13 +40,13 @@ export class RaftLog {
   #isApplyingPaused = false
 
   constructor({ storage, logger, maxApplyingBytes }: RaftLogOptions) {
-    const before = storage.firstIndex() - 1
+    const truncatedIndex = storage.firstIndex() - 1
     this.#storage = storage
     this.#logger = logger
     this.#maxApplyingBytes = maxApplyingBytes
-    this.#committed = before
-    this.#applying = before
-    this.#applied = before
+    this.#committed = truncatedIndex
+    this.#applying = truncatedIndex
+    this.#applied = truncatedIndex
     this.unstable = new UnstableLog(storage.lastIndex() + 1, logger)
   }
 
@@ -176,9 +176,9 @@ export class RaftLog {
    */
   findConflictByTerm(index: LogIndex, term: Term): { readonly index: LogIndex; readonly term: Term } {
     for (let at = index; at > 0; at--) {
-      const own = this.termOrZero(at)
-      if (own === 0) return { index: at, term: 0 }
-      if (own <= term) return { index: at, term: own }
+      const localTerm = this.termOrZero(at)
+      if (localTerm === 0) return { index: at, term: 0 }
+      if (localTerm <= term) return { index: at, term: localTerm }
     }
     return { index: 0, term: 0 }
   }
@@ -219,28 +219,28 @@ export class RaftLog {
    * Records that the entries up to `index` have been returned to the application to be applied. `bytes` is their
    * encoded size.
    */
-  acceptApplying(index: LogIndex, bytes: number, mayBeUnstable: boolean): void {
+  acceptApplying(index: LogIndex, bytes: number, allowUnstable: boolean): void {
     assert(index <= this.#committed, 'only committed entries are applied')
     this.#applying = index
     this.#applyingBytes += bytes
     // Also pause if only some of the committed entries were returned, because the next entry did not fit into the
     // remaining quota.
-    this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || index < this.#maxAppliable(mayBeUnstable)
+    this.#isApplyingPaused = this.#applyingBytes >= this.#maxApplyingBytes || index < this.#maxAppliable(allowUnstable)
   }
 
-  hasNextCommitted(mayBeUnstable: boolean): boolean {
+  hasNextCommitted(allowUnstable: boolean): boolean {
     if (this.#isApplyingPaused || this.unstable.snapshot !== undefined) return false
-    return this.#applying < this.#maxAppliable(mayBeUnstable)
+    return this.#applying < this.#maxAppliable(allowUnstable)
   }
 
   /**
    * Returns the committed entries to apply next. `allowUnstable` includes entries that are not durable on this node
    * yet.
    */
-  nextCommitted(mayBeUnstable: boolean): readonly Entry[] {
-    if (!this.hasNextCommitted(mayBeUnstable)) return []
+  nextCommitted(allowUnstable: boolean): readonly Entry[] {
+    if (!this.hasNextCommitted(allowUnstable)) return []
     const maxBytes = this.#maxApplyingBytes - this.#applyingBytes
-    return this.slice(this.#applying + 1, this.#maxAppliable(mayBeUnstable) + 1, maxBytes)
+    return this.slice(this.#applying + 1, this.#maxAppliable(allowUnstable) + 1, maxBytes)
   }
 
   /** Replaces the whole log with a snapshot, which counts as committed. */
@@ -265,8 +265,8 @@ export class RaftLog {
     return `committed=${this.#committed}, applied=${this.#applied}, applying=${this.#applying}, unstable.offset=${offset}, unstable.offsetInProgress=${offsetInProgress}, len(unstable.Entries)=${entryCount}`
   }
 
-  #maxAppliable(mayBeUnstable: boolean): LogIndex {
-    return mayBeUnstable ? this.#committed : Math.min(this.#committed, this.unstable.offset - 1)
+  #maxAppliable(allowUnstable: boolean): LogIndex {
+    return allowUnstable ? this.#committed : Math.min(this.#committed, this.unstable.offset - 1)
   }
 
   /** Index of the first given entry that is missing from this log or has a different term here. */

@@ -80,7 +80,7 @@ export class UnstableLog {
   }
 
   /** Marks all unstable entries and the snapshot as being persisted by the application. */
-  accept(): void {
+  acceptInProgress(): void {
     if (this.#entries.length > 0) this.#offsetInProgress = this.#offset + this.#entries.length
     if (this.#snapshot !== undefined) this.#isSnapshotInProgress = true
   }
@@ -90,8 +90,8 @@ export class UnstableLog {
    * replaced while it was being written, and its replacement is acknowledged separately.
    */
   stableTo(index: LogIndex, term: Term): void {
-    const known = this.term(index)
-    if (known === undefined) {
+    const unstableTerm = this.term(index)
+    if (unstableTerm === undefined) {
       this.#info(() => `entry at index ${index} missing from unstable log; ignoring`)
       return
     }
@@ -99,10 +99,10 @@ export class UnstableLog {
       this.#info(() => `entry at index ${index} matched unstable snapshot; ignoring`)
       return
     }
-    if (known !== term) {
+    if (unstableTerm !== term) {
       this.#info(
         () =>
-          `entry at (index,term)=(${index},${term}) mismatched with entry at (${index},${known}) in unstable log; ignoring`,
+          `entry at (index,term)=(${index},${term}) mismatched with entry at (${index},${unstableTerm}) in unstable log; ignoring`,
       )
       return
     }

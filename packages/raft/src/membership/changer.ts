@@ -4,7 +4,7 @@ import { type ConfState, confStateCheck, type NodeId } from '../conf-state.ts'
 import { Inflights } from '../progress/inflights.ts'
 import { Progress } from '../progress/progress.ts'
 import { isJoint } from '../quorum/joint.ts'
-import { type Members, membersCheck, noMembership } from './membership.ts'
+import { emptyMembership, type Members, membersCheck } from './membership.ts'
 
 /** The current membership does not allow this change. */
 export class RaftMembershipError extends StrataError {
@@ -48,13 +48,13 @@ export class MembershipChanger {
     if (isJoint(members.membership.voters)) {
       throw new RaftMembershipError("can't apply simple config change in joint config")
     }
-    const draft = new Draft(members, this.#options)
-    draft.apply(changes)
+    const builder = new MembershipBuilder(members, this.#options)
+    builder.apply(changes)
     const before = members.membership.voters.incoming
-    const changed = [...before].filter((id) => !draft.incoming.has(id)).length
-    const added = [...draft.incoming].filter((id) => !before.has(id)).length
-    if (changed + added > 1) throw new RaftMembershipError('more than one voter changed without entering joint config')
-    return draft.finish()
+    const removed = [...before].filter((id) => !builder.incoming.has(id)).length
+    const added = [...builder.incoming].filter((id) => !before.has(id)).length
+    if (removed + added > 1) throw new RaftMembershipError('more than one voter changed without entering joint config')
+    return builder.build()
   }
 
   /** @throws RaftMembershipError */
@@ -66,29 +66,29 @@ export class MembershipChanger {
     if (members.membership.voters.incoming.size === 0) {
       throw new RaftMembershipError("can't make a zero-voter config joint")
     }
-    const draft = new Draft(members, this.#options)
-    draft.outgoing = new Set(draft.incoming)
-    draft.apply(changes)
-    draft.autoLeave = autoLeave
-    return draft.finish()
+    const builder = new MembershipBuilder(members, this.#options)
+    builder.outgoing = new Set(builder.incoming)
+    builder.apply(changes)
+    builder.autoLeave = autoLeave
+    return builder.build()
   }
 
   /** @throws RaftMembershipError */
   leaveJoint(members: Members): Members {
     checkArgument('members', members, membersCheck)
     if (!isJoint(members.membership.voters)) throw new RaftMembershipError("can't leave a non-joint config")
-    const draft = new Draft(members, this.#options)
-    draft.leave()
-    return draft.finish()
+    const builder = new MembershipBuilder(members, this.#options)
+    builder.leaveJoint()
+    return builder.build()
   }
 
   /** Builds the members from a stored membership. @throws RaftMembershipError */
   restore(state: ConfState): Members {
     checkArgument('state', state, confStateCheck)
     const add = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-node', nodeId })
-    const learn = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-learner-node', nodeId })
-    const incoming = [...state.voters.map(add), ...[...state.learners, ...state.learnersNext].map(learn)]
-    let members: Members = { membership: noMembership, progress: new Map() }
+    const addLearner = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-learner-node', nodeId })
+    const incoming = [...state.voters.map(add), ...[...state.learners, ...state.learnersNext].map(addLearner)]
+    let members: Members = { membership: emptyMembership, progress: new Map() }
     if (state.votersOutgoing.length === 0) {
       for (const change of incoming) members = this.simple(members, [change])
       return members
@@ -100,7 +100,7 @@ export class MembershipChanger {
 }
 
 /** A mutable copy of a membership, to which changes are applied. */
-class Draft {
+class MembershipBuilder {
   readonly #options: ChangerOptions
   readonly incoming: Set<NodeId>
   outgoing: Set<NodeId>
@@ -130,7 +130,7 @@ class Draft {
     if (this.incoming.size === 0) throw new RaftMembershipError('removed all voters')
   }
 
-  leave(): void {
+  leaveJoint(): void {
     for (const id of this.#learnersNext) {
       this.#learners.add(id)
       this.#mutableProgress(id).isLearner = true
@@ -143,7 +143,7 @@ class Draft {
     this.autoLeave = false
   }
 
-  finish(): Members {
+  build(): Members {
     for (const id of [...this.incoming, ...this.outgoing, ...this.#learners, ...this.#learnersNext]) {
       assert(this.#progress.has(id), 'every member has a progress')
     }
@@ -162,7 +162,7 @@ class Draft {
   }
 
   #makeVoter(id: NodeId): void {
-    if (!this.#progress.has(id)) this.#addNew(id, false)
+    if (!this.#progress.has(id)) this.#initProgress(id, false)
     else this.#mutableProgress(id).isLearner = false
     this.#learners.delete(id)
     this.#learnersNext.delete(id)
@@ -170,15 +170,15 @@ class Draft {
   }
 
   #makeLearner(id: NodeId): void {
-    const known = this.#progress.get(id)
-    if (known === undefined) {
-      this.#addNew(id, true)
+    const existing = this.#progress.get(id)
+    if (existing === undefined) {
+      this.#initProgress(id, true)
       this.#learners.add(id)
       return
     }
-    if (known.isLearner) return
+    if (existing.isLearner) return
     this.#remove(id)
-    this.#progress.set(id, known)
+    this.#progress.set(id, existing)
     // A node that still votes in the outgoing half becomes a learner only when the joint configuration is left.
     if (this.outgoing.has(id)) this.#learnersNext.add(id)
     else {
@@ -195,7 +195,7 @@ class Draft {
     if (!this.outgoing.has(id)) this.#progress.delete(id)
   }
 
-  #addNew(id: NodeId, isLearner: boolean): void {
+  #initProgress(id: NodeId, isLearner: boolean): void {
     const { lastIndex, maxInflightCount, maxInflightBytes } = this.#options
     this.#progress.set(
       id,

@@ -18,7 +18,7 @@ export interface Members {
   readonly progress: ReadonlyMap<NodeId, Progress>
 }
 
-export const noMembership: Membership = {
+export const emptyMembership: Membership = {
   voters: { incoming: new Set(), outgoing: new Set() },
   learners: new Set(),
   learnersNext: new Set(),

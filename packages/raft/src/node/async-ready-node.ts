@@ -12,13 +12,13 @@ export interface NumberedReady extends Ready {
   readonly persistedMessages: readonly Message[]
 }
 
-interface Unpersisted {
+interface UnpersistedReady {
   readonly number: number
   /** Self-addressed messages, which are stepped when the Ready with this number is durable. */
   readonly messages: readonly Message[]
 }
 
-interface Applying {
+interface ApplyingBatch {
   readonly lastIndex: LogIndex
   readonly bytes: number
   readonly payloadBytes: number
@@ -32,8 +32,8 @@ interface Applying {
 export class AsyncReadyNode extends RawNode {
   readonly #tracker: ReadyTracker
   #number = 0
-  readonly #unpersisted: Unpersisted[] = []
-  readonly #applying: Applying[] = []
+  readonly #unpersisted: UnpersistedReady[] = []
+  readonly #applying: ApplyingBatch[] = []
 
   constructor(deps: RaftDeps, options: RaftOptions) {
     super(deps, options)
@@ -60,9 +60,9 @@ export class AsyncReadyNode extends RawNode {
     const number = ++this.#number
     const messages: Message[] = []
     const persistedMessages: Message[] = []
-    const toSelf: Message[] = []
+    const selfMessages: Message[] = []
     for (const message of takeMessagesAfterAppend(core))
-      (message.to === core.id ? toSelf : persistedMessages).push(message)
+      (message.to === core.id ? selfMessages : persistedMessages).push(message)
     // Vote requests wait until this Ready is durable. Otherwise a crash could lose entries that the request
     // advertised. The node could then campaign again in the same term with a shorter log, and count votes that were
     // granted for the longer log.
@@ -74,9 +74,11 @@ export class AsyncReadyNode extends RawNode {
     if (entries.length > 0 || snapshot !== undefined || isNewTerm) {
       const index = hasEntries ? core.log.lastIndex : 0
       const logTerm = hasEntries ? core.log.lastTerm : 0
-      toSelf.push(newMessage('storage-append-response', core.id, appendThread, core.term, { index, logTerm, snapshot }))
+      selfMessages.push(
+        newMessage('storage-append-response', core.id, appendThread, core.term, { index, logTerm, snapshot }),
+      )
     }
-    if (toSelf.length > 0) this.#unpersisted.push({ number, messages: toSelf })
+    if (selfMessages.length > 0) this.#unpersisted.push({ number, messages: selfMessages })
     let bytes = 0
     const last = committedEntries.at(-1)
     if (last !== undefined) {

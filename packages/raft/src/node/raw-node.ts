@@ -109,7 +109,7 @@ export abstract class RawNode {
 
   /** Starts an election now instead of after the election timeout. */
   campaign(): void {
-    this.#local('hup', {})
+    this.#stepLocal('hup', {})
   }
 
   /** @throws RaftProposalDroppedError */
@@ -148,12 +148,12 @@ export abstract class RawNode {
 
   /**
    * Requests the index that must be applied before a read. A later Ready returns it as a read state with this
-   * `context`. The request can be lost, so the host must retry.
+   * `context`. The request can be lost, so the application must retry.
    */
   readIndex(context: Uint8Array): void {
     checkBytes('context', context)
     const entry = { type: 'normal', term: 0, index: 0, data: context, context: noBytes } as const
-    this.#local('read-index', { entries: [entry] })
+    this.#stepLocal('read-index', { entries: [entry] })
   }
 
   /**
@@ -169,7 +169,7 @@ export abstract class RawNode {
   ping(to?: NodeId): void {
     if (to !== undefined) checkArgument('to', to, is.anyNumber)
     if (this.role !== 'leader') return
-    if (to === undefined) this.#local('beat', {})
+    if (to === undefined) this.#stepLocal('beat', {})
     else sendHeartbeat(this.raft.core, to)
   }
 
@@ -188,20 +188,20 @@ export abstract class RawNode {
   }
 
   forgetLeader(): void {
-    this.#local('forget-leader', {})
+    this.#stepLocal('forget-leader', {})
   }
 
   /** Reports that messages could not be delivered to the node `id`, so some are probably lost. */
   reportUnreachable(id: NodeId): void {
     checkArgument('id', id, is.unsigned)
-    this.#local('unreachable', { from: id })
+    this.#stepLocal('unreachable', { from: id })
   }
 
   /** Reports to the leader whether the node `id` has accepted the snapshot that was sent to it. */
   reportSnapshot(id: NodeId, isAccepted: boolean): void {
     checkArgument('id', id, is.unsigned)
     checkArgument('isAccepted', isAccepted, is.boolean)
-    this.#local('snapshot-status', { from: id, reject: !isAccepted })
+    this.#stepLocal('snapshot-status', { from: id, reject: !isAccepted })
   }
 
   get status(): RaftStatus {
@@ -238,10 +238,10 @@ export abstract class RawNode {
 
   /** The leader assigns the term and index. */
   #propose(entries: readonly Entry[]): void {
-    this.#local('propose', { entries })
+    this.#stepLocal('propose', { entries })
   }
 
-  #local(type: MessageType, fields: Partial<Message>): void {
+  #stepLocal(type: MessageType, fields: Partial<Message>): void {
     this.raft.step(newLocalMessage(type, this.raft.core.id, fields))
   }
 }

@@ -34,23 +34,23 @@ export interface Ready {
   readonly mustSync: boolean
 }
 
-/** Tracks the state last returned to the host, and computes what has changed since. */
+/** Tracks the state last returned to the application, and computes what has changed since. */
 export class ReadyTracker {
   readonly #core: RaftCore
   /**
    * True if committed entries may be returned before they are durable locally. The application must then persist a
    * Ready before it applies it.
    */
-  readonly #mayBeUnstable: boolean
+  readonly #allowUnstable: boolean
   #leader: NodeId
   #role: RaftRole
   #term: number
   #vote: NodeId
   #commit: LogIndex
 
-  constructor(core: RaftCore, mayBeUnstable: boolean) {
+  constructor(core: RaftCore, allowUnstable: boolean) {
     this.#core = core
-    this.#mayBeUnstable = mayBeUnstable
+    this.#allowUnstable = allowUnstable
     this.#leader = core.leader
     this.#role = core.role
     this.#term = core.term
@@ -69,7 +69,7 @@ export class ReadyTracker {
       this.#hardStateChanged ||
       core.log.unstable.nextSnapshot !== undefined ||
       core.log.unstable.hasNextEntries ||
-      core.log.hasNextCommitted(this.#mayBeUnstable)
+      core.log.hasNextCommitted(this.#allowUnstable)
     )
   }
 
@@ -78,7 +78,7 @@ export class ReadyTracker {
     const core = this.#core
     const { log } = core
     const entries = log.unstable.nextEntries()
-    const committedEntries = log.nextCommitted(this.#mayBeUnstable)
+    const committedEntries = log.nextCommitted(this.#allowUnstable)
     const mustSync = entries.length > 0 || core.term !== this.#term || core.vote !== this.#vote
     const changes = {
       softState: this.#softStateChanged ? { leader: core.leader, role: core.role } : undefined,
@@ -98,12 +98,12 @@ export class ReadyTracker {
     return changes
   }
 
-  /** Marks the result of `take` as being processed by the host. */
+  /** Marks the result of `take` as being processed by the application. */
   accept({ committedEntries }: Pick<Ready, 'committedEntries'>, committedBytes: number): void {
     const { log } = this.#core
-    log.unstable.accept()
+    log.unstable.acceptInProgress()
     const last = committedEntries.at(-1)
-    if (last !== undefined) log.acceptApplying(last.index, committedBytes, this.#mayBeUnstable)
+    if (last !== undefined) log.acceptApplying(last.index, committedBytes, this.#allowUnstable)
   }
 
   get #softStateChanged(): boolean {

@@ -13,7 +13,7 @@ import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from 
 export class SyncNode extends RawNode {
   readonly #tracker: ReadyTracker
   /** Self-addressed messages that `advance` steps. `undefined` if no Ready is outstanding. */
-  #onAdvance: Message[] | undefined
+  #stepsOnAdvance: Message[] | undefined
 
   constructor(deps: RaftDeps, options: RaftOptions) {
     super(deps, options)
@@ -26,15 +26,15 @@ export class SyncNode extends RawNode {
 
   /** Call `advance` before the next `ready`. */
   ready(): Ready {
-    assert(this.#onAdvance === undefined, 'advance is called before the next ready')
+    assert(this.#stepsOnAdvance === undefined, 'advance is called before the next ready')
     const { core } = this.raft
     const changes = this.#tracker.take()
     const messagesAfterAppend = takeMessagesAfterAppend(core)
     const messages = [...takeMessages(core), ...messagesAfterAppend.filter(({ to }) => to !== core.id)]
-    this.#onAdvance = messagesAfterAppend.filter(({ to }) => to === core.id)
+    this.#stepsOnAdvance = messagesAfterAppend.filter(({ to }) => to === core.id)
     const { unstable } = core.log
     if (unstable.hasEntries || changes.snapshot !== undefined) {
-      this.#onAdvance.push(
+      this.#stepsOnAdvance.push(
         newLocalMessage('storage-append-response', core.id, {
           ...(unstable.hasEntries ? { index: core.log.lastIndex, logTerm: core.log.lastTerm } : {}),
           snapshot: changes.snapshot,
@@ -43,17 +43,17 @@ export class SyncNode extends RawNode {
     }
     const { committedEntries } = changes
     if (committedEntries.length > 0) {
-      this.#onAdvance.push(newLocalMessage('storage-apply-response', core.id, { entries: committedEntries }))
+      this.#stepsOnAdvance.push(newLocalMessage('storage-apply-response', core.id, { entries: committedEntries }))
     }
     this.#tracker.accept(changes, entriesBytes(committedEntries))
     return { ...changes, messages }
   }
 
-  /** Reports that the host has processed the last Ready. */
+  /** Reports that the application has processed the last Ready. */
   advance(): void {
-    assert(this.#onAdvance !== undefined, 'ready is called before advance')
-    const messages = this.#onAdvance
-    this.#onAdvance = undefined
+    assert(this.#stepsOnAdvance !== undefined, 'ready is called before advance')
+    const messages = this.#stepsOnAdvance
+    this.#stepsOnAdvance = undefined
     for (const message of messages) this.raft.step(message)
   }
 }

@@ -54,18 +54,18 @@ export class Progress {
   becomeProbe(): void {
     // After a snapshot, continue from its index. (`pendingSnapshot` is 0 if the follower did not accept it.)
     const sent = this.state === 'snapshot' ? this.pendingSnapshot : 0
-    this.#enter('probe')
+    this.#resetState('probe')
     this.next = Math.max(this.match, sent) + 1
     this.sentCommit = Math.min(this.sentCommit, this.next - 1)
   }
 
   becomeReplicate(): void {
-    this.#enter('replicate')
+    this.#resetState('replicate')
     this.next = this.match + 1
   }
 
   becomeSnapshot(index: LogIndex): void {
-    this.#enter('snapshot')
+    this.#resetState('snapshot')
     this.pendingSnapshot = index
     this.next = index + 1
     this.sentCommit = index
@@ -140,7 +140,7 @@ export class Progress {
     return { match, next, isRecentlyActive, isLearner }
   }
 
-  #enter(state: ProgressState): void {
+  #resetState(state: ProgressState): void {
     this.state = state
     this.isFlowPaused = false
     this.pendingSnapshot = 0

@@ -1,6 +1,6 @@
 import { checkArgument, is, type LogIndex } from '@stratakv/core'
 import type { NodeId } from '../conf-state.ts'
-import { majorityCommitted, majorityVote, type VoteResult, type Voters } from './majority.ts'
+import { majorityCommittedIndex, majorityVoteResult, type VoteResult, type Voters } from './majority.ts'
 
 /**
  * The voters of a group. During a membership change there are two sets, and decisions need a majority of each. Otherwise
@@ -31,17 +31,17 @@ export function isVoter(voters: JointVoters, id: NodeId): boolean {
   return incoming.has(id) || outgoing.has(id)
 }
 
-export function jointCommitted(voters: JointVoters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
+export function jointCommittedIndex(voters: JointVoters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
   checkArgument('voters', voters, is.anyObject)
   checkArgument('acked', acked, is.function)
-  return Math.min(majorityCommitted(voters.incoming, acked), majorityCommitted(voters.outgoing, acked))
+  return Math.min(majorityCommittedIndex(voters.incoming, acked), majorityCommittedIndex(voters.outgoing, acked))
 }
 
-export function jointVote(voters: JointVoters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+export function jointVoteResult(voters: JointVoters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   checkArgument('voters', voters, is.anyObject)
   checkArgument('votes', votes, is.anyObject)
-  const incoming = majorityVote(voters.incoming, votes)
-  const outgoing = majorityVote(voters.outgoing, votes)
+  const incoming = majorityVoteResult(voters.incoming, votes)
+  const outgoing = majorityVoteResult(voters.outgoing, votes)
   if (incoming === outgoing) return incoming
   return incoming === 'lost' || outgoing === 'lost' ? 'lost' : 'pending'
 }

@@ -16,7 +16,7 @@ export function majorityOf(voterCount: number): number {
  * counts as 0. Infinity when there are no voters. (Raft paper, section 5.3: an entry is committed once it is on a
  * majority of the servers.)
  */
-export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
+export function majorityCommittedIndex(voters: Voters, acked: (id: NodeId) => LogIndex | undefined): LogIndex {
   checkArgument('voters', voters, is.anyObject)
   checkArgument('acked', acked, is.function)
   if (voters.size === 0) return Number.POSITIVE_INFINITY
@@ -27,7 +27,7 @@ export function majorityCommitted(voters: Voters, acked: (id: NodeId) => LogInde
 }
 
 /** Tallies an election. `votes` holds true (granted) or false (rejected) for each voter that has responded. */
-export function majorityVote(voters: Voters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
+export function majorityVoteResult(voters: Voters, votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   checkArgument('voters', voters, is.anyObject)
   checkArgument('votes', votes, is.anyObject)
   if (voters.size === 0) return 'won'

@@ -4,14 +4,15 @@
  *
  * @packageDocumentation
  */
-export { eraftConfChanges } from './conf-change-record.ts'
+
+export { RaftCodecError } from './codec-error.ts'
+export { eraftConfChangeCodec } from './conf-change-codec.ts'
 export {
   decodeEntry,
   encodeEntry,
-  entryFromMessage,
-  entryToMessage,
+  entryFromProto,
+  entryToProto,
   maxEntryHeaderBytes,
   putEntryHeader,
-} from './entry-record.ts'
-export { decodeMessage, encodeMessage, messageFromRecord, messageToRecord } from './message-record.ts'
-export { RaftRecordError } from './record-error.ts'
+} from './entry-codec.ts'
+export { decodeMessage, encodeMessage, messageFromProto, messageToProto } from './message-codec.ts'

@@ -20,14 +20,19 @@ import {
   encodeRegionState,
   type RegionRecordState,
 } from '../state-records.ts'
-import { decodeCommand } from '../wire/command-record.ts'
+import { decodeCommand } from '../wire/command-codec.ts'
 import { changePeers, confChangeOf, PeerChangeError } from './change-peers.ts'
-import { MergeError, mergedRegion, preparedRegion, rolledBackRegion } from './merge-region.ts'
+import {
+  MergeError,
+  regionAfterCommitMerge,
+  regionAfterPrepareMerge,
+  regionAfterRollbackMerge,
+} from './merge-region.ts'
 import { type MergeSource, MergeSourceLostError } from './merge-source.ts'
 import { SplitError, splitRegion } from './split-region.ts'
 
 /** One engine mutation, with physical keys. */
-export type EngineStep =
+export type EngineMutation =
   | KeyChange
   | { readonly type: 'delete-range'; readonly cf: ColumnFamily; readonly start: Uint8Array; readonly end: Uint8Array }
 
@@ -45,12 +50,12 @@ export type ApplyEffect =
    * The region `source` was merged into this one. `catchUpEntries` holds the source's entries that this store had not
    * applied yet.
    */
-  | { readonly type: 'commit-merge'; readonly source: Region; readonly caughtUp: readonly AppliedEntry[] }
+  | { readonly type: 'commit-merge'; readonly source: Region; readonly catchUpEntries: readonly AppliedEntry[] }
 
 /** The result of executing an entry. Its effect on its own region is the same on every replica. */
 export interface AppliedEntry {
-  readonly after: RegionState
-  readonly steps: readonly EngineStep[]
+  readonly stateAfter: RegionState
+  readonly mutations: readonly EngineMutation[]
   readonly effect: ApplyEffect | undefined
   /** Set if the entry was rejected and has no effect. */
   readonly rejection: Error | undefined
@@ -75,7 +80,7 @@ export interface ApplyTarget {
    */
   onStaged(entries: readonly AppliedEntry[]): void
   /** Returns the decoded command of an entry if this replica proposed it and still has it in memory. */
-  commandAt(position: LogPosition): RegionCommand | undefined
+  getProposedCommand(position: LogPosition): RegionCommand | undefined
   /** Called when entries are in the engine and visible to new snapshots. Called in log order for all entries. */
   onApplied(entries: readonly AppliedEntry[]): void
 }
@@ -88,7 +93,7 @@ export function isPlainWrite({ keysWritten, effect }: AppliedEntry): boolean {
 export interface ApplyContext {
   readonly confChanges: ConfChangeCodec
   /** Looks up this store's replica of a merge source. */
-  readonly sourceOf: (regionId: RegionId) => MergeSource | undefined
+  readonly getMergeSource: (regionId: RegionId) => MergeSource | undefined
   /** See `ReplicaLifecycle.reserveSplit`. */
   readonly reserveSplit: (created: Region) => boolean
 }
@@ -96,88 +101,95 @@ export interface ApplyContext {
 /**
  * Computes the result of an entry without writing anything. An entry that is no longer valid for the region only
  * advances the applied index. `decodedCommand` is the entry's command, if it is already decoded.
- * @throws CommandRecordError, MergeSourceLostError
+ * @throws CommandDecodeError, MergeSourceLostError
  */
 export function applyEntry(
   state: RegionState,
   entry: Entry,
   context: ApplyContext,
-  known?: RegionCommand | undefined,
+  decodedCommand?: RegionCommand | undefined,
 ): AppliedEntry {
   const { confChanges } = context
   const { region, progress, merging } = state
   const applied = { index: entry.index, term: entry.term }
   // Avoid spread syntax: it is slow, and makes V8 give objects of the same shape different hidden classes.
-  const after: RegionState = { region, progress: { applied, truncated: progress.truncated }, merging }
-  const command = known ?? commandOf(entry, confChanges)
-  if (command === undefined) return { ...noEffect(after, undefined), isEmpty: true }
-  const rejection = epochError(state.region, command)
-  if (rejection !== undefined) return noEffect(after, rejection)
+  const stateAfter: RegionState = { region, progress: { applied, truncated: progress.truncated }, merging }
+  const command = decodedCommand ?? commandOf(entry, confChanges)
+  if (command === undefined) return { ...noopResult(stateAfter, undefined), isEmpty: true }
+  const rejection = checkCommandEpoch(state.region, command)
+  if (rejection !== undefined) return noopResult(stateAfter, rejection)
   const { body } = command
   switch (body.type) {
     case 'write':
-      return applyWrite(after, body.changes)
+      return applyWrite(stateAfter, body.changes)
     case 'compact-log': {
       const { truncated } = state.progress
       // The command is a no-op if the entries are already compacted. It never compacts its own entry.
       const isEffective = body.index > truncated.index && body.index < entry.index
       // A merge source must keep its log, because the target needs those entries.
-      if (!isEffective || state.merging !== undefined) return noEffect(after, undefined)
+      if (!isEffective || state.merging !== undefined) return noopResult(stateAfter, undefined)
       const to = { index: body.index, term: body.term }
       return {
-        ...noEffect({ ...after, progress: { ...after.progress, truncated: to } }, undefined),
+        ...noopResult({ ...stateAfter, progress: { ...stateAfter.progress, truncated: to } }, undefined),
         effect: { type: 'compact-log', truncated: to },
       }
     }
     case 'change-peers':
-      return catchRejection(after, () => {
+      return catchRejection(stateAfter, () => {
         const region = changePeers(state.region, body.changes)
         return {
-          ...noEffect({ ...after, region }, undefined),
-          steps: [regionStateStep(region)],
+          ...noopResult({ ...stateAfter, region }, undefined),
+          mutations: [regionStateMutation(region)],
           effect: { type: 'change-peers', change: confChangeOf(body.changes, noBytes), before: state.region },
         }
       })
     case 'split':
-      return catchRejection(after, () => {
+      return catchRejection(stateAfter, () => {
         const { derived, created } = splitRegion(state.region, body.parts, body.rightDerive)
-        const steps = [
-          regionStateStep(derived),
+        const mutations = [
+          regionStateMutation(derived),
           ...created
             .filter(context.reserveSplit)
-            .flatMap((region) => [regionStateStep(region), initialApplyStateStep(region)]),
+            .flatMap((region) => [regionStateMutation(region), initialApplyStateMutation(region)]),
         ]
-        return { ...noEffect({ ...after, region: derived }, undefined), steps, effect: { type: 'split', created } }
+        return {
+          ...noopResult({ ...stateAfter, region: derived }, undefined),
+          mutations,
+          effect: { type: 'split', created },
+        }
       })
     case 'prepare-merge':
-      return catchRejection(after, () => {
+      return catchRejection(stateAfter, () => {
         const { target, minIndex } = body
-        const region = preparedRegion(state.region, target)
+        const region = regionAfterPrepareMerge(state.region, target)
         const merging = { target, minIndex, commit: entry.index }
         return {
-          ...noEffect({ ...after, region, merging }, undefined),
-          steps: [regionStateStep(region, 'merging', merging)],
+          ...noopResult({ ...stateAfter, region, merging }, undefined),
+          mutations: [regionStateMutation(region, 'merging', merging)],
           effect: { type: 'prepare-merge' },
         }
       })
     case 'rollback-merge':
-      return catchRejection(after, () => {
-        const region = rolledBackRegion(state.region, state.merging, body.commit)
+      return catchRejection(stateAfter, () => {
+        const region = regionAfterRollbackMerge(state.region, state.merging, body.commit)
         return {
-          ...noEffect({ ...after, region, merging: undefined }, undefined),
-          steps: [regionStateStep(region)],
+          ...noopResult({ ...stateAfter, region, merging: undefined }, undefined),
+          mutations: [regionStateMutation(region)],
           effect: { type: 'rollback-merge' },
         }
       })
     case 'compute-hash':
       return {
-        ...noEffect(after, undefined),
+        ...noopResult(stateAfter, undefined),
         effect: { type: 'compute-hash', index: entry.index, context: body.context },
       }
     case 'verify-hash':
-      return { ...noEffect(after, undefined), effect: { type: 'verify-hash', index: body.index, hash: body.hash } }
+      return {
+        ...noopResult(stateAfter, undefined),
+        effect: { type: 'verify-hash', index: body.index, hash: body.hash },
+      }
     case 'commit-merge':
-      return catchRejection(after, () => applyCommitMerge(after, body, context))
+      return catchRejection(stateAfter, () => applyCommitMerge(stateAfter, body, context))
   }
 }
 
@@ -188,65 +200,65 @@ const noBytes = new Uint8Array(0)
  * both regions change in one write batch, so a crash leaves either both regions or only the target.
  */
 function applyCommitMerge(
-  after: RegionState,
+  stateAfter: RegionState,
   body: CommandBody & { readonly type: 'commit-merge' },
   context: ApplyContext,
 ): AppliedEntry {
   const { source } = body
-  const region = mergedRegion(after.region, source)
-  const caughtUp = catchUp(body, context)
-  const steps: EngineStep[] = [
-    ...caughtUp.flatMap((entry) => entry.steps),
-    regionStateStep(source, 'tombstone', { minIndex: 0, commit: body.commit, target: region }),
+  const region = regionAfterCommitMerge(stateAfter.region, source)
+  const catchUpEntries = catchUpLogs(body, context)
+  const mutations: EngineMutation[] = [
+    ...catchUpEntries.flatMap((entry) => entry.mutations),
+    regionStateMutation(source, 'tombstone', { minIndex: 0, commit: body.commit, target: region }),
     { type: 'delete', cf: 'raft', key: applyStateKey(source.id) },
-    regionStateStep(region),
-    { type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(after.progress) },
+    regionStateMutation(region),
+    { type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(stateAfter.progress) },
   ]
   return {
-    ...noEffect({ ...after, region }, undefined),
-    steps,
-    effect: { type: 'commit-merge', source, caughtUp },
+    ...noopResult({ ...stateAfter, region }, undefined),
+    mutations,
+    effect: { type: 'commit-merge', source, catchUpEntries },
   }
 }
 
-function catchUp(
+function catchUpLogs(
   { source, commit, entries }: CommandBody & { readonly type: 'commit-merge' },
   context: ApplyContext,
 ): AppliedEntry[] {
-  const local = context.sourceOf(source.id)
+  const local = context.getMergeSource(source.id)
   if (local === undefined) throw new MergeSourceLostError(source.id, 'it does not exist')
   let state = local.state
   const from = state.progress.applied.index + 1
   if (from > commit) return []
   // The local log is valid before `firstSentIndex`. From that index on it may hold entries that were never committed.
-  const sentFrom = entries[0]?.index ?? commit + 1
-  const own = from < sentFrom ? local.entries(from, sentFrom) : []
-  const missing = [...own, ...entries.filter(({ index }) => index >= Math.max(from, sentFrom))]
+  const firstSentIndex = entries[0]?.index ?? commit + 1
+  const localEntries = from < firstSentIndex ? local.entries(from, firstSentIndex) : []
+  const missing = [...localEntries, ...entries.filter(({ index }) => index >= Math.max(from, firstSentIndex))]
   return missing.map((entry, at) => {
     if (entry.index !== from + at) throw new MergeSourceLostError(source.id, `its log lacks entry ${from + at}`)
     const applied = applyEntry(state, entry, context)
-    state = applied.after
+    state = applied.stateAfter
     return applied
   })
 }
 
-/** The command of an entry; `undefined` for an empty entry. @throws CommandRecordError */
+/** The command of an entry; `undefined` for an empty entry. @throws CommandDecodeError */
 export function commandOf({ type, data }: Entry, confChanges: ConfChangeCodec): RegionCommand | undefined {
   if (type === 'normal') return data.length === 0 ? undefined : decodeCommand(data)
   const change = confChanges.decode(type, data)
   return change.context.length === 0 ? undefined : decodeCommand(change.context)
 }
 
-function noEffect(after: RegionState, rejection: Error | undefined): AppliedEntry {
-  return { after, steps: [], effect: undefined, rejection, isEmpty: false, bytesWritten: 0, keysWritten: 0 }
+function noopResult(stateAfter: RegionState, rejection: Error | undefined): AppliedEntry {
+  return { stateAfter, mutations: [], effect: undefined, rejection, isEmpty: false, bytesWritten: 0, keysWritten: 0 }
 }
 
-function catchRejection(after: RegionState, run: () => AppliedEntry): AppliedEntry {
+function catchRejection(stateAfter: RegionState, run: () => AppliedEntry): AppliedEntry {
   try {
     return run()
   } catch (error) {
     if (error instanceof PeerChangeError || error instanceof SplitError || error instanceof MergeError)
-      return noEffect(after, error)
+      return noopResult(stateAfter, error)
     throw error
   }
 }
@@ -255,43 +267,43 @@ function catchRejection(after: RegionState, run: () => AppliedEntry): AppliedEnt
  * Returns an error if the region's epoch has changed since the command was proposed. This keeps a region from writing
  * keys that it no longer owns after a split or merge.
  */
-export function epochError(region: Region, { epoch, body }: RegionCommand): EpochNotMatchError | undefined {
+export function checkCommandEpoch(region: Region, { epoch, body }: RegionCommand): EpochNotMatchError | undefined {
   const checks = epochChecks(body)
-  const isSame =
+  const isEpochMatch =
     (!checks.version || epoch.version === region.epoch.version) &&
     (!checks.confVer || epoch.confVer === region.epoch.confVer)
-  return isSame ? undefined : new EpochNotMatchError(region.id, epoch, [region])
+  return isEpochMatch ? undefined : new EpochNotMatchError(region.id, epoch, [region])
 }
 
-function applyWrite(after: RegionState, changes: readonly Modify[]): AppliedEntry {
-  const { region } = after
-  const steps: EngineStep[] = []
+function applyWrite(stateAfter: RegionState, changes: readonly Modify[]): AppliedEntry {
+  const { region } = stateAfter
+  const mutations: EngineMutation[] = []
   let bytesWritten = 0
   for (const change of changes) {
     if (change.type === 'delete-range') {
       if (!containsRange(region, change.start, change.end)) {
-        return noEffect(after, new KeyNotInRegionError(change.start, region))
+        return noopResult(stateAfter, new KeyNotInRegionError(change.start, region))
       }
       bytesWritten += change.start.length + change.end.length
       const { type, cf, start, end } = change
-      steps.push({ type, cf, start: dataKey(start), end: dataEndKey(end) })
+      mutations.push({ type, cf, start: dataKey(start), end: dataEndKey(end) })
       continue
     }
     if (!keyInRange(change.key, region.startKey, region.endKey)) {
-      return noEffect(after, new KeyNotInRegionError(change.key, region))
+      return noopResult(stateAfter, new KeyNotInRegionError(change.key, region))
     }
     const { cf } = change
     const key = dataKey(change.key)
     bytesWritten += change.key.length
-    if (change.type === 'delete') steps.push({ type: 'delete', cf, key })
+    if (change.type === 'delete') mutations.push({ type: 'delete', cf, key })
     else {
       bytesWritten += change.value.length
-      steps.push({ type: 'put', cf, key, value: change.value })
+      mutations.push({ type: 'put', cf, key, value: change.value })
     }
   }
   return {
-    after,
-    steps,
+    stateAfter,
+    mutations,
     effect: undefined,
     rejection: undefined,
     isEmpty: false,
@@ -306,10 +318,10 @@ function containsRange({ startKey, endKey }: Region, start: Uint8Array, end: Uin
   return endKey.length === 0 || (end.length > 0 && compareBytes(end, endKey) <= 0)
 }
 
-function regionStateStep(region: Region, state?: RegionRecordState, merge?: MergeState): KeyChange {
+function regionStateMutation(region: Region, state?: RegionRecordState, merge?: MergeState): KeyChange {
   return { type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region, state, merge) }
 }
 
-function initialApplyStateStep({ id }: Region): KeyChange {
+function initialApplyStateMutation({ id }: Region): KeyChange {
   return { type: 'put', cf: 'raft', key: applyStateKey(id), value: encodeInitialApplyState() }
 }

@@ -55,24 +55,24 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
     throw new PeerChangeError(region, 'a joint configuration is in effect and must be left first')
   const stores = new Set(changes.map(({ peer }) => peer.storeId))
   if (stores.size < changes.length) throw new PeerChangeError(region, 'two changes target the same store')
-  const becomesJoint = changes.length > 1
+  const entersJoint = changes.length > 1
   const peers = changes.reduce<readonly Peer[]>(
-    (before, change) => withChange(region, before, change, becomesJoint),
+    (before, change) => applyPeerChange(region, before, change, entersJoint),
     region.peers,
   )
   if (!peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')) {
     throw new PeerChangeError(region, 'no voter would be left')
   }
-  const named = [
+  const allPeers = [
     ...region.peers,
     ...peers.filter(({ storeId }) => !region.peers.some((old) => old.storeId === storeId)),
   ]
-  if (!areDistinctIds(named.map(({ id }) => id)) || !areDistinctIds([...stores])) {
-    const list = named.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')
+  if (!areDistinctIds(allPeers.map(({ id }) => id)) || !areDistinctIds([...stores])) {
+    const list = allPeers.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')
     throw new PeerChangeError(region, `peers and stores need distinct positive ids: ${list}`)
   }
   // Raft would enter a joint configuration that the roles of the peers do not record, so it could never be left.
-  if (becomesJoint && !peers.some(({ role }) => isJointRole(role))) {
+  if (entersJoint && !peers.some(({ role }) => isJointRole(role))) {
     throw new PeerChangeError(region, 'a joint change must change a voter; change learners one at a time')
   }
   return withPeers(region, peers, changes.length)
@@ -90,17 +90,17 @@ function leaveJoint(region: Region): Region {
   return withPeers(region, peers, changeCount)
 }
 
-function withChange(
+function applyPeerChange(
   region: Region,
   peers: readonly Peer[],
   { type, peer }: PeerConfChange,
-  becomesJoint: boolean,
+  entersJoint: boolean,
 ): readonly Peer[] {
   const existing = peers.find(({ storeId }) => storeId === peer.storeId)
   if (type === 'remove-node') {
     if (existing === undefined || existing.id !== peer.id)
       throw new PeerChangeError(region, `cannot remove peer ${peer.id}: no such peer`)
-    if (becomesJoint && existing.role === 'voter') {
+    if (entersJoint && existing.role === 'voter') {
       throw new PeerChangeError(
         region,
         `voter ${peer.id} must be demoted to a learner before a joint change can remove it`,
@@ -108,15 +108,15 @@ function withChange(
     }
     return peers.filter((candidate) => candidate !== existing)
   }
-  const wanted = type === 'add-node' ? 'voter' : 'learner'
+  const targetRole = type === 'add-node' ? 'voter' : 'learner'
   if (existing === undefined) {
-    const role = wanted === 'voter' && becomesJoint ? 'incoming-voter' : wanted
+    const role = targetRole === 'voter' && entersJoint ? 'incoming-voter' : targetRole
     return [...peers, { ...peer, role }]
   }
   if (existing.id !== peer.id)
     throw new PeerChangeError(region, `store ${peer.storeId} already has peer ${existing.id}`)
-  if (existing.role === wanted) throw new PeerChangeError(region, `peer ${peer.id} is already a ${wanted}`)
-  const role = !becomesJoint ? wanted : wanted === 'voter' ? 'incoming-voter' : 'demoting-voter'
+  if (existing.role === targetRole) throw new PeerChangeError(region, `peer ${peer.id} is already a ${targetRole}`)
+  const role = !entersJoint ? targetRole : targetRole === 'voter' ? 'incoming-voter' : 'demoting-voter'
   return peers.map((candidate) => (candidate === existing ? { ...existing, role } : candidate))
 }
 

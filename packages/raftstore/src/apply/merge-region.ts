@@ -20,23 +20,23 @@ function precedes({ endKey }: Region, { startKey }: Region): boolean {
 
 /** True when the regions have peers on the same stores, with the same roles. */
 export function haveSameStores({ peers: left }: Region, { peers: right }: Region): boolean {
-  const hasEtcd = (storeId: number, role: string) =>
+  const hasMatchingPeer = (storeId: number, role: string) =>
     right.some((peer) => peer.storeId === storeId && peer.role === role)
-  return left.length === right.length && left.every(({ storeId, role }) => hasEtcd(storeId, role))
+  return left.length === right.length && left.every(({ storeId, role }) => hasMatchingPeer(storeId, role))
 }
 
 /**
  * Returns the source region after PrepareMerge. The epoch is bumped, so requests with the old epoch are rejected.
  * @throws MergeError
  */
-export function preparedRegion(region: Region, target: Region): Region {
+export function regionAfterPrepareMerge(region: Region, target: Region): Region {
   if (!areAdjacent(region, target)) throw new MergeError(region, `region ${target.id} is not adjacent`)
   const { confVer, version } = region.epoch
   return { ...region, epoch: { confVer: confVer + 1, version: version + 1 } }
 }
 
 /** The target region after CommitMerge. Its version is greater than both previous versions. @throws MergeError */
-export function mergedRegion(target: Region, source: Region): Region {
+export function regionAfterCommitMerge(target: Region, source: Region): Region {
   const isSourceOnRight = precedes(target, source)
   if (!isSourceOnRight && !precedes(source, target)) throw new MergeError(target, `region ${source.id} is not adjacent`)
   const version = Math.max(target.epoch.version, source.epoch.version) + 1
@@ -45,7 +45,7 @@ export function mergedRegion(target: Region, source: Region): Region {
 }
 
 /** The source region after RollbackMerge. @throws MergeError if the pending merge was not prepared at index `commit` */
-export function rolledBackRegion(region: Region, merging: MergeState | undefined, commit: LogIndex): Region {
+export function regionAfterRollbackMerge(region: Region, merging: MergeState | undefined, commit: LogIndex): Region {
   if (merging?.commit !== commit) throw new MergeError(region, `no merge was prepared at index ${commit}`)
   return { ...region, epoch: { ...region.epoch, version: region.epoch.version + 1 } }
 }

@@ -32,9 +32,9 @@ export function splitRegion(region: Region, parts: readonly SplitPart[], rightDe
   }
   const keys = parts.map(({ splitKey }) => splitKey)
   for (const [at, key] of keys.entries()) {
-    const after = at === 0 ? region.startKey : keys[at - 1]!
+    const previousKey = at === 0 ? region.startKey : keys[at - 1]!
     const isInside = keyInRange(key, region.startKey, region.endKey) && key.length > 0
-    if (!isInside || compareBytes(key, after) <= 0) {
+    if (!isInside || compareBytes(key, previousKey) <= 0) {
       throw new SplitError(
         region,
         `split key ${toHex(key)} is outside the region or not greater than the previous split key`,
@@ -43,11 +43,11 @@ export function splitRegion(region: Region, parts: readonly SplitPart[], rightDe
   }
   const epoch = { ...region.epoch, version: region.epoch.version + parts.length }
   const bounds = [region.startKey, ...keys, region.endKey]
-  const pieceOf = (at: number) => ({ startKey: bounds[at] ?? emptyBytes, endKey: bounds[at + 1] ?? emptyBytes })
+  const rangeAt = (at: number) => ({ startKey: bounds[at] ?? emptyBytes, endKey: bounds[at + 1] ?? emptyBytes })
   const created = parts.map((part, at): Region => {
-    return { id: part.regionId, epoch, peers: peersOf(region, part), ...pieceOf(rightDerive ? at : at + 1) }
+    return { id: part.regionId, epoch, peers: peersOf(region, part), ...rangeAt(rightDerive ? at : at + 1) }
   })
-  return { derived: { ...region, epoch, ...pieceOf(rightDerive ? parts.length : 0) }, created }
+  return { derived: { ...region, epoch, ...rangeAt(rightDerive ? parts.length : 0) }, created }
 }
 
 function peersOf(region: Region, { regionId, peerIds }: SplitPart): Peer[] {

@@ -85,7 +85,7 @@ export function epochChecks({ type }: CommandBody): { readonly version: boolean;
 const changeOverheadBytes = 16
 
 /** Size of a write as counted toward `raft-entry-max-size`: keys, values and the overhead of each change. */
-export function changesBytes(changes: readonly Modify[]): number {
+export function estimateWriteBytes(changes: readonly Modify[]): number {
   let bytes = 0
   for (const change of changes) {
     bytes += changeOverheadBytes

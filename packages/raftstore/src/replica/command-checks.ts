@@ -1,11 +1,11 @@
 import { columnFamilies, type Modify, type Region, type RegionId } from '@stratakv/core'
 import type { Entry } from '@stratakv/raft'
-import { epochError } from '../apply/apply-entry.ts'
+import { checkCommandEpoch } from '../apply/apply-entry.ts'
 import { changePeers } from '../apply/change-peers.ts'
 import { SplitError, splitRegion } from '../apply/split-region.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import { InvalidWriteError } from '../errors.ts'
-import { decodeCommand, encodeCommand } from '../wire/command-record.ts'
+import { decodeCommand, encodeCommand } from '../wire/command-codec.ts'
 
 export interface CommandLimits {
   /** `raftstore.raft-entry-max-size`. */
@@ -24,7 +24,7 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
   const { body } = command
   if (body.type === 'write') for (const change of body.changes) checkChange(region, change)
   if (body.type !== 'change-peers' && body.type !== 'split') return
-  const rejection = epochError(region, command)
+  const rejection = checkCommandEpoch(region, command)
   if (rejection !== undefined) throw rejection
   if (body.type === 'change-peers') {
     changePeers(region, body.changes)

@@ -11,10 +11,10 @@ import {
   type StoreId,
 } from '@stratakv/core'
 import type { Entry, HardState } from '@stratakv/raft'
-import { decodeEntry, eraftConfChanges } from '@stratakv/raft/wire'
+import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { commandOf } from '../apply/apply-entry.ts'
 import { RaftLogLostError, StateRecordError } from '../errors.ts'
-import { applyStateKey, regionStateKey, restoredEpochKey } from '../keys.ts'
+import { applyStateKey, regionStateKey, snapshotEpochKey } from '../keys.ts'
 import type { ApplyProgress, LogPosition, MergeState } from '../region-state.ts'
 import {
   decodeApplyState,
@@ -30,8 +30,8 @@ export interface LoadedReplica {
   readonly region: Region
   readonly progress: ApplyProgress
   readonly merging?: MergeState | undefined
-  /** See `Replica.restoredEpoch`. */
-  readonly restoredEpoch?: RegionEpoch | undefined
+  /** See `Replica.snapshotEpoch`. */
+  readonly snapshotEpoch?: RegionEpoch | undefined
   /** True if the snapshot at `progress.applied` was corrupt. The replica has no data and needs a new snapshot. */
   readonly needsSnapshot?: boolean
   readonly hardState: HardState
@@ -55,9 +55,9 @@ export async function loadReplica(
   { region, merge: merging, state }: RegionRecord,
 ): Promise<LoadedReplica> {
   const record = await engine.get('raft', applyStateKey(region.id))
-  const fresh = { applied: initialPosition, truncated: initialPosition, commit: initialPosition }
+  const initialState = { applied: initialPosition, truncated: initialPosition, commit: initialPosition }
   const { applied, truncated, commit } =
-    record === undefined ? fresh : decodeApplyState(applyStateKey(region.id), record)
+    record === undefined ? initialState : decodeApplyState(applyStateKey(region.id), record)
   const raftRecord = await logEngine.get(region.id, raftStateKey)
   const stored = raftRecord && decodeRaftState(raftRecord)
   // Until its first entry, a region created by bootstrap or a split has no record in the log engine, or only the hard
@@ -76,17 +76,17 @@ export async function loadReplica(
     region,
     merging,
     needsSnapshot: state === 'applying',
-    restoredEpoch: await loadRestoredEpoch(engine, region.id),
+    snapshotEpoch: await loadSnapshotEpoch(engine, region.id),
     progress: { applied: { index: applied.index, term: termOf(applied.index) }, truncated },
     hardState: { ...hardState, commit: Math.max(hardState.commit, commit.index) },
     entries,
   }
 }
 
-/** See `Replica.restoredEpoch`. @throws StateRecordError */
-export async function loadRestoredEpoch(engine: KvEngine, regionId: RegionId): Promise<RegionEpoch | undefined> {
-  const record = await engine.get('raft', restoredEpochKey(regionId))
-  return record && decodeEpoch(restoredEpochKey(regionId), record)
+/** See `Replica.snapshotEpoch`. @throws StateRecordError */
+export async function loadSnapshotEpoch(engine: KvEngine, regionId: RegionId): Promise<RegionEpoch | undefined> {
+  const record = await engine.get('raft', snapshotEpochKey(regionId))
+  return record && decodeEpoch(snapshotEpochKey(regionId), record)
 }
 
 async function readLog(
@@ -106,7 +106,7 @@ async function readLog(
 }
 
 /** The state of an uninitialized replica. `hardState` is kept, because the replica may have voted before a restart. */
-export function uninitializedReplica(id: RegionId, hardState: HardState): LoadedReplica {
+export function createUninitializedState(id: RegionId, hardState: HardState): LoadedReplica {
   const region = { id, startKey: emptyBytes, endKey: emptyBytes, epoch: { confVer: 0, version: 0 }, peers: [] }
   const zero = { index: 0, term: 0 }
   return {
@@ -121,8 +121,8 @@ export function uninitializedReplica(id: RegionId, hardState: HardState): Loaded
  * The state of a replica created by a split. `previousHardState` comes from the uninitialized replica that it replaces,
  * which may have voted.
  */
-export function replicaFromSplit(region: Region, voted: HardState | undefined): LoadedReplica {
-  const hardState = hardStateAt(initialPosition, voted)
+export function replicaFromSplit(region: Region, previousHardState: HardState | undefined): LoadedReplica {
+  const hardState = hardStateAt(initialPosition, previousHardState)
   return { region, progress: { applied: initialPosition, truncated: initialPosition }, hardState, entries: [] }
 }
 
@@ -134,8 +134,10 @@ export function hardStateOf(record: Uint8Array | undefined): HardState {
 }
 
 /** The hard state of an empty log that begins after this position. It keeps an earlier vote. */
-function hardStateAt({ index: commit, term }: LogPosition, voted: HardState | undefined): HardState {
-  return voted !== undefined && voted.term >= term ? { ...voted, commit } : { term, vote: 0, commit }
+function hardStateAt({ index: commit, term }: LogPosition, previousHardState: HardState | undefined): HardState {
+  return previousHardState !== undefined && previousHardState.term >= term
+    ? { ...previousHardState, commit }
+    : { term, vote: 0, commit }
 }
 
 /**
@@ -143,9 +145,9 @@ function hardStateAt({ index: commit, term }: LogPosition, voted: HardState | un
  * before it wrote the tombstone.
  * @throws StateRecordError if the log contains no removal of this store's peer
  */
-export function removedPeerOf({ region, entries }: LoadedReplica, storeId: StoreId): Peer {
+export function findRemovedPeer({ region, entries }: LoadedReplica, storeId: StoreId): Peer {
   for (const entry of entries.toReversed()) {
-    const body = commandOf(entry, eraftConfChanges)?.body
+    const body = commandOf(entry, eraftConfChangeCodec)?.body
     if (body?.type !== 'change-peers') continue
     const removal = body.changes.find(({ type, peer }) => type === 'remove-node' && peer.storeId === storeId)
     if (removal !== undefined) return removal.peer

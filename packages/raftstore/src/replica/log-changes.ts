@@ -7,7 +7,7 @@ import { encodeRaftState, raftStateKey } from '../state-records.ts'
  * Returns the log engine changes that persist a Ready. `current` and `lastIndex` are the hard state and last index that
  * result from the Ready.
  */
-export function logChangesOf(
+export function readyToLogChanges(
   regionId: RegionId,
   { entries, hardState: changed, mustSync, snapshot }: NumberedReady,
   current: HardState,

@@ -29,7 +29,7 @@ export interface LogGcState {
   readonly replicated: LogIndex
   readonly cachedBytes: number
   /** Number of consecutive GC rounds that skipped compaction because of `threshold`. */
-  readonly reservedRounds: number
+  readonly skippedRounds: number
 }
 
 /**
@@ -37,13 +37,13 @@ export interface LogGcState {
  * entries that all peers have are compacted. An oversized log is cut in half regardless, so that a down follower cannot
  * make it grow without bound. (TiKV components/raftstore/src/store/fsm/peer.rs, on_raft_gc_log_tick.)
  */
-function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
+function computeCompactIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefined {
   const { firstIndex, lastIndex, applied, replicated } = state
   const isTooLong = applied - firstIndex + 1 > options.maxCount || state.cachedBytes > options.maxBytes
   let keepFrom: LogIndex
   if (isTooLong) keepFrom = Math.max(firstIndex + Math.floor((lastIndex - firstIndex) / 2), replicated)
   else if (replicated < firstIndex || lastIndex - firstIndex < 3) return undefined
-  else if (replicated - firstIndex < options.threshold && state.reservedRounds < options.maxReserveRounds)
+  else if (replicated - firstIndex < options.threshold && state.skippedRounds < options.maxReserveRounds)
     return undefined
   else keepFrom = replicated
   // Keep the last entry that all peers have, because Raft looks up its term.
@@ -51,13 +51,13 @@ function logGcIndex(state: LogGcState, options: LogGcOptions): LogIndex | undefi
   return index >= firstIndex ? index : undefined
 }
 
-interface Member {
+interface PeerProgress {
   readonly match: LogIndex
   readonly isRecentlyActive: boolean
 }
 
 /** The last entry that may be evicted from the entry cache: it is applied, and every active peer has it. */
-function evictableIndex(applied: LogIndex, members: Iterable<Member>): LogIndex {
+function evictableIndex(applied: LogIndex, members: Iterable<PeerProgress>): LogIndex {
   let index = applied
   for (const { match, isRecentlyActive } of members) if (isRecentlyActive) index = Math.min(index, match)
   return index
@@ -74,7 +74,7 @@ export interface LogGcContext {
   readonly log: ReplicaLog
   readonly progress: ApplyProgress
   readonly merging: MergeState | undefined
-  readonly members: Pick<ReplicaMembers, 'othersProgress'>
+  readonly members: Pick<ReplicaMembers, 'otherPeersProgress'>
 }
 
 /**
@@ -83,7 +83,7 @@ export interface LogGcContext {
  */
 export class RaftLogGc {
   readonly #replica: LogGcContext
-  #reservedRounds = 0
+  #skippedRounds = 0
 
   constructor(replica: LogGcContext) {
     this.#replica = replica
@@ -92,7 +92,7 @@ export class RaftLogGc {
   /** Evicts cached entries that are applied and that every active peer has. */
   evict(): void {
     const { isLeader, log, progress, merging, members } = this.#replica
-    const evictable = evictableIndex(progress.applied.index, isLeader ? members.othersProgress : [])
+    const evictable = evictableIndex(progress.applied.index, isLeader ? members.otherPeersProgress : [])
     // A prepared merge still needs the entries from `minIndex` on.
     log.evictTo(Math.min(evictable, (merging?.minIndex ?? Number.POSITIVE_INFINITY) - 1))
   }
@@ -114,11 +114,14 @@ export class RaftLogGc {
     const applied = progress.applied.index
     const firstIndex = log.firstIndex()
     const lastIndex = log.lastIndex()
-    const replicated = members.othersProgress.reduce((least, { match }) => Math.min(least, match), lastIndex)
+    const replicated = members.otherPeersProgress.reduce((least, { match }) => Math.min(least, match), lastIndex)
     const { cachedBytes } = log
-    const reservedRounds = this.#reservedRounds++
-    const compact = logGcIndex({ firstIndex, lastIndex, applied, replicated, cachedBytes, reservedRounds }, options)
-    if (compact !== undefined || replicated < firstIndex || lastIndex - firstIndex < 3) this.#reservedRounds = 0
+    const skippedRounds = this.#skippedRounds++
+    const compact = computeCompactIndex(
+      { firstIndex, lastIndex, applied, replicated, cachedBytes, skippedRounds },
+      options,
+    )
+    if (compact !== undefined || replicated < firstIndex || lastIndex - firstIndex < 3) this.#skippedRounds = 0
     return compact
   }
 }

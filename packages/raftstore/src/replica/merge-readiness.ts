@@ -3,7 +3,7 @@ import { type Entry, entryBytes, type Progress, RaftUnavailableError } from '@st
 import { isJointRegion } from '../apply/change-peers.ts'
 import { areAdjacent, haveSameStores, MergeError } from '../apply/merge-region.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
-import { decodeCommand } from '../wire/command-record.ts'
+import { decodeCommand } from '../wire/command-codec.ts'
 import type { Replica } from './replica.ts'
 import type { ReplicaLog } from './replica-log.ts'
 
@@ -42,20 +42,22 @@ function mergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
   if (isJointRegion(region) || isJointRegion(target)) reject('the source or the target is in a joint configuration')
   if (!areAdjacent(region, target)) reject(`region ${target.id} is not adjacent`)
   if (!haveSameStores(region, target)) reject(`region ${target.id} has its peers on different stores`)
-  const matched = Math.min(persisted, ...members.map(({ match }) => match))
-  const allCommitted = Math.min(committed, ...members.map((member) => member.committed))
-  if (matched === 0 || members.some(({ state }) => state === 'snapshot')) reject('a replica is waiting for a snapshot')
+  const minMatched = Math.min(persisted, ...members.map(({ match }) => match))
+  const minCommitted = Math.min(committed, ...members.map((member) => member.committed))
+  if (minMatched === 0 || members.some(({ state }) => state === 'snapshot'))
+    reject('a replica is waiting for a snapshot')
   // An in-flight snapshot could replace the source's data and log while the merge is being committed.
-  if (matched < context.sentSnapshotIndex) reject('a snapshot may be in flight')
-  if (Math.min(allCommitted, matched) + 1 < log.firstIndex()) reject('a replica needs entries that have been compacted')
-  if (lastIndex - matched > limits.maxLogGap) reject('the log gap of a replica is too large')
-  if (lastIndex - allCommitted > 2 * limits.maxLogGap) reject('the commit index of a replica is too far behind')
+  if (minMatched < context.sentSnapshotIndex) reject('a snapshot may be in flight')
+  if (Math.min(minCommitted, minMatched) + 1 < log.firstIndex())
+    reject('a replica needs entries that have been compacted')
+  if (lastIndex - minMatched > limits.maxLogGap) reject('the log gap of a replica is too large')
+  if (lastIndex - minCommitted > 2 * limits.maxLogGap) reject('the commit index of a replica is too far behind')
   const entries =
-    entriesAfter(log, Math.min(allCommitted, matched), lastIndex) ?? reject('log entries are still being fetched')
+    entriesAfter(log, Math.min(minCommitted, minMatched), lastIndex) ?? reject('log entries are still being fetched')
   if (entries.some(changesRegion)) reject('an admin command is in flight')
-  const bytes = entries.filter(({ index }) => index > matched).reduce((sum, entry) => sum + entryBytes(entry), 0)
+  const bytes = entries.filter(({ index }) => index > minMatched).reduce((sum, entry) => sum + entryBytes(entry), 0)
   if (bytes > limits.maxEntryBytes * 0.9) reject('the entries that a replica lacks do not fit into one Raft entry')
-  return matched + 1
+  return minMatched + 1
 }
 
 /** The entries `(from, to]`; `undefined` while they are being read from the log engine. */
@@ -96,11 +98,11 @@ export function isSameRegion(left: Region, right: Region): boolean {
  * completes the merge.
  * @throws MergeError if the regions are incompatible or a replica lags; NotLeaderError, MergingModeError
  */
-export function mergeCommand(replica: Replica, target: Region, limits: MergeLimits): RegionCommand {
+export function buildPrepareMerge(replica: Replica, target: Region, limits: MergeLimits): RegionCommand {
   const { region, regionId, node, log, merging, meta } = replica
   if (!replica.isLeader) throw new NotLeaderError(regionId, replica.leader)
   if (merging !== undefined) throw new MergingModeError(regionId)
-  replica.proposeWaiting()
+  replica.flushProposals()
   const members = [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
   const { committed, lastIndex, persisted } = node.status
   const context = {

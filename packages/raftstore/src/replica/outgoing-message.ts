@@ -22,14 +22,14 @@ export function toPeerMessage(
   to: Peer,
 ): PeerMessage {
   const { type, commit } = message
-  const isFirst = type === 'vote' || type === 'pre-vote' || (type === 'heartbeat' && commit === 0)
+  const isInitialMessage = type === 'vote' || type === 'pre-vote' || (type === 'heartbeat' && commit === 0)
   const { startKey, endKey, epoch } = region
-  const range = isFirst ? { startKey, endKey } : undefined
+  const range = isInitialMessage ? { startKey, endKey } : undefined
   return { regionId, from: meta, to, epoch, range, isTombstone: false, message }
 }
 
 /** Builds an ExtraMessage for hibernation. */
-export function extraMessage(replica: SenderContext, to: Peer, extra: ExtraMessageKind): PeerMessage {
+export function createExtraMessage(replica: SenderContext, to: Peer, extra: ExtraMessageKind): PeerMessage {
   const { regionId, region, meta, term } = replica
   const message = newMessage('heartbeat', to.id, meta.id, term, { index: replica.node.lastIndex })
   return { regionId, from: meta, to, epoch: region.epoch, range: undefined, isTombstone: false, extra, message }

@@ -41,8 +41,8 @@ export class PeerActivity {
    */
   downPeers(peers: readonly Peer[], now: Instant, since: Instant, downMs: number): DownPeer[] {
     return peers.flatMap((peer) => {
-      const silentMs = now - Math.max(this.#lastSeenAt.get(peer.id) ?? 0, since)
-      return silentMs >= downMs ? [{ peer, downSeconds: Math.floor(silentMs / 1000) }] : []
+      const inactiveMs = now - Math.max(this.#lastSeenAt.get(peer.id) ?? 0, since)
+      return inactiveMs >= downMs ? [{ peer, downSeconds: Math.floor(inactiveMs / 1000) }] : []
     })
   }
 }

@@ -4,7 +4,7 @@ import { decodeReadIndexResult, encodeReadIndexContext } from '../wire/read-inde
 export interface PendingRead {
   readonly requestedAt: Instant
   /** Set for a transactional follower read, which the leader's store must check. */
-  readonly checked?: ReplicaRead | undefined
+  readonly replicaRead?: ReplicaRead | undefined
   readonly settle: (error?: Error) => void
 }
 
@@ -17,22 +17,22 @@ export class PendingReads {
    * The next request id. It starts at a random multiple of 2^20, so that after a restart a late response to an old
    * request is not mistaken for the response to a new one.
    */
-  #next: number
+  #nextRequestId: number
   /** Reads whose ReadIndex request was passed to Raft, by request id. */
   readonly #inFlight = new Map<number, readonly PendingRead[]>()
   /** Reads waiting for the next request. */
-  #waiting: PendingRead[] = []
+  #unsent: PendingRead[] = []
   /** Reads that wait for an index to be applied, by ascending index. */
   #awaitingApply: { readonly index: LogIndex; readonly reads: readonly PendingRead[] }[] = []
   /** The next call of `retryUnacknowledged` retries the requests whose id is below this value. */
-  #overdueBelow = 0
+  #retryBelowId = 0
 
   constructor(random: Random) {
-    this.#next = randomBelow(random, 2 ** 32) * 2 ** 20
+    this.#nextRequestId = randomBelow(random, 2 ** 32) * 2 ** 20
   }
 
   get isEmpty(): boolean {
-    return this.#inFlight.size === 0 && this.#waiting.length === 0 && this.#awaitingApply.length === 0
+    return this.#inFlight.size === 0 && this.#unsent.length === 0 && this.#awaitingApply.length === 0
   }
 
   /** True when a read waits for an index to be applied. */
@@ -41,39 +41,39 @@ export class PendingReads {
   }
 
   get hasUnsentReads(): boolean {
-    return this.#waiting.length > 0
+    return this.#unsent.length > 0
   }
 
   add(read: PendingRead): void {
-    this.#waiting.push(read)
+    this.#unsent.push(read)
   }
 
   /** Starts a request for all unsent reads. Returns the context for Raft, which is echoed in the response. */
   takeRequest(): Uint8Array {
-    const id = this.#next++
-    const reads = this.#waiting
+    const id = this.#nextRequestId++
+    const reads = this.#unsent
     this.#inFlight.set(id, reads)
-    this.#waiting = []
-    return encodeReadIndexContext({ id, reads: reads.flatMap(({ checked }) => checked ?? []) })
+    this.#unsent = []
+    return encodeReadIndexContext({ id, reads: reads.flatMap(({ replicaRead }) => replicaRead ?? []) })
   }
 
   /**
    * Handles a ReadIndex response. Reads rejected by the leader's store fail with the error from `toError`. Returns the
    * arrival time of the first read in the request.
    */
-  onResponse(context: Uint8Array, index: LogIndex, errorOf: (rejection: Uint8Array) => Error): Instant | undefined {
-    const onResponse = decodeReadIndexResult(context)
-    const reads = onResponse && this.#inFlight.get(onResponse.id)
+  onResponse(context: Uint8Array, index: LogIndex, toError: (rejection: Uint8Array) => Error): Instant | undefined {
+    const response = decodeReadIndexResult(context)
+    const reads = response && this.#inFlight.get(response.id)
     if (reads === undefined) return undefined
-    this.#inFlight.delete(onResponse!.id)
+    this.#inFlight.delete(response!.id)
     const rejected = new Set<PendingRead>()
-    if (onResponse!.rejected.length > 0) {
-      const checked = reads.filter((read) => read.checked !== undefined)
-      for (const { position, rejection } of onResponse!.rejected) {
-        const read = checked[position]
+    if (response!.rejected.length > 0) {
+      const replicaRead = reads.filter((read) => read.replicaRead !== undefined)
+      for (const { position, rejection } of response!.rejected) {
+        const read = replicaRead[position]
         if (read === undefined) continue
         rejected.add(read)
-        read.settle(errorOf(rejection))
+        read.settle(toError(rejection))
       }
     }
     this.#insert(index, rejected.size === 0 ? reads : reads.filter((read) => !rejected.has(read)))
@@ -100,29 +100,29 @@ export class PendingReads {
 
   /** Moves all reads into the next request, including those that already have a read index. */
   retryAll(): void {
-    this.#retryBelow(this.#next)
-    for (const { reads } of this.#awaitingApply.splice(0)) this.#waiting.push(...reads)
+    this.#retryBelow(this.#nextRequestId)
+    for (const { reads } of this.#awaitingApply.splice(0)) this.#unsent.push(...reads)
   }
 
   /**
    * Requeues the reads whose request was already in flight at the previous call, because the request or its response
    * may have been lost.
    */
-  retryOverdue(): void {
-    this.#retryBelow(this.#overdueBelow)
-    this.#overdueBelow = this.#next
+  retryUnacknowledged(): void {
+    this.#retryBelow(this.#retryBelowId)
+    this.#retryBelowId = this.#nextRequestId
   }
 
   #retryBelow(end: number): void {
     for (const [id, reads] of this.#inFlight) {
       if (id >= end) continue
       this.#inFlight.delete(id)
-      this.#waiting.push(...reads)
+      this.#unsent.push(...reads)
     }
   }
 
   /** Rejects the reads that arrived before `before`. */
-  failOlder(before: Instant, error: () => Error): void {
+  failOlderThan(before: Instant, error: () => Error): void {
     const keepIfRecent = (read: PendingRead) => {
       if (read.requestedAt >= before) return true
       read.settle(error())
@@ -133,7 +133,7 @@ export class PendingReads {
       // Keep the list unchanged, because a response identifies rejected reads by position.
       if (recent.length === 0) this.#inFlight.delete(id)
     }
-    this.#waiting = this.#waiting.filter(keepIfRecent)
+    this.#unsent = this.#unsent.filter(keepIfRecent)
     this.#awaitingApply = this.#awaitingApply.flatMap(({ index, reads }) => {
       const recent = reads.filter(keepIfRecent)
       return recent.length === 0 ? [] : { index, reads: recent }
@@ -144,11 +144,11 @@ export class PendingReads {
   failAll(error: Error): void {
     const all = [
       ...[...this.#inFlight.values()].flat(),
-      ...this.#waiting,
+      ...this.#unsent,
       ...this.#awaitingApply.flatMap(({ reads }) => reads),
     ]
     this.#inFlight.clear()
-    this.#waiting = []
+    this.#unsent = []
     this.#awaitingApply = []
     for (const read of all) read.settle(error)
   }

@@ -78,49 +78,49 @@ export class Proposals {
   takeApplied(position: LogPosition): Proposal | undefined {
     const displaced = this.#displaced.length === 0 ? undefined : this.#takeDisplaced(position)
     for (let first = this.#pending[0]; first !== undefined; first = this.#pending[0]) {
-      const isOwn = isAt(first, position)
-      if (!isOwn && !isLost(first, position)) break
+      const isMatch = isAt(first, position)
+      if (!isMatch && !isStale(first, position)) break
       this.#pending.shift()
       this.#committedCount = Math.max(0, this.#committedCount - 1)
-      if (isOwn) return first
+      if (isMatch) return first
       first.settle(new StaleCommandError())
     }
     return displaced
   }
 
   #takeDisplaced(position: LogPosition): Proposal | undefined {
-    const own = this.#displaced.find((proposal) => isAt(proposal, position))
+    const match = this.#displaced.find((proposal) => isAt(proposal, position))
     this.#displaced = this.#displaced.filter((proposal) => {
-      if (isLost(proposal, position)) proposal.settle(new StaleCommandError())
-      else return proposal !== own
+      if (isStale(proposal, position)) proposal.settle(new StaleCommandError())
+      else return proposal !== match
       return false
     })
-    return own
+    return match
   }
 
   /**
    * Handles a snapshot that replaces all entries up to this position. Proposals that the snapshot may or may not
    * include fail with `outcomeUnknown`.
    */
-  restored(position: LogPosition, unknown: Error): void {
-    const isStillOpen = (proposal: Proposal): boolean => {
-      if (isLost(proposal, position)) proposal.settle(new StaleCommandError())
-      else if (proposal.index <= position.index) proposal.settle(unknown)
+  onSnapshotApplied(position: LogPosition, outcomeUnknown: Error): void {
+    const isStillPending = (proposal: Proposal): boolean => {
+      if (isStale(proposal, position)) proposal.settle(new StaleCommandError())
+      else if (proposal.index <= position.index) proposal.settle(outcomeUnknown)
       else return true
       return false
     }
-    this.#pending = this.#pending.filter(isStillOpen)
-    this.#displaced = this.#displaced.filter(isStillOpen)
+    this.#pending = this.#pending.filter(isStillPending)
+    this.#displaced = this.#displaced.filter(isStillPending)
     this.#committedCount = 0
   }
 
   /** Fails all proposals with `outcomeUnknown`. Called when the replica stops and will never learn their outcome. */
-  failAll(unknown: Error): void {
+  failAll(outcomeUnknown: Error): void {
     const open = [...this.#displaced, ...this.#pending]
     this.#pending = []
     this.#displaced = []
     this.#committedCount = 0
-    for (const proposal of open) proposal.settle(unknown)
+    for (const proposal of open) proposal.settle(outcomeUnknown)
   }
 }
 
@@ -129,6 +129,6 @@ function isAt(proposal: Proposal, { index, term }: LogPosition): boolean {
 }
 
 /** Whether the committed entry at this position proves that the proposal will never be committed. */
-function isLost(proposal: Proposal, { index, term }: LogPosition): boolean {
+function isStale(proposal: Proposal, { index, term }: LogPosition): boolean {
   return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term
 }

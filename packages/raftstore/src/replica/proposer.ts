@@ -14,13 +14,13 @@ import { type AppliedEntry, isPlainWrite } from '../apply/apply-entry.ts'
 import { confChangeOf } from '../apply/change-peers.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
 import type { LogPosition } from '../region-state.ts'
-import { encodeCommand } from '../wire/command-record.ts'
-import { encodeWrite } from '../wire/write-record.ts'
+import { encodeCommand } from '../wire/command-codec.ts'
+import { encodeWrite } from '../wire/write-codec.ts'
 import { type Proposal, Proposals } from './proposals.ts'
 import type { ProposeWaitHistogram } from './propose-wait-histogram.ts'
 
 /** A command that has not been proposed to Raft yet. */
-export interface WaitingCommand {
+export interface QueuedCommand {
   readonly command: RegionCommand
   readonly onStage?: ((stage: WriteStage) => void) | undefined
   readonly settle: (error?: Error) => void
@@ -28,45 +28,45 @@ export interface WaitingCommand {
 
 /** The commands proposed in one call: several writes, or one admin command. */
 export interface CommandBatch {
-  readonly waiting: readonly WaitingCommand[]
+  readonly queued: readonly QueuedCommand[]
   /** The encoded commands, in the same order. */
   readonly data: readonly Uint8Array[]
   /** See {@link Proposal.command}. */
-  readonly known: readonly (RegionCommand | undefined)[]
+  readonly decoded: readonly (RegionCommand | undefined)[]
 }
 
 /** Groups commands into batches, preserving their order. A batch of several writes is at most `maxBytes` long. */
-function* batchCommands(waiting: readonly WaitingCommand[], maxBytes: number): Iterable<CommandBatch> {
+function* batchCommands(queued: readonly QueuedCommand[], maxBytes: number): Iterable<CommandBatch> {
   const newBatch = () => ({
-    waiting: [] as WaitingCommand[],
+    queued: [] as QueuedCommand[],
     data: [] as Uint8Array[],
-    known: [] as CommandBatch['known'][number][],
+    decoded: [] as CommandBatch['decoded'][number][],
   })
   let batch = newBatch()
   let bytes = 0
-  let isWrites = true
-  for (const item of waiting) {
+  let isWriteBatch = true
+  for (const item of queued) {
     const { epoch, body } = item.command
     const isWrite = body.type === 'write'
     const encoded = isWrite ? encodeWrite(epoch, body.changes) : undefined
     const data = encoded?.data ?? encodeCommand(item.command)
-    const fits = isWrite && isWrites && bytes + data.length <= maxBytes
+    const fits = isWrite && isWriteBatch && bytes + data.length <= maxBytes
     if (batch.data.length > 0 && !fits) {
       yield batch
       batch = newBatch()
       bytes = 0
     }
-    batch.waiting.push(item)
+    batch.queued.push(item)
     batch.data.push(data)
-    batch.known.push(encoded?.command)
+    batch.decoded.push(encoded?.command)
     bytes += data.length
-    isWrites = isWrite
+    isWriteBatch = isWrite
   }
   if (batch.data.length > 0) yield batch
 }
 
 /** Flags stored in an entry's context field. (TiKV components/raftstore/src/store/peer.rs, ProposalContext.) */
-const contexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
+const proposalContexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
   split: Uint8Array.of(2),
   'prepare-merge': Uint8Array.of(4),
   'commit-merge': Uint8Array.of(8),
@@ -84,12 +84,12 @@ const lazyCommitTypes: ReadonlySet<CommandBody['type']> = new Set([
 ])
 
 /** Proposes a batch to Raft. @throws RaftProposalDroppedError if Raft drops the whole batch */
-function proposeBatch(node: AsyncReadyNode, confChanges: ConfChangeCodec, { waiting, data }: CommandBatch): void {
-  const { body } = waiting[0]!.command
+function proposeBatch(node: AsyncReadyNode, confChanges: ConfChangeCodec, { queued, data }: CommandBatch): void {
+  const { body } = queued[0]!.command
   if (body.type === 'write') node.proposeAll(data)
   else if (body.type === 'change-peers') {
     node.proposeConfChange('conf-change-v2', confChanges.encode(confChangeOf(body.changes, data[0]!)))
-  } else node.propose(data[0]!, contexts[body.type])
+  } else node.propose(data[0]!, proposalContexts[body.type])
   if (!lazyCommitTypes.has(body.type)) node.expediteCommit(node.lastIndex)
 }
 
@@ -99,9 +99,9 @@ export interface ProposerDeps {
   readonly clock: Clock
   readonly regionId: RegionId
   /** Shared by all replicas of the store. */
-  readonly waits: ProposeWaitHistogram
+  readonly waitHistogram: ProposeWaitHistogram
   /** Returns an error if the region cannot accept the command now, otherwise `undefined`. */
-  readonly rejectionOf: (command: RegionCommand) => Error | undefined
+  readonly checkProposal: (command: RegionCommand) => Error | undefined
 }
 
 export interface ProposerOptions {
@@ -117,7 +117,7 @@ export class Proposer {
   readonly #deps: ProposerDeps
   readonly #maxMessageBytes: number
   /** Writes waiting for the next poll round. */
-  #waiting: WaitingCommand[] = []
+  #queued: QueuedCommand[] = []
   readonly #proposals = new Proposals()
   #rangeChangeIndex: LogIndex = 0
   #prepareMergeIndex: LogIndex = 0
@@ -130,7 +130,7 @@ export class Proposer {
 
   /** Number of commands that are not applied yet. */
   get count(): number {
-    return this.#waiting.length + this.#proposals.count
+    return this.#queued.length + this.#proposals.count
   }
 
   /** Index of the newest split or merge that this leader has proposed; 0 when it has proposed none. */
@@ -152,9 +152,9 @@ export class Proposer {
    * Queues a command. A write is proposed by the next `flush`. An admin command is proposed immediately, after the
    * queued writes.
    */
-  add(waiting: WaitingCommand): void {
-    this.#waiting.push(waiting)
-    if (waiting.command.body.type !== 'write') this.flush()
+  add(queued: QueuedCommand): void {
+    this.#queued.push(queued)
+    if (queued.command.body.type !== 'write') this.flush()
   }
 
   /**
@@ -162,20 +162,20 @@ export class Proposer {
    * Raft.
    */
   flush(): void {
-    if (this.#waiting.length === 0) return
-    const waiting = this.#waiting
-    this.#waiting = []
+    if (this.#queued.length === 0) return
+    const queued = this.#queued
+    this.#queued = []
     let submittedCount = 0
     try {
-      for (const batch of batchCommands(waiting, this.#maxMessageBytes)) {
-        submittedCount += batch.waiting.length
+      for (const batch of batchCommands(queued, this.#maxMessageBytes)) {
+        submittedCount += batch.queued.length
         this.#propose(batch)
       }
     } catch (error) {
       // Raft may have accepted the last batch before it failed.
-      const unknown = this.#unknown('failure', error)
-      for (const { settle } of waiting.slice(0, submittedCount)) settle(unknown)
-      this.#waiting = [...waiting.slice(submittedCount), ...this.#waiting]
+      const outcomeUnknownError = this.#outcomeUnknownError('failure', error)
+      for (const { settle } of queued.slice(0, submittedCount)) settle(outcomeUnknownError)
+      this.#queued = [...queued.slice(submittedCount), ...this.#queued]
       throw error
     }
   }
@@ -190,9 +190,9 @@ export class Proposer {
   committed(last: LogPosition): Instant | undefined {
     // Followers have no proposals and can skip reading the clock.
     if (this.#proposals.count === 0) return undefined
-    const { clock, waits } = this.#deps
+    const { clock, waitHistogram } = this.#deps
     const now = clock.now()
-    return this.#proposals.committed(last, (proposedAt) => waits.add(now - proposedAt))
+    return this.#proposals.committed(last, (proposedAt) => waitHistogram.add(now - proposedAt))
   }
 
   /**
@@ -202,7 +202,7 @@ export class Proposer {
   onStaged(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
       if (!isPlainWrite(entry)) continue
-      const proposal = this.#proposals.at(entry.after.progress.applied)
+      const proposal = this.#proposals.at(entry.stateAfter.progress.applied)
       if (proposal === undefined) continue
       this.#ackedIndex = proposal.index
       proposal.settle()
@@ -225,9 +225,9 @@ export class Proposer {
     this.#prepareMergeIndex = 0
   }
 
-  /** See {@link Proposals.restored}. */
-  restored(position: LogPosition): void {
-    this.#proposals.restored(position, this.#unknown('replica-gone'))
+  /** See {@link Proposals.onSnapshotApplied}. */
+  onSnapshotApplied(position: LogPosition): void {
+    this.#proposals.onSnapshotApplied(position, this.#outcomeUnknownError('replica-gone'))
   }
 
   /**
@@ -235,23 +235,23 @@ export class Proposer {
    * outcome, since they may still be committed.
    */
   stop(rejection: Error, reason: UnknownOutcomeReason): void {
-    this.#proposals.failAll(this.#unknown(reason, rejection))
-    for (const { settle } of this.#waiting.splice(0)) settle(rejection)
+    this.#proposals.failAll(this.#outcomeUnknownError(reason, rejection))
+    for (const { settle } of this.#queued.splice(0)) settle(rejection)
   }
 
-  #unknown(reason: UnknownOutcomeReason, cause?: unknown): WriteOutcomeUnknownError {
+  #outcomeUnknownError(reason: UnknownOutcomeReason, cause?: unknown): WriteOutcomeUnknownError {
     return new WriteOutcomeUnknownError(this.#deps.regionId, reason, cause === undefined ? undefined : { cause })
   }
 
   #propose(batch: CommandBatch): void {
-    const { node, clock, regionId, rejectionOf } = this.#deps
+    const { node, clock, regionId, checkProposal } = this.#deps
     const { lastIndex: before, term } = node
     const proposedAt = clock.now()
     // The check of the first command decides for the whole batch.
-    let rejection = rejectionOf(batch.waiting[0]!.command)
+    let rejection = checkProposal(batch.queued[0]!.command)
     // Raft drops proposals during a leader transfer, and the next leader is not known yet.
     if (rejection === undefined && !this.#tryPropose(batch)) rejection = new NotLeaderError(regionId, undefined)
-    for (const [at, { command, onStage, settle }] of batch.waiting.entries()) {
+    for (const [at, { command, onStage, settle }] of batch.queued.entries()) {
       if (rejection !== undefined) {
         settle(rejection)
         continue
@@ -260,10 +260,10 @@ export class Proposer {
       const { type } = command.body
       if (type === 'split' || type === 'prepare-merge') this.#rangeChangeIndex = index
       if (type === 'prepare-merge') this.#prepareMergeIndex = index
-      const known = batch.known[at]
+      const decoded = batch.decoded[at]
       // The entry's term and index are known only now.
-      if (known !== undefined) putEntryHeader(batch.data[at]!, term, index)
-      this.#proposals.push({ index, term, proposedAt, command: known, onStage, settle })
+      if (decoded !== undefined) putEntryHeader(batch.data[at]!, term, index)
+      this.#proposals.push({ index, term, proposedAt, command: decoded, onStage, settle })
       onStage?.('proposed')
     }
   }

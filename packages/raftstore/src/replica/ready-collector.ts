@@ -2,7 +2,7 @@ import type { LogIndex, RegionId } from '@stratakv/core'
 import type { AsyncReadyNode, HardState, Message, RaftRole } from '@stratakv/raft'
 import type { PeerMessage } from '../peer-message.ts'
 import { encodePeerId, peerIdKey } from '../state-records.ts'
-import { logChangesOf } from './log-changes.ts'
+import { readyToLogChanges } from './log-changes.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
 import type { ReplicaLog } from './replica-log.ts'
 import type { ReplicaMembers } from './replica-members.ts'
@@ -22,7 +22,7 @@ export interface ReadyContext extends SenderContext {
 export interface ReadyCollectorDeps {
   readonly reads: ReplicaReads
   /** Called when the replica's role or leader changes. */
-  readonly onRole: (role: RaftRole) => void
+  readonly onRoleChange: (role: RaftRole) => void
 }
 
 /** Converts Raft's Readies into tasks for the store, and tracks which are not finished yet. */
@@ -31,7 +31,7 @@ export class ReadyCollector {
   readonly #deps: ReadyCollectorDeps
   readonly #unpersisted = new UnpersistedReadies()
   #applyingIndex: LogIndex
-  #isRestoring = false
+  #isApplyingSnapshot = false
   #hasWrittenPeerId = false
   /** Leader only: upper bound on the index of any snapshot that may still be in flight. */
   sentSnapshotIndex: LogIndex = 0
@@ -54,8 +54,8 @@ export class ReadyCollector {
   }
 
   /** True while a Raft snapshot is being applied. */
-  get isRestoring(): boolean {
-    return this.#isRestoring
+  get isApplyingSnapshot(): boolean {
+    return this.#isApplyingSnapshot
   }
 
   /**
@@ -66,16 +66,16 @@ export class ReadyCollector {
     const { node, log } = this.#replica
     if (!node.hasReady) return undefined
     // A snapshot replaces the replica's log and data, so no other Ready of this replica may be in flight.
-    if (this.#isRestoring || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
-    const { reads, onRole } = this.#deps
+    if (this.#isApplyingSnapshot || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
+    const { reads, onRoleChange } = this.#deps
     const ready = node.ready()
     // Earlier leaders may have sent a snapshot at any index in the new leader's log.
     if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
-    if (ready.softState !== undefined) onRole(ready.softState.role)
+    if (ready.softState !== undefined) onRoleChange(ready.softState.role)
     for (const { index, context } of ready.readStates) reads.onReadIndex(context, index)
     const { entries, committedEntries, snapshot, number } = ready
     if (snapshot !== undefined) {
-      this.#isRestoring = true
+      this.#isApplyingSnapshot = true
       log.restore(snapshot)
     }
     log.append(entries)
@@ -85,7 +85,7 @@ export class ReadyCollector {
       reads.committed(last)
     }
     const { regionId, meta, hardState } = this.#replica
-    const changes = logChangesOf(regionId, ready, hardState, log.lastIndex())
+    const changes = readyToLogChanges(regionId, ready, hardState, log.lastIndex())
     // Persist the peer id even if the hard state is unchanged, because an uninitialized peer can repeat a vote that it
     // inherited from an older peer.
     if (log.lastIndex() === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
@@ -94,8 +94,8 @@ export class ReadyCollector {
     }
     return {
       changes,
-      messages: this.#outgoing(ready.messages),
-      persistedMessages: this.#outgoing(ready.persistedMessages),
+      messages: this.#peerMessages(ready.messages),
+      persistedMessages: this.#peerMessages(ready.persistedMessages),
       committedEntries,
       snapshot,
       number,
@@ -103,32 +103,32 @@ export class ReadyCollector {
   }
 
   /** See `Replica.trackReady`. */
-  track(number: number, onPersisted: () => void): void {
+  trackReady(number: number, onPersisted: () => void): void {
     this.#unpersisted.add(number, onPersisted)
   }
 
   /** Marks the Ready with this number as durable. */
-  durable(number: number): void {
-    for (const done of this.#unpersisted.durable(number)) this.#replica.node.persisted(done)
+  markDurable(number: number): void {
+    for (const done of this.#unpersisted.markDurable(number)) this.#replica.node.persisted(done)
   }
 
   /** Records that a snapshot at `index` has been applied. */
-  restored(index: LogIndex): void {
-    this.#isRestoring = false
+  onSnapshotApplied(index: LogIndex): void {
+    this.#isApplyingSnapshot = false
     this.#applyingIndex = index
   }
 
-  #outgoing(messages: readonly Message[]): PeerMessage[] {
-    const outgoing: PeerMessage[] = []
+  #peerMessages(messages: readonly Message[]): PeerMessage[] {
+    const peerMessages: PeerMessage[] = []
     for (const message of messages) {
       const to = this.#replica.members.byId(message.to)
       // The receiver was just removed, or is not known to this replica yet.
       if (to === undefined) continue
       if (message.snapshot !== undefined)
         this.sentSnapshotIndex = Math.max(this.sentSnapshotIndex, message.snapshot.index)
-      if (message.type === 'timeout-now') this.#deps.reads.forfeitLease(message.term)
-      outgoing.push(toPeerMessage(message, this.#replica, to))
+      if (message.type === 'timeout-now') this.#deps.reads.revokeLease(message.term)
+      peerMessages.push(toPeerMessage(message, this.#replica, to))
     }
-    return outgoing
+    return peerMessages
   }
 }

@@ -2,7 +2,7 @@ import type { Clock, Instant, LogIndex, Peer, PeerId } from '@stratakv/core'
 import type { AsyncReadyNode } from '@stratakv/raft'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 import type { ApplyProgress } from '../region-state.ts'
-import { extraMessage, type SenderContext } from './outgoing-message.ts'
+import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import type { ReplicaLog } from './replica-log.ts'
 import type { HibernationOptions, ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
@@ -65,8 +65,8 @@ export class HibernateState {
    * True while a leader's hibernate request is pending. Any other message from the leader cancels the request, because
    * it wakes up the receivers.
    */
-  #isRequesting = false
-  readonly #agreed = new Set<PeerId>()
+  #isRequestPending = false
+  readonly #agreedPeers = new Set<PeerId>()
 
   constructor(options: HibernationOptions, electionTicks: number) {
     this.#options = options
@@ -99,9 +99,9 @@ export class HibernateState {
     if (!this.#options.isEnabled) return false
     if (++this.#idleTicks < this.#minIdleTicks || isSending) return false
     this.#idleTicks = 0
-    this.#agreed.clear()
-    this.#isRequesting = canRequest()
-    return this.#isRequesting
+    this.#agreedPeers.clear()
+    this.#isRequestPending = canRequest()
+    return this.#isRequestPending
   }
 
   /**
@@ -109,7 +109,7 @@ export class HibernateState {
    * hibernated anyway, those peers would time out and elect another leader.
    */
   onHeartbeatSent(): void {
-    this.#isRequesting = false
+    this.#isRequestPending = false
   }
 
   /**
@@ -117,15 +117,15 @@ export class HibernateState {
    * pending.
    */
   onHibernateResponse(member: PeerId, others: readonly PeerId[]): boolean {
-    if (!this.#isRequesting) return false
-    this.#agreed.add(member)
-    return others.every((id) => this.#agreed.has(id))
+    if (!this.#isRequestPending) return false
+    this.#agreedPeers.add(member)
+    return others.every((id) => this.#agreedPeers.has(id))
   }
 
   hibernate(): void {
     this.#isHibernating = true
     this.#hibernatedTicks = 0
-    this.#isRequesting = false
+    this.#isRequestPending = false
   }
 
   /** Must be called for each request and message. Returns true if the replica was hibernating. */
@@ -133,7 +133,7 @@ export class HibernateState {
     const wasHibernating = this.#isHibernating
     this.#isHibernating = false
     this.#idleTicks = 0
-    this.#isRequesting = false
+    this.#isRequestPending = false
     return wasHibernating
   }
 }
@@ -161,14 +161,14 @@ export interface HibernationContext extends SenderContext {
 export class ReplicaHibernation {
   readonly #replica: HibernationContext
   readonly #clock: Clock
-  readonly #deps: Pick<ReplicaDeps, 'send' | 'onWork'>
+  readonly #deps: Pick<ReplicaDeps, 'send' | 'notifyReady'>
   readonly #hibernation: HibernateState
   readonly #hasTicksWithoutHeartbeat: boolean
   #wokenAt: Instant = 0
 
   constructor(
     replica: HibernationContext,
-    deps: Pick<ReplicaDeps, 'clock' | 'send' | 'onWork'>,
+    deps: Pick<ReplicaDeps, 'clock' | 'send' | 'notifyReady'>,
     options: ReplicaOptions,
   ) {
     this.#replica = replica
@@ -228,7 +228,7 @@ export class ReplicaHibernation {
     }
     this.#hibernation.onHeartbeatSent()
     this.#replica.node.ping(id)
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   /**
@@ -251,7 +251,7 @@ export class ReplicaHibernation {
       if (!canFollowerHibernate({ isFromCurrentLeader, leaderLastIndex: message.index, lastIndex, committed, hasWork }))
         return
       this.#hibernate()
-      this.#deps.send(extraMessage(this.#replica, from, 'hibernate-response'))
+      this.#deps.send(createExtraMessage(this.#replica, from, 'hibernate-response'))
     } else if (isLeader && message.term === term && message.index === node.lastIndex) {
       const others = this.#others.map(({ id }) => id)
       if (this.#hibernation.onHibernateResponse(from.id, others) && this.#canLeaderHibernate) this.#hibernate()
@@ -266,9 +266,9 @@ export class ReplicaHibernation {
       // Catch up on ignored ticks. Otherwise a region that has lost its leader would wait another full election
       // timeout.
       node.addMissedTicks(this.#hibernation.hibernatedTicks)
-      if (leader !== undefined) this.#deps.send(extraMessage(this.#replica, leader, 'wake-up'))
+      if (leader !== undefined) this.#deps.send(createExtraMessage(this.#replica, leader, 'wake-up'))
     }
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   #hibernate(): void {
@@ -280,7 +280,7 @@ export class ReplicaHibernation {
   #broadcastHibernateRequest(): void {
     const others = this.#others
     if (others.length === 0) this.#hibernate()
-    for (const to of others) this.#deps.send(extraMessage(this.#replica, to, 'hibernate-request'))
+    for (const to of others) this.#deps.send(createExtraMessage(this.#replica, to, 'hibernate-request'))
   }
 
   get #others(): readonly Peer[] {

@@ -74,9 +74,9 @@ export class ReplicaLog implements RaftStorage {
   readonly #initial: { readonly hardState: HardState; readonly confState: ConfState }
   #terms: TermRuns
   #truncated: LogIndex
-  /** The entries `[cacheFrom, lastIndex]`. */
+  /** The entries `[cacheFirstIndex, lastIndex]`. */
   #cache: Entry[]
-  #cacheFrom: LogIndex
+  #cacheFirstIndex: LogIndex
   #cacheBytes = 0
   #lastIndex: LogIndex
   /** Entries fetched from the log engine for a follower that lags behind the cache. */
@@ -88,7 +88,7 @@ export class ReplicaLog implements RaftStorage {
     this.#initial = { hardState, confState }
     this.#truncated = truncated.index
     this.#terms = new TermRuns(truncated.index, truncated.term)
-    this.#cacheFrom = truncated.index + 1
+    this.#cacheFirstIndex = truncated.index + 1
     this.#lastIndex = truncated.index
     this.#cache = []
     this.append(entries)
@@ -125,13 +125,13 @@ export class ReplicaLog implements RaftStorage {
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from <= this.#truncated) throw new RaftCompactedError(from, this.firstIndex())
     if (to > this.#lastIndex + 1) throw new RaftUnavailableError(to - 1, this.#lastIndex)
-    if (from >= this.#cacheFrom)
-      return limitEntries(this.#cache.slice(from - this.#cacheFrom, to - this.#cacheFrom), maxBytes)
+    if (from >= this.#cacheFirstIndex)
+      return limitEntries(this.#cache.slice(from - this.#cacheFirstIndex, to - this.#cacheFirstIndex), maxBytes)
     const at = from - (this.#fetched[0]?.index ?? Number.POSITIVE_INFINITY)
     if (at >= 0 && at < this.#fetched.length) {
       return limitEntries(this.#fetched.slice(at, at + to - from), maxBytes)
     }
-    return this.#fetch(from, Math.min(to, this.#cacheFrom), maxBytes)
+    return this.#fetch(from, Math.min(to, this.#cacheFirstIndex), maxBytes)
   }
 
   snapshot(): Snapshot {
@@ -148,7 +148,7 @@ export class ReplicaLog implements RaftStorage {
     const first = entries[0]
     if (first === undefined) return
     assert(first.index <= this.#lastIndex + 1 && first.index > this.#truncated, 'a log has no holes')
-    this.#dropFrom(first.index)
+    this.#truncateFrom(first.index)
     for (const entry of entries) {
       if (this.#terms.at(this.#lastIndex) !== entry.term) this.#terms.set(entry.index, entry.term)
       this.#cache.push(entry)
@@ -173,28 +173,28 @@ export class ReplicaLog implements RaftStorage {
     this.#truncated = index
     this.#lastIndex = index
     this.#cache = []
-    this.#cacheFrom = index + 1
+    this.#cacheFirstIndex = index + 1
     this.#cacheBytes = 0
     this.#fetched = []
   }
 
   /** Removes entries up to and including `index` from memory. They must be applied. */
   evictTo(index: LogIndex): void {
-    const count = Math.min(index - this.#cacheFrom + 1, this.#cache.length)
+    const count = Math.min(index - this.#cacheFirstIndex + 1, this.#cache.length)
     if (count <= 0) return
     for (const { data } of this.#cache.splice(0, count)) this.#cacheBytes -= data.length
-    this.#cacheFrom += count
+    this.#cacheFirstIndex += count
   }
 
-  #dropFrom(index: LogIndex): void {
+  #truncateFrom(index: LogIndex): void {
     if (index > this.#lastIndex) return
     this.#fetched = []
-    if (index < this.#cacheFrom) {
+    if (index < this.#cacheFirstIndex) {
       // Only uncommitted entries are replaced. They are not applied, so they are cached.
-      assert(this.#cache.length === 0 || index >= this.#cacheFrom, 'entries that are replaced are in memory')
-      this.#cacheFrom = index
+      assert(this.#cache.length === 0 || index >= this.#cacheFirstIndex, 'entries that are replaced are in memory')
+      this.#cacheFirstIndex = index
     }
-    for (const { data } of this.#cache.splice(index - this.#cacheFrom)) this.#cacheBytes -= data.length
+    for (const { data } of this.#cache.splice(index - this.#cacheFirstIndex)) this.#cacheBytes -= data.length
     this.#lastIndex = index - 1
     this.#terms.set(index, this.#terms.at(index - 1))
   }

@@ -1,7 +1,7 @@
 import type { Clock, DownPeer, Instant, Peer, PeerId, StoreId } from '@stratakv/core'
 import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { PeerMessage } from '../peer-message.ts'
-import { extraMessage, type SenderContext } from './outgoing-message.ts'
+import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import { PeerActivity } from './peer-activity.ts'
 import type { ReplicaLog } from './replica-log.ts'
 
@@ -18,15 +18,15 @@ export interface ReplicaMembersDeps {
   readonly send: (message: PeerMessage) => void
 }
 
-const none: ReadonlySet<PeerId> = new Set()
+const noPeers: ReadonlySet<PeerId> = new Set()
 
 /** The peers of a replica's region, and their liveness as seen by that replica. */
 export class ReplicaMembers {
   readonly #replica: MembersContext
   readonly #deps: ReplicaMembersDeps
-  readonly #recordMessage = new PeerActivity()
+  readonly #activity = new PeerActivity()
   /** The peers passed to `watchUnhealthy`. */
-  #unhealthy = none
+  #unhealthy = noPeers
   #onRecovered = () => {}
 
   constructor(replica: MembersContext, deps: ReplicaMembersDeps) {
@@ -39,7 +39,7 @@ export class ReplicaMembers {
    * it knows only the senders.
    */
   byId(id: PeerId): Peer | undefined {
-    return this.#replica.region.peers.find((peer) => peer.id === id) ?? this.#recordMessage.peer(id)
+    return this.#replica.region.peers.find((peer) => peer.id === id) ?? this.#activity.peer(id)
   }
 
   /** All members but the replica itself. */
@@ -49,35 +49,35 @@ export class ReplicaMembers {
   }
 
   /** Leader only: the replication progress of the other peers. */
-  get othersProgress(): Readonly<Progress>[] {
+  get otherPeersProgress(): Readonly<Progress>[] {
     const { node, meta } = this.#replica
     return [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
   }
 
   recordMessage(from: Peer): void {
-    this.#recordMessage.add(from, this.#deps.clock.now())
+    this.#activity.add(from, this.#deps.clock.now())
   }
 
   /**
    * Leader only: watches peers that were reported as down or pending. Calls `onRecovered` once, when the first of them
    * has responded and needs no snapshot. Replaces the previous watch.
    */
-  watch(unhealthy: readonly Peer[], onRecovered: () => void): void {
-    this.#unhealthy = unhealthy.length === 0 ? none : new Set(unhealthy.map(({ id }) => id))
+  watchUnhealthy(unhealthy: readonly Peer[], onRecovered: () => void): void {
+    this.#unhealthy = unhealthy.length === 0 ? noPeers : new Set(unhealthy.map(({ id }) => id))
     this.#onRecovered = onRecovered
   }
 
   /** Leader only: must be called after Raft has stepped a message from this peer. */
   onResponse(id: PeerId): void {
     if (!this.#unhealthy.has(id) || this.#needsSnapshot(id)) return
-    this.#unhealthy = none
+    this.#unhealthy = noPeers
     this.#onRecovered()
   }
 
   /** Marks the peers on an unreachable store as disconnected, and returns them. */
   onStoreUnreachable(storeId: StoreId): Peer[] {
     const peersOnStore = this.#replica.region.peers.filter((peer) => peer.storeId === storeId)
-    for (const { id } of peersOnStore) this.#recordMessage.onDisconnect(id)
+    for (const { id } of peersOnStore) this.#activity.onDisconnect(id)
     return peersOnStore
   }
 
@@ -85,16 +85,16 @@ export class ReplicaMembers {
    * True if the replica has recently received a message from its leader. Knowing a leader is not enough: a learner
    * never campaigns, so it keeps the id of a leader that is gone. Always true for leaders and hibernating replicas.
    */
-  hasLiveLeader(maxSilenceMs: number): boolean {
+  hasLiveLeader(maxInactiveMs: number): boolean {
     const { isLeader, isHibernating, node } = this.#replica
     if (isLeader || isHibernating) return true
     const leader = this.byId(node.leader)
-    return leader !== undefined && this.#deps.clock.now() - this.#recordMessage.lastSeen(leader.id) <= maxSilenceMs
+    return leader !== undefined && this.#deps.clock.now() - this.#activity.lastSeen(leader.id) <= maxInactiveMs
   }
 
   /** The time since which a peer has been continuously reachable from this replica. */
   reachableSince(id: PeerId): Instant {
-    return this.#recordMessage.since(id)
+    return this.#activity.since(id)
   }
 
   /**
@@ -103,8 +103,8 @@ export class ReplicaMembers {
    */
   wakeUpAll(): void {
     // An uninitialized replica knows only the peers that have sent it messages.
-    const known = this.#replica.region.peers.length > 0 ? this.others : this.#recordMessage.all
-    for (const to of known) this.#deps.send(extraMessage(this.#replica, to, 'wake-up'))
+    const known = this.#replica.region.peers.length > 0 ? this.others : this.#activity.all
+    for (const to of known) this.#deps.send(createExtraMessage(this.#replica, to, 'wake-up'))
   }
 
   /**
@@ -112,18 +112,18 @@ export class ReplicaMembers {
    * the peer that this replica voted for.
    */
   wakeUpLeader(): void {
-    const elected = this.others.find(({ id }) => id === this.#replica.node.status.vote)
-    if (elected === undefined) this.wakeUpAll()
-    else this.#deps.send(extraMessage(this.#replica, elected, 'wake-up'))
+    const votedFor = this.others.find(({ id }) => id === this.#replica.node.status.vote)
+    if (votedFor === undefined) this.wakeUpAll()
+    else this.#deps.send(createExtraMessage(this.#replica, votedFor, 'wake-up'))
   }
 
   /**
    * Leader only: the peers that have sent no message for `downMs`. Inactivity is measured from `since` at the earliest.
    */
-  down(downMs: number, since: Instant): DownPeer[] {
+  downPeers(downMs: number, since: Instant): DownPeer[] {
     // The peers of a hibernating region are expected to send nothing.
     if (this.#replica.isHibernating) return []
-    return this.#recordMessage.downPeers(this.others, this.#deps.clock.now(), since, downMs)
+    return this.#activity.downPeers(this.others, this.#deps.clock.now(), since, downMs)
   }
 
   /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
@@ -133,7 +133,7 @@ export class ReplicaMembers {
 
   /** Leader only: true for the leader itself, and for a peer that has responded since `since` and needs no snapshot. */
   isHealthy(id: PeerId, since: Instant): boolean {
-    return id === this.#replica.meta.id || (this.#recordMessage.lastSeen(id) >= since && !this.#needsSnapshot(id))
+    return id === this.#replica.meta.id || (this.#activity.lastSeen(id) >= since && !this.#needsSnapshot(id))
   }
 
   #needsSnapshot(id: PeerId): boolean {

@@ -17,11 +17,11 @@ export interface ReplicaDeps {
   /** Called when the log engine fails. The store must stop. */
   readonly onFailed: (error: Error) => void
   /** Called when the replica may have a Ready, so the store should call `collect`. Not called from the constructor. */
-  readonly onWork: () => void
+  readonly notifyReady: () => void
   /** Called when entries are in the engine. The store should pass them to `applied`. */
   readonly onApplied: (entries: readonly AppliedEntry[]) => void
   /** Called when a read waits for staged entries to reach the engine. */
-  readonly onReaderWaits: () => void
+  readonly onReadBlocked: () => void
   /** Sends a message that does not come from the Raft node, after the Raft messages of this poll round. */
   readonly send: (message: PeerMessage) => void
   /** Called when the replica gains or loses leadership. */
@@ -33,7 +33,7 @@ export interface ReplicaDeps {
   /** Checks transactional follower reads. Returns `undefined` during startup, and on a store without transactions. */
   readonly readGuard: () => ReplicaReadGuard | undefined
   /** Returns a Raft snapshot of this replica at `minIndex` or later; `undefined` while it is being generated. */
-  readonly requestSnapshot: (atLeast: LogIndex) => Snapshot | undefined
+  readonly requestSnapshot: (minIndex: LogIndex) => Snapshot | undefined
 }
 
 /** A replica's Ready: what the store must persist, send and apply for it in one poll round. */

@@ -17,7 +17,7 @@ import { PendingReads } from './pending-reads.ts'
 import type { Proposer } from './proposer.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
-type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'onWork' | 'onReaderWaits' | 'send' | 'readGuard'>
+type ReadDeps = Pick<ReplicaDeps, 'clock' | 'random' | 'notifyReady' | 'onReadBlocked' | 'send' | 'readGuard'>
 
 /** The live replica state that reads depend on. */
 export interface ReadContext extends SenderContext {
@@ -26,8 +26,8 @@ export interface ReadContext extends SenderContext {
    * The term in which the replica is the leader, as last reported to `onRoleChange`; `undefined` if it is not the
    * leader.
    */
-  readonly leadingTerm: Term | undefined
-  readonly isCaughtUp: boolean
+  readonly leaderTerm: Term | undefined
+  readonly hasAppliedCurrentTerm: boolean
   readonly leader: Peer | undefined
   readonly members: { byId(id: PeerId): Peer | undefined }
   readonly stopped: RegionError | undefined
@@ -83,7 +83,7 @@ export class ReplicaReads {
    * Resolves when every write acknowledged before this call is in the engine. Returns `undefined` if there is no need
    * to wait. Rejects with a NotLeaderError if this replica is not the leader, or steps down during the wait.
    */
-  readable(): Promise<void> | undefined {
+  waitReadable(): Promise<void> | undefined {
     const now = this.#deps.clock.now()
     if (!this.canReadLocally(now)) {
       const { stopped, isLeader, regionId, leader } = this.#replica
@@ -93,8 +93,8 @@ export class ReplicaReads {
     if (this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
     // A follower may have applied entries that this leader has not, and served reads from them. Later reads must not
     // see an older state.
-    const exposedIndex = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
-    return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, exposedIndex))
+    const followerVisibleIndex = now < this.#followersReadUntil ? this.#replica.node.status.committed : 0
+    return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, followerVisibleIndex))
   }
 
   /**
@@ -102,8 +102,8 @@ export class ReplicaReads {
    * checks. Also rejects with a ReadIndexNotReadyError if the leader does not respond in time, or with an error from
    * the `ReplicaReadGuard`.
    */
-  readableOnReplica(read?: ReplicaRead): Promise<void> | undefined {
-    return this.#replica.isLeader ? this.readable() : this.#requestReadIndex(read)
+  waitReplicaReadable(read?: ReplicaRead): Promise<void> | undefined {
+    return this.#replica.isLeader ? this.waitReadable() : this.#requestReadIndex(read)
   }
 
   /**
@@ -122,7 +122,7 @@ export class ReplicaReads {
    * once a merge into another region is committed.
    */
   get isUpToDateLeader(): boolean {
-    return this.#replica.isCaughtUp && !this.#isMergeCommitted
+    return this.#replica.hasAppliedCurrentTerm && !this.#isMergeCommitted
   }
 
   /** True if an acknowledged write has not reached the engine yet. */
@@ -144,7 +144,7 @@ export class ReplicaReads {
     return this.#replica.progress.applied.index
   }
 
-  #requestReadIndex(checked?: ReplicaRead): Promise<void> {
+  #requestReadIndex(replicaRead?: ReplicaRead): Promise<void> {
     return new Promise((resolve, reject) => {
       const { stopped, regionId } = this.#replica
       if (stopped === undefined) this.#replica.onActivity()
@@ -153,8 +153,8 @@ export class ReplicaReads {
         return
       }
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
-      this.#pending.add({ requestedAt: this.#deps.clock.now(), checked, settle })
-      this.#deps.onWork()
+      this.#pending.add({ requestedAt: this.#deps.clock.now(), replicaRead, settle })
+      this.#deps.notifyReady()
     })
   }
 
@@ -171,12 +171,12 @@ export class ReplicaReads {
     return new Promise((resolve, reject) => {
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
       this.#pending.addWithIndex(index, { requestedAt: this.#deps.clock.now(), settle })
-      this.#deps.onReaderWaits()
+      this.#deps.onReadBlocked()
     })
   }
 
   /** Issues one ReadIndex request for all reads since the last poll round. A follower forwards it to the leader. */
-  collect(): void {
+  flush(): void {
     if (this.#pending.hasUnsentReads && this.#knowsLeader) this.#replica.node.readIndex(this.#pending.takeRequest())
   }
 
@@ -216,15 +216,15 @@ export class ReplicaReads {
 
   /** On a follower, retries requests without a response and fails reads that have timed out. */
   onTick(): void {
-    const { leadingTerm, regionId } = this.#replica
+    const { leaderTerm, regionId } = this.#replica
     // Reads of a leader that was deposed in this poll round are left to `onRoleChange`.
-    if (leadingTerm !== undefined || this.#pending.isEmpty) return
-    this.#pending.failOlder(this.#deps.clock.now() - this.#maxFollowerWaitMs, () => {
+    if (leaderTerm !== undefined || this.#pending.isEmpty) return
+    this.#pending.failOlderThan(this.#deps.clock.now() - this.#maxFollowerWaitMs, () => {
       return new ReadIndexNotReadyError(regionId, "timed out waiting for the leader's read index or log entries")
     })
     if (++this.#ticks % this.#retryTicks !== 0) return
-    this.#pending.retryOverdue()
-    if (this.#pending.hasUnsentReads) this.#deps.onWork()
+    this.#pending.retryUnacknowledged()
+    if (this.#pending.hasUnsentReads) this.#deps.notifyReady()
   }
 
   /**
@@ -234,7 +234,7 @@ export class ReplicaReads {
   onLeaderChange(): void {
     if (this.#pending.isEmpty) return
     this.#pending.retryAll()
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   /**
@@ -242,10 +242,10 @@ export class ReplicaReads {
    * `index`.
    */
   onReadIndex(context: Uint8Array, index: LogIndex): void {
-    const requestedAt = this.#pending.onResponse(context, index, (rejection) => this.#errorOf(rejection))
-    if (requestedAt !== undefined && this.#replica.isLeader) this.#renew(requestedAt)
+    const requestedAt = this.#pending.onResponse(context, index, (rejection) => this.#toReadError(rejection))
+    if (requestedAt !== undefined && this.#replica.isLeader) this.#renewLease(requestedAt)
     this.applied(this.#appliedIndex)
-    if (this.#pending.waitsForApply) this.#deps.onReaderWaits()
+    if (this.#pending.waitsForApply) this.#deps.onReadBlocked()
   }
 
   /**
@@ -255,7 +255,7 @@ export class ReplicaReads {
   committed(last: LogPosition): void {
     const { isLeader, term } = this.#replica
     const proposedAt = this.#proposer.committed(last)
-    if (proposedAt !== undefined && isLeader && last.term === term) this.#renew(proposedAt)
+    if (proposedAt !== undefined && isLeader && last.term === term) this.#renewLease(proposedAt)
   }
 
   /** Must be called when entries up to and including `index` are applied. */
@@ -264,8 +264,8 @@ export class ReplicaReads {
   }
 
   /** Must be called when a leader transfer sends `timeout-now`. */
-  forfeitLease(term: Term): void {
-    this.#lease.forfeit(term)
+  revokeLease(term: Term): void {
+    this.#lease.revoke(term)
   }
 
   onRoleChange(wasLeader: boolean): void {
@@ -281,12 +281,12 @@ export class ReplicaReads {
     this.#pending.failAll(error)
   }
 
-  #errorOf(rejection: Uint8Array): Error {
+  #toReadError(rejection: Uint8Array): Error {
     const guard = this.#deps.readGuard()
     return guard?.toError(rejection) ?? new ReadIndexNotReadyError(this.#replica.regionId, 'the store is starting')
   }
 
-  #renew(sentAt: Instant): void {
+  #renewLease(sentAt: Instant): void {
     // Another store may apply a split or merge first, and serve some of these keys from another region. After a split,
     // the new region can elect a leader on that store only once the current lease has expired. The lease must
     // therefore not be extended until the change is applied locally.

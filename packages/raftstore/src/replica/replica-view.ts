@@ -18,13 +18,13 @@ export interface ReplicaView {
    * - `unconfirmed`: this replica was elected, but another one may have been elected since.
    * - `confirmed`: no other replica can currently be the leader.
    */
-  readonly leads: 'no' | 'unconfirmed' | 'confirmed'
+  readonly leadership: 'no' | 'unconfirmed' | 'confirmed'
 }
 
 export function replicaView(replica: Replica, now: Instant): ReplicaView {
   const { region, term, meta: peer, leader, progress, reads, merging, stopped } = replica
   const isLeader = reads.isUpToDateLeader && merging === undefined && stopped === undefined
   const isConfirmed = isLeader && (isSoleVoter(region, peer) || reads.canReadLocally(now))
-  const leads = isConfirmed ? 'confirmed' : isLeader ? 'unconfirmed' : 'no'
-  return { region, term, peer, leader, appliedIndex: progress.applied.index, leads }
+  const leadership = isConfirmed ? 'confirmed' : isLeader ? 'unconfirmed' : 'no'
+  return { region, term, peer, leader, appliedIndex: progress.applied.index, leadership }
 }

@@ -31,10 +31,10 @@ import type { PeerMessage } from '../peer-message.ts'
 import type { ApplyProgress, LogPosition, MergeState, RegionState } from '../region-state.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import { checkCommand, isForwardable } from './command-checks.ts'
+import { createRaftNode } from './create-raft-node.ts'
 import { Handover } from './handover.ts'
 import type { LoadedReplica } from './load-replica.ts'
 import { type LogGcOptions, RaftLogGc } from './log-gc.ts'
-import { newNode } from './new-node.ts'
 import { Proposer } from './proposer.ts'
 import { ReadyCollector } from './ready-collector.ts'
 import { ReplicaHibernation } from './replica-hibernation.ts'
@@ -55,7 +55,7 @@ export class Replica {
   /** The region's state after the last applied entry. This is the state that reads see. */
   #state: RegionState
   /** The apply loop's view of this replica. It holds the region's state after the last staged entry. */
-  readonly applying: ApplyTarget
+  readonly applyTarget: ApplyTarget
   readonly #readies: ReadyCollector
   readonly #deps: ReplicaDeps
   readonly #proposer: Proposer
@@ -63,7 +63,7 @@ export class Replica {
   readonly members: ReplicaMembers
   readonly reads: ReplicaReads
   readonly hibernation: ReplicaHibernation
-  #leadingTerm: Term | undefined
+  #leaderTerm: Term | undefined
   /** When this replica last became leader. */
   #leaderSince: Instant = 0
   /** Total bytes of the writes applied since the replica was opened. */
@@ -84,7 +84,7 @@ export class Replica {
    * The region's epoch in the last Raft snapshot applied to this replica. The replica never applied the entries before
    * that snapshot.
    */
-  restoredEpoch: RegionEpoch | undefined
+  snapshotEpoch: RegionEpoch | undefined
   readonly #logGc = new RaftLogGc(this)
   readonly #voteGuard: RestartVoteGuard
   #needsSnapshot: boolean
@@ -92,51 +92,51 @@ export class Replica {
   #deferredTransfer: { readonly message: Message; readonly index: LogIndex } | undefined
 
   constructor(
-    { region, progress, merging, restoredEpoch, hardState, entries, needsSnapshot = false }: LoadedReplica,
+    { region, progress, merging, snapshotEpoch, hardState, entries, needsSnapshot = false }: LoadedReplica,
     meta: Peer,
-    isRestored: boolean,
+    isRestart: boolean,
     deps: ReplicaDeps,
     options: ReplicaOptions,
   ) {
     this.#meta = meta
     this.#needsSnapshot = needsSnapshot
     this.#state = { region, progress, merging }
-    this.restoredEpoch = restoredEpoch
-    this.applying = {
+    this.snapshotEpoch = snapshotEpoch
+    this.applyTarget = {
       state: this.#state,
       isMerged: false,
       onStaged: (entries) => this.#proposer.onStaged(entries),
-      commandAt: (position) => this.#proposer.commandAt(position),
+      getProposedCommand: (position) => this.#proposer.commandAt(position),
       onApplied: deps.onApplied,
     }
     this.#deps = deps
     this.members = new ReplicaMembers(this, deps)
     this.hibernation = new ReplicaHibernation(this, deps, options)
     const confState = confStateOfRegion(region)
-    this.#voteGuard = new RestartVoteGuard(isRestored && !isSoleVoter(region, meta) ? options.electionTicks : 0)
+    this.#voteGuard = new RestartVoteGuard(isRestart && !isSoleVoter(region, meta) ? options.electionTicks : 0)
     this.log = new ReplicaLog(
       { hardState, confState, truncated: progress.truncated, entries },
       {
         read: deps.readEntries,
         snapshot: () => deps.requestSnapshot(this.log.firstIndex() - 1),
-        onFetched: () => this.#afterFetch(),
+        onFetched: () => this.#onEntriesFetched(),
         onReadFailed: (error) => {
           // The log of a replica that was removed may be gone.
           if (this.#stopped === undefined) deps.onFailed(error)
         },
       },
     )
-    this.node = newNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
-    const { clock, confChanges, proposeWaits: waits } = deps
-    const rejectionOf = (command: RegionCommand) => this.#rejectionOf(command)
+    this.node = createRaftNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
+    const { clock, confChanges, proposeWaits: waitHistogram } = deps
+    const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
     this.#proposer = new Proposer(
-      { node: this.node, clock, confChanges, regionId: region.id, waits, rejectionOf },
+      { node: this.node, clock, confChanges, regionId: region.id, waitHistogram, checkProposal },
       options,
     )
     this.reads = new ReplicaReads(this, this.#proposer, deps, options)
     this.#readies = new ReadyCollector(this, progress.applied.index, {
       reads: this.reads,
-      onRole: (role) => this.#changeRole(role),
+      onRoleChange: (role) => this.#changeRole(role),
     })
     this.#handover = new Handover(this, deps)
   }
@@ -167,12 +167,12 @@ export class Replica {
    * after a corrupt snapshot.
    */
   get hasData(): boolean {
-    return this.isInitialized && !this.#readies.isRestoring && !this.#needsSnapshot
+    return this.isInitialized && !this.#readies.isApplyingSnapshot && !this.#needsSnapshot
   }
 
   /** True while a Raft snapshot is being applied. */
-  get isRestoring(): boolean {
-    return this.#readies.isRestoring
+  get isApplyingSnapshot(): boolean {
+    return this.#readies.isApplyingSnapshot
   }
 
   /** See {@link ReadyCollector.sentSnapshotIndex}. */
@@ -205,8 +205,8 @@ export class Replica {
   }
 
   /** The term in which this replica is the leader, as reported to the store's observers; otherwise `undefined`. */
-  get leadingTerm(): Term | undefined {
-    return this.#leadingTerm
+  get leaderTerm(): Term | undefined {
+    return this.#leaderTerm
   }
 
   get term(): Term {
@@ -228,7 +228,7 @@ export class Replica {
     this.node.tick()
     this.#handover.onTick()
     this.reads.onTick()
-    if (this.node.hasReady) this.#deps.onWork()
+    if (this.node.hasReady) this.#deps.notifyReady()
     this.hibernation.onTick()
   }
 
@@ -241,7 +241,7 @@ export class Replica {
   get hasWork(): boolean {
     if (this.#stopped !== undefined || !this.isIdle || !this.hasData || !this.reads.isEmpty) return true
     if (this.merging !== undefined || this.knownMergedInto !== undefined) return true
-    return this.isLeader && (this.#proposer.count > 0 || !this.isCaughtUp || this.#handover.isActive)
+    return this.isLeader && (this.#proposer.count > 0 || !this.hasAppliedCurrentTerm || this.#handover.isActive)
   }
 
   /** Steps a message from another peer into Raft. */
@@ -252,10 +252,10 @@ export class Replica {
     // A late heartbeat response must not wake up a hibernating region.
     if (message.type !== 'heartbeat-response') this.hibernation.onActivity(from.id)
     const isReadIndex = message.type === 'read-index' && this.isLeader
-    const forRaft = isReadIndex ? this.reads.onFollowerReadIndex(message) : message
-    if (forRaft === undefined) return
+    const raftMessage = isReadIndex ? this.reads.onFollowerReadIndex(message) : message
+    if (raftMessage === undefined) return
     try {
-      this.node.step(forRaft)
+      this.node.step(raftMessage)
     } catch (error) {
       // Ignore a response from an unknown peer. The sender and this replica have applied different conf changes.
       if (error instanceof RaftPeerNotFoundError) return
@@ -267,13 +267,13 @@ export class Replica {
       if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
     }
     if (this.isLeader) this.members.onResponse(from.id)
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   campaign(): void {
     this.hibernation.onActivity()
     this.node.campaign()
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   /**
@@ -286,7 +286,7 @@ export class Replica {
    */
   propose(command: RegionCommand, onStage?: (stage: WriteStage) => void): Promise<void> {
     return new Promise((resolve, reject) => {
-      const rejection = this.#rejectionOf(command)
+      const rejection = this.#checkProposal(command)
       if (rejection !== undefined) {
         reject(rejection)
         return
@@ -295,11 +295,11 @@ export class Replica {
       this.hibernation.onActivity()
       const settle = (error?: Error) => (error === undefined ? resolve() : reject(error))
       this.#proposer.add({ command, onStage, settle })
-      this.#deps.onWork()
+      this.#deps.notifyReady()
     })
   }
 
-  #rejectionOf({ body }: RegionCommand): Error | undefined {
+  #checkProposal({ body }: RegionCommand): Error | undefined {
     if (this.#stopped !== undefined) return this.#stopped
     // Raft would forward the command to the leader, and this replica would never learn its outcome.
     if (!this.isLeader) return new NotLeaderError(this.regionId, this.leader)
@@ -308,7 +308,7 @@ export class Replica {
   }
 
   /** Proposes the queued writes now instead of in the next poll round, so that the last index includes them. */
-  proposeWaiting(): void {
+  flushProposals(): void {
     this.#proposer.flush()
   }
 
@@ -319,26 +319,26 @@ export class Replica {
   proposeOrForward(command: RegionCommand): void {
     this.hibernation.onActivity()
     this.#proposer.proposeOrForward(command)
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   /**
    * Resolves when this replica is the leader and has applied everything committed before its term. A sole voter gets
    * there quickly.
    */
-  awaitLeading(): Promise<void> {
-    if (this.isCaughtUp) return Promise.resolve()
+  waitForLeadership(): Promise<void> {
+    if (this.hasAppliedCurrentTerm) return Promise.resolve()
     return this.#stopped === undefined ? this.#leadershipWaiters.wait() : Promise.reject(this.#stopped)
   }
 
   /** True if this replica is the leader and has applied everything committed before its term. */
-  get isCaughtUp(): boolean {
+  get hasAppliedCurrentTerm(): boolean {
     return this.isLeader && this.#state.progress.applied.term === this.term
   }
 
   /** Leader only: the peers that have sent nothing for `downMs`. */
   downPeers(downMs: number): DownPeer[] {
-    return this.members.down(downMs, Math.max(this.#leaderSince, this.hibernation.wokenAt))
+    return this.members.downPeers(downMs, Math.max(this.#leaderSince, this.hibernation.wokenAt))
   }
 
   /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
@@ -355,7 +355,7 @@ export class Replica {
     return this.handover(() => {
       this.hibernation.onActivity()
       this.node.transferLeader(to)
-      this.#deps.onWork()
+      this.#deps.notifyReady()
     })
   }
 
@@ -387,26 +387,26 @@ export class Replica {
    * leader is there wakes up.
    */
   reportUnreachable(storeId: StoreId): void {
-    const lost = this.members.onStoreUnreachable(storeId)
+    const unreachablePeers = this.members.onStoreUnreachable(storeId)
     if (!this.isLeader) {
       if (this.leader?.storeId === storeId) this.hibernation.wakeUp()
       return
     }
-    for (const { id } of lost) {
+    for (const { id } of unreachablePeers) {
       this.node.reportUnreachable(id)
       // Abort a transfer to an unreachable peer by transferring to the leader itself. Otherwise writes are rejected
       // for up to an election timeout.
       if (this.node.status.transferee === id) this.node.transferLeader(this.meta.id)
     }
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   /** Returns the replica's next Ready, or `undefined` if there is none. */
   collect(): ReplicaReady | undefined {
     // A late callback must not make a destroyed replica write to its log again.
     if (this.#stopped !== undefined) return undefined
-    this.proposeWaiting()
-    this.reads.collect()
+    this.flushProposals()
+    this.reads.flush()
     return this.#readies.collect(() => this.isIdle)
   }
 
@@ -419,40 +419,40 @@ export class Replica {
    * Must be called before the Ready with this number is written. Calls `onPersisted` when it and all earlier ones are
    * durable.
    */
-  track(number: number, onPersisted: () => void): void {
-    this.#readies.track(number, onPersisted)
+  trackReady(number: number, onPersisted: () => void): void {
+    this.#readies.trackReady(number, onPersisted)
   }
 
   /** Must be called when the Ready with this number is durable. */
-  durable(number: number): void {
-    this.#readies.durable(number)
-    if (this.node.hasReady) this.#deps.onWork()
+  markDurable(number: number): void {
+    this.#readies.markDurable(number)
+    if (this.node.hasReady) this.#deps.notifyReady()
   }
 
   /** Must be called when sending a snapshot to a peer has succeeded or failed. */
   reportSnapshot(to: PeerId, isAccepted: boolean): void {
     this.node.reportSnapshot(to, isAccepted)
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 
   /** Must be called when a snapshot is applied and durable, and before `markDurable`. */
-  restored(region: Region, position: LogPosition): void {
+  onSnapshotApplied(region: Region, position: LogPosition): void {
     this.#state = { region, progress: { applied: position, truncated: position }, merging: undefined }
-    this.restoredEpoch = region.epoch
+    this.snapshotEpoch = region.epoch
     this.#needsSnapshot = false
-    this.applying.state = this.#state
-    this.#readies.restored(position.index)
-    this.#proposer.restored(position)
+    this.applyTarget.state = this.#state
+    this.#readies.onSnapshotApplied(position.index)
+    this.#proposer.onSnapshotApplied(position)
     this.reads.applied(position.index)
   }
 
   /** Must be called, in log order, when entries are in the engine. */
   applied(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
-      const { progress } = entry.after
+      const { progress } = entry.stateAfter
       if (entry.effect?.type === 'change-peers') this.node.applyConfChange(entry.effect.change)
       if (entry.effect?.type === 'compact-log') this.log.compactTo(entry.effect.truncated)
-      this.#state = entry.after
+      this.#state = entry.stateAfter
       this.bytesWritten += entry.bytesWritten
       this.keysWritten += entry.keysWritten
       const proposal = this.#proposer.takeApplied(progress.applied)
@@ -469,8 +469,8 @@ export class Replica {
     }
     this.reads.applied(index)
     this.#logGc.applied()
-    if (this.isCaughtUp) this.#leadershipWaiters.resolve()
-    this.#deps.onWork()
+    if (this.hasAppliedCurrentTerm) this.#leadershipWaiters.resolve()
+    this.#deps.notifyReady()
   }
 
   /** Raft replaces a conf change that it rejects with an empty entry. */
@@ -496,7 +496,7 @@ export class Replica {
     this.#role = role
     this.reads.onLeaderChange()
     if (role === previous) return
-    this.#leadingTerm = role === 'leader' ? this.term : undefined
+    this.#leaderTerm = role === 'leader' ? this.term : undefined
     if (role === 'leader') this.#leaderSince = this.#deps.clock.now()
     if (role === 'leader' || previous === 'leader') this.#deps.onRoleChange(role === 'leader')
     this.#handover.onRoleChange()
@@ -504,8 +504,8 @@ export class Replica {
     this.reads.onRoleChange(previous === 'leader')
   }
 
-  #afterFetch(): void {
+  #onEntriesFetched(): void {
     // Followers that need these entries get them after their next heartbeat response.
-    this.#deps.onWork()
+    this.#deps.notifyReady()
   }
 }

@@ -21,8 +21,8 @@ export class UnpersistedReadies {
    * Marks a Ready as durable. Yields, in order, the numbers of the Readies that are now durable together with all
    * earlier ones.
    */
-  *durable(number: number): IterableIterator<number> {
-    const done = this.#readies.find((readies) => readies.number === number)
+  *markDurable(number: number): IterableIterator<number> {
+    const done = this.#readies.find((ready) => ready.number === number)
     if (done !== undefined) done.isDurable = true
     while (this.#readies[0]?.isDurable) {
       const first = this.#readies.shift()!

@@ -1,8 +1,8 @@
 import type { Region, RegionId } from '@stratakv/core'
 import { rangesOverlap } from '../key-range.ts'
-import type { SnapshotName } from './snapshot-spool.ts'
+import type { SnapshotKey } from './snapshot-file-store.ts'
 
-interface AcceptedSnapshot extends SnapshotName {
+interface AcceptedSnapshot extends SnapshotKey {
   readonly region: Region
   isApplying: boolean
 }
@@ -12,53 +12,53 @@ interface AcceptedSnapshot extends SnapshotName {
  * one that is being applied, and a newer one that is pending.
  */
 export class AcceptedSnapshots {
-  #all: AcceptedSnapshot[] = []
+  #snapshots: AcceptedSnapshot[] = []
 
   get count(): number {
-    return this.#all.length
+    return this.#snapshots.length
   }
 
-  has(name: SnapshotName): boolean {
-    return this.#all.some((accepted) => isSame(accepted, name))
+  has(key: SnapshotKey): boolean {
+    return this.#snapshots.some((accepted) => isSameKey(accepted, key))
   }
 
   /**
    * Adds a snapshot that Raft has accepted. Returns the region's older snapshots that were still waiting, whose files
    * are no longer needed.
    */
-  add(name: SnapshotName, region: Region): readonly SnapshotName[] {
-    if (this.has(name)) return []
-    const superseded = this.forget(name.regionId)
-    this.#all.push({ ...name, region, isApplying: false })
+  add(key: SnapshotKey, region: Region): readonly SnapshotKey[] {
+    if (this.has(key)) return []
+    const superseded = this.dropPending(key.regionId)
+    this.#snapshots.push({ ...key, region, isApplying: false })
     return superseded
   }
 
   /** Marks the snapshot as being applied. */
-  begin(name: SnapshotName): void {
-    for (const accepted of this.#all) if (isSame(accepted, name)) accepted.isApplying = true
+  markApplying(key: SnapshotKey): void {
+    for (const accepted of this.#snapshots) if (isSameKey(accepted, key)) accepted.isApplying = true
   }
 
   /** Must be called when the snapshot has been applied. */
-  end(name: SnapshotName): void {
-    this.#all = this.#all.filter((accepted) => !isSame(accepted, name))
+  markApplied(key: SnapshotKey): void {
+    this.#snapshots = this.#snapshots.filter((accepted) => !isSameKey(accepted, key))
   }
 
   /**
    * Drops and returns the region's pending snapshots. A snapshot that is being applied keeps its range reserved until
    * it finishes.
    */
-  forget(regionId: RegionId): readonly SnapshotName[] {
-    const dropped = this.#all.filter((accepted) => accepted.regionId === regionId && !accepted.isApplying)
-    this.#all = this.#all.filter((accepted) => !dropped.includes(accepted))
+  dropPending(regionId: RegionId): readonly SnapshotKey[] {
+    const dropped = this.#snapshots.filter((accepted) => accepted.regionId === regionId && !accepted.isApplying)
+    this.#snapshots = this.#snapshots.filter((accepted) => !dropped.includes(accepted))
     return dropped
   }
 
   /** True when a snapshot of another region covers keys of `region`. */
   overlaps(region: Region): boolean {
-    return this.#all.some((accepted) => accepted.regionId !== region.id && rangesOverlap(region, accepted.region))
+    return this.#snapshots.some((accepted) => accepted.regionId !== region.id && rangesOverlap(region, accepted.region))
   }
 }
 
-function isSame(left: SnapshotName, right: SnapshotName): boolean {
+function isSameKey(left: SnapshotKey, right: SnapshotKey): boolean {
   return left.regionId === right.regionId && left.index === right.index && left.term === right.term
 }

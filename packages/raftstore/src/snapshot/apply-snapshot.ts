@@ -9,16 +9,16 @@ import {
   type RegionId,
 } from '@stratakv/core'
 import type { HardState } from '@stratakv/raft'
-import { applyStateKey, dataEndKey, dataKey, regionStateKey, restoredEpochKey } from '../keys.ts'
+import { applyStateKey, dataEndKey, dataKey, regionStateKey, snapshotEpochKey } from '../keys.ts'
 import type { LogPosition } from '../region-state.ts'
 import { encodeApplyState, encodeEpoch, encodeRaftState, encodeRegionState, raftStateKey } from '../state-records.ts'
-import { pairBytes, SnapshotCorruptionError, snapshotFamilies } from './snapshot-format.ts'
-import type { SnapshotName, SnapshotSpool } from './snapshot-spool.ts'
+import type { SnapshotFileStore, SnapshotKey } from './snapshot-file-store.ts'
+import { pairBytes, SnapshotCorruptionError, snapshotColumnFamilies } from './snapshot-format.ts'
 
 export interface ApplySnapshotDeps {
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
-  readonly spool: SnapshotSpool
+  readonly snapshotFiles: SnapshotFileStore
   readonly onSnapshotCorrupted?: (regionId: RegionId, error: Error) => void
 }
 
@@ -61,7 +61,7 @@ const maxBatchBytes = 1024 * 1024
 export async function applySnapshot(
   deps: ApplySnapshotDeps,
   incoming: IncomingSnapshot,
-  before: Region | undefined,
+  oldRegion: Region | undefined,
   replaced: readonly ReplacedRegion[],
 ): Promise<boolean> {
   const { region, position } = incoming
@@ -79,10 +79,10 @@ export async function applySnapshot(
     ],
     { sync: true },
   )
-  if (before !== undefined && before.peers.length > 0) await deleteData(engine, before)
+  if (oldRegion !== undefined && oldRegion.peers.length > 0) await deleteData(engine, oldRegion)
   for (const source of replaced) await deleteData(engine, source.region)
-  const cleaned = replaced.map((source) => ({ type: 'clean', regionId: source.region.id }) as const)
-  if (cleaned.length > 0) await deps.logEngine.write(cleaned, { sync: true })
+  const cleanChanges = replaced.map((source) => ({ type: 'clean', regionId: source.region.id }) as const)
+  if (cleanChanges.length > 0) await deps.logEngine.write(cleanChanges, { sync: true })
   return finishSnapshot(deps, incoming)
 }
 
@@ -99,7 +99,7 @@ export async function finishSnapshot(
   deps: ApplySnapshotDeps,
   { region, position, hardState }: IncomingSnapshot,
 ): Promise<boolean> {
-  const { engine, logEngine, spool } = deps
+  const { engine, logEngine, snapshotFiles } = deps
   const { index } = position
   const value = encodeRaftState({ hardState: { ...hardState, commit: index }, lastIndex: index })
   await logEngine.write(
@@ -110,13 +110,13 @@ export async function finishSnapshot(
     { sync: true },
   )
   await deleteData(engine, region)
-  const name = { regionId: region.id, ...position }
+  const snapshotKey = { regionId: region.id, ...position }
   const records: KeyChange[] = [
-    { type: 'put', cf: 'raft', key: restoredEpochKey(region.id), value: encodeEpoch(region.epoch) },
+    { type: 'put', cf: 'raft', key: snapshotEpochKey(region.id), value: encodeEpoch(region.epoch) },
   ]
   let isApplied = false
   try {
-    await writeData(deps, name, region)
+    await writeData(deps, snapshotKey, region)
     records.push({ type: 'put', cf: 'raft', key: regionStateKey(region.id), value: encodeRegionState(region) })
     isApplied = true
   } catch (error) {
@@ -126,15 +126,19 @@ export async function finishSnapshot(
   }
   // Syncing this write also makes all earlier ones durable.
   await engine.write(records, { sync: true })
-  await spool.remove(name)
+  await snapshotFiles.remove(snapshotKey)
   return isApplied
 }
 
 /** Copies a snapshot's file into the engine. Not synced. @throws SnapshotCorruptionError */
-async function writeData({ engine, spool }: ApplySnapshotDeps, name: SnapshotName, region: Region): Promise<void> {
+async function writeData(
+  { engine, snapshotFiles }: ApplySnapshotDeps,
+  snapshotKey: SnapshotKey,
+  region: Region,
+): Promise<void> {
   let batch: KeyChange[] = []
   let bytes = 0
-  for await (const { cf, pairs } of spool.read(name, region)) {
+  for await (const { cf, pairs } of snapshotFiles.read(snapshotKey, region)) {
     for (const pair of pairs) {
       batch.push({ type: 'put', cf, key: dataKey(pair.key), value: pair.value })
       bytes += pairBytes(pair)
@@ -152,7 +156,7 @@ export async function deleteData(
   engine: KvEngine,
   { startKey, endKey }: Pick<Region, 'startKey' | 'endKey'>,
 ): Promise<void> {
-  for (const cf of snapshotFamilies as readonly ColumnFamily[]) {
+  for (const cf of snapshotColumnFamilies as readonly ColumnFamily[]) {
     await engine.deleteRange(cf, dataKey(startKey), dataEndKey(endKey), { sync: false })
   }
 }
@@ -161,7 +165,7 @@ export async function deleteData(
  * Deletes data outside the ranges of all `regions`, which a crash may have left behind. The next synced write makes the
  * deletion durable.
  */
-export async function deleteDataBetween(engine: KvEngine, regions: readonly Region[]): Promise<void> {
+export async function deleteStaleData(engine: KvEngine, regions: readonly Region[]): Promise<void> {
   const ordered = [...regions].sort((left, right) => compareBytes(left.startKey, right.startKey))
   let startKey = emptyBytes
   for (const region of ordered) {

@@ -12,7 +12,7 @@ import type { Snapshot } from '@stratakv/raft'
 import { confStateOfRegion } from '../apply/change-peers.ts'
 import { applyStateKey, regionStateKey } from '../keys.ts'
 import { decodeApplyState, decodeRegionRecord } from '../state-records.ts'
-import { encodeSnapshotData } from '../wire/snapshot-record.ts'
+import { encodeSnapshotData } from '../wire/snapshot-codec.ts'
 
 interface OutgoingSnapshot {
   readonly snapshot: Snapshot
@@ -49,12 +49,12 @@ export class OutgoingSnapshots {
    * Returns a snapshot with the region's current epoch at `minIndex` or later. Returns `undefined` while the snapshot
    * is being generated; Raft then retries.
    */
-  request({ id: regionId, epoch }: Region, atLeast: LogIndex): Snapshot | undefined {
+  request({ id: regionId, epoch }: Region, minIndex: LogIndex): Snapshot | undefined {
     const current = this.#current.get(regionId)
     // A new peer cannot use a snapshot from before it was added.
     const hasCurrentEpoch =
       current?.region.epoch.confVer === epoch.confVer && current.region.epoch.version === epoch.version
-    if (current !== undefined && hasCurrentEpoch && current.snapshot.index >= atLeast) return current.snapshot
+    if (current !== undefined && hasCurrentEpoch && current.snapshot.index >= minIndex) return current.snapshot
     if (current !== undefined) this.#retire(regionId, current)
     if (this.#isClosed || this.#generating.has(regionId)) return undefined
     const engine = this.#deps.engine.snapshot()

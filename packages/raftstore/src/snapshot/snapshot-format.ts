@@ -6,7 +6,7 @@ import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
  *   data   01 <family u8> <pair>* <crc32c u32le>      pair: <key length u32le> <key> <value length u32le> <value>
  *   end    02 <pairs u48le> <chunks u32le> <crc32c u32le>
  *
- * Keys are logical and ascend within a column family. Column families are ordered as in `snapshotFamilies`. A checksum covers the
+ * Keys are logical and ascend within a column family. Column families are ordered as in `snapshotColumnFamilies`. A checksum covers the
  * preceding bytes of its chunk. The end chunk is always the last.
  */
 const dataKind = 1
@@ -14,7 +14,7 @@ const endKind = 2
 const crcBytes = 4
 const endBytes = 1 + 6 + 4 + crcBytes
 
-export const snapshotFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
+export const snapshotColumnFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
 /** A chunk of a snapshot is corrupt, missing, or out of order. The whole snapshot is discarded. */
 export class SnapshotCorruptionError extends StrataError {
@@ -52,21 +52,21 @@ export function encodeChunk(chunk: SnapshotChunk, checksum: Checksum): Uint8Arra
   const bytes = new Uint8Array(size)
   const view = new DataView(bytes.buffer)
   bytes[0] = dataKind
-  bytes[1] = snapshotFamilies.indexOf(chunk.cf)
-  let at = 2
+  bytes[1] = snapshotColumnFamilies.indexOf(chunk.cf)
+  let offset = 2
   for (const { key, value } of chunk.pairs) {
-    for (const part of [key, value]) {
-      view.setUint32(at, part.length, true)
-      bytes.set(part, at + 4)
-      at += 4 + part.length
+    for (const readField of [key, value]) {
+      view.setUint32(offset, readField.length, true)
+      bytes.set(readField, offset + 4)
+      offset += 4 + readField.length
     }
   }
   return withChecksum(bytes, view, checksum)
 }
 
 function withChecksum(bytes: Uint8Array, view: DataView, checksum: Checksum): Uint8Array {
-  const at = bytes.length - crcBytes
-  view.setUint32(at, checksum.crc32c(bytes.subarray(0, at)), true)
+  const offset = bytes.length - crcBytes
+  view.setUint32(offset, checksum.crc32c(bytes.subarray(0, offset)), true)
   return bytes
 }
 
@@ -82,19 +82,20 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
     const pairCount = view.getUint32(1, true) + view.getUint16(5, true) * 2 ** 32
     return { type: 'end', pairCount, chunkCount: view.getUint32(7, true) }
   }
-  const cf = snapshotFamilies[bytes[1]!]
+  const cf = snapshotColumnFamilies[bytes[1]!]
   if (bytes[0] !== dataKind || cf === undefined) {
     throw new SnapshotCorruptionError(`unknown chunk kind ${bytes[0]} or column family ${bytes[1]}`)
   }
   const pairs: SnapshotPair[] = []
-  let at = 2
-  const part = (): Uint8Array => {
-    const length = at + 4 <= end ? view.getUint32(at, true) : Number.POSITIVE_INFINITY
-    if (at + 4 + length > end) throw new SnapshotCorruptionError('a key-value pair extends past the end of its chunk')
-    at += 4 + length
-    return bytes.subarray(at - length, at)
+  let offset = 2
+  const readField = (): Uint8Array => {
+    const length = offset + 4 <= end ? view.getUint32(offset, true) : Number.POSITIVE_INFINITY
+    if (offset + 4 + length > end)
+      throw new SnapshotCorruptionError('a key-value pair extends past the end of its chunk')
+    offset += 4 + length
+    return bytes.subarray(offset - length, offset)
   }
-  while (at < end) pairs.push({ key: part(), value: part() })
+  while (offset < end) pairs.push({ key: readField(), value: readField() })
   return { type: 'data', cf, pairs }
 }
 
@@ -105,7 +106,7 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
 export class SnapshotChecker {
   readonly #contains: (key: Uint8Array) => boolean
   readonly #compare: (left: Uint8Array, right: Uint8Array) => number
-  #family = 0
+  #cfIndex = 0
   #lastKey: Uint8Array | undefined
   #pairCount = 0
   #chunkCount = 0
@@ -133,10 +134,10 @@ export class SnapshotChecker {
       return
     }
     this.#chunkCount++
-    const family = snapshotFamilies.indexOf(chunk.cf)
-    if (family < this.#family) throw new SnapshotCorruptionError('column families are out of order')
-    if (family > this.#family) this.#lastKey = undefined
-    this.#family = family
+    const cfIndex = snapshotColumnFamilies.indexOf(chunk.cf)
+    if (cfIndex < this.#cfIndex) throw new SnapshotCorruptionError('column families are out of order')
+    if (cfIndex > this.#cfIndex) this.#lastKey = undefined
+    this.#cfIndex = cfIndex
     for (const { key } of chunk.pairs) {
       if (this.#lastKey !== undefined && this.#compare(this.#lastKey, key) >= 0) {
         throw new SnapshotCorruptionError('keys are out of order')

@@ -4,12 +4,12 @@ import { SnapshotRejectedError } from '../errors.ts'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaReady } from '../replica/replica-options.ts'
-import { decodeSnapshotData } from '../wire/snapshot-record.ts'
+import { decodeSnapshotData } from '../wire/snapshot-codec.ts'
 import { AcceptedSnapshots } from './accepted-snapshots.ts'
 import { type ApplySnapshotDeps, applySnapshot, type IncomingSnapshot, type ReplacedRegion } from './apply-snapshot.ts'
 import { OutgoingSnapshots } from './outgoing-snapshots.ts'
+import type { SnapshotKey } from './snapshot-file-store.ts'
 import { snapshotChunks } from './snapshot-source.ts'
-import type { SnapshotName } from './snapshot-spool.ts'
 
 /** The local replicas that overlap the key range of an incoming snapshot. */
 export interface SnapshotOverlaps {
@@ -23,7 +23,7 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
   readonly clock: Clock
   readonly checksum: Checksum
   readonly transport: PeerTransport
-  readonly overlapsWith: (region: Region) => SnapshotOverlaps
+  readonly findOverlaps: (region: Region) => SnapshotOverlaps
   readonly onFailed: (error: Error) => void
 }
 
@@ -35,10 +35,10 @@ export interface SnapshotCounts {
   readonly applying: number
 }
 
-export interface SnapshotApplication {
+export interface ApplySnapshotTask {
   readonly replaced: readonly ReplacedRegion[]
-  readonly ready: () => Promise<void>
-  readonly onRestored: () => void
+  readonly waitForWrites: () => Promise<void>
+  readonly onApplied: () => void
   /** Called instead of `onApplied` if the file was corrupt. `stored` is the state that is now on disk. */
   readonly onCorrupted: (stored: IncomingSnapshot) => void
 }
@@ -75,24 +75,24 @@ export class SnapshotManager {
   }
 
   /** See {@link OutgoingSnapshots.request}. */
-  request(region: Region, atLeast: LogIndex): Snapshot | undefined {
-    return this.#outgoing.request(region, atLeast)
+  request(region: Region, minIndex: LogIndex): Snapshot | undefined {
+    return this.#outgoing.request(region, minIndex)
   }
 
   /** Must be called when the region's replica is removed from the store. */
-  forget(regionId: RegionId): void {
-    for (const name of this.#accepted.forget(regionId)) this.#remove(name)
+  onReplicaRemoved(regionId: RegionId): void {
+    for (const key of this.#accepted.dropPending(regionId)) this.#remove(key)
     this.#outgoing.drop(regionId)
   }
 
   send(replica: Replica, message: PeerMessage): void {
     const { snapshot, to } = message.message
-    const accepted = snapshot && this.#outgoing.acquire(snapshot, replica.regionId)
-    if (accepted === undefined) {
+    const acquired = snapshot && this.#outgoing.acquire(snapshot, replica.regionId)
+    if (acquired === undefined) {
       replica.reportSnapshot(to, false)
       return
     }
-    const { region, engine, release } = accepted
+    const { region, engine, release } = acquired
     const chunks = snapshotChunks(engine, region, this.#deps.checksum, { chunkBytes: this.#chunkBytes })
     this.#sendingCount++
     this.#deps.transport.sendSnapshot(message, chunks, (isAccepted) => {
@@ -124,9 +124,9 @@ export class SnapshotManager {
       throw new SnapshotRejectedError(regionId, 'another snapshot of the region is being received')
     this.#receiving.add(regionId)
     try {
-      await this.#deps.spool.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
+      await this.#deps.snapshotFiles.receive({ regionId, index: snapshot.index, term: snapshot.term }, region, chunks)
       // Another region may have started to overlap this one during the transfer.
-      if (this.#deps.overlapsWith(region).blockers.length > 0) this.discard({ regionId, message })
+      if (this.#deps.findOverlaps(region).blockers.length > 0) this.discard({ regionId, message })
       this.#checkOverlap(region)
     } finally {
       this.#receiving.delete(regionId)
@@ -144,18 +144,19 @@ export class SnapshotManager {
       return
     }
     const region = decodeSnapshotData(snapshot.data)
-    for (const superseded of this.#accepted.add(nameOf(message.regionId, snapshot), region)) this.#remove(superseded)
+    for (const superseded of this.#accepted.add(snapshotKeyOf(message.regionId, snapshot), region))
+      this.#remove(superseded)
   }
 
   /** Removes the file of a received snapshot that Raft has not accepted. The file stays if Raft accepted the same snapshot before. */
   discard({ regionId, message: { snapshot } }: Pick<PeerMessage, 'regionId' | 'message'>): void {
     if (snapshot === undefined) return
-    const name = nameOf(regionId, snapshot)
-    if (!this.#accepted.has(name)) this.#remove(name)
+    const key = snapshotKeyOf(regionId, snapshot)
+    if (!this.#accepted.has(key)) this.#remove(key)
   }
 
-  #remove(name: SnapshotName): void {
-    this.#deps.spool.remove(name).catch(this.#deps.onFailed)
+  #remove(key: SnapshotKey): void {
+    this.#deps.snapshotFiles.remove(key).catch(this.#deps.onFailed)
   }
 
   /**
@@ -165,15 +166,15 @@ export class SnapshotManager {
   canStep({ message: { snapshot } }: PeerMessage): boolean {
     if (snapshot === undefined) return false
     const region = decodeSnapshotData(snapshot.data)
-    return !this.#accepted.overlaps(region) && this.#deps.overlapsWith(region).blockers.length === 0
+    return !this.#accepted.overlaps(region) && this.#deps.findOverlaps(region).blockers.length === 0
   }
 
   /**
    * Returns the replicas of other regions in the snapshot's range. `canStep` has already passed, so any `blockers` are
    * replicas whose removal has started since.
    */
-  overlapsOf({ data }: Snapshot): SnapshotOverlaps {
-    return this.#deps.overlapsWith(decodeSnapshotData(data))
+  overlapsOfSnapshot({ data }: Snapshot): SnapshotOverlaps {
+    return this.#deps.findOverlaps(decodeSnapshotData(data))
   }
 
   /**
@@ -185,22 +186,22 @@ export class SnapshotManager {
   apply(
     replica: Replica,
     { snapshot }: ReplicaReady & { readonly snapshot: Snapshot },
-    { replaced, ready, onRestored, onCorrupted }: SnapshotApplication,
+    { replaced, waitForWrites, onApplied, onCorrupted }: ApplySnapshotTask,
   ): Promise<void> {
     const { index, term, data } = snapshot
     const region = decodeSnapshotData(data)
-    const name = nameOf(region.id, snapshot)
-    this.#accepted.begin(name)
+    const key = snapshotKeyOf(region.id, snapshot)
+    this.#accepted.markApplying(key)
     this.#applying = this.#applying.then(async () => {
       const position = { index, term }
       const before = replica.isInitialized ? replica.region : undefined
-      await ready()
+      await waitForWrites()
       const incoming = { region, position, hardState: replica.hardState }
       const isApplied = await applySnapshot(this.#deps, incoming, before, replaced)
-      this.#accepted.end(name)
+      this.#accepted.markApplied(key)
       if (!isApplied) return onCorrupted(incoming)
-      replica.restored(region, position)
-      onRestored()
+      replica.onSnapshotApplied(region, position)
+      onApplied()
     })
     this.#applying = this.#applying.catch(this.#deps.onFailed)
     return this.#applying
@@ -217,7 +218,7 @@ export class SnapshotManager {
   }
 
   #checkOverlap(region: Region): void {
-    const [blocker] = this.#deps.overlapsWith(region).blockers
+    const [blocker] = this.#deps.findOverlaps(region).blockers
     if (blocker === undefined) return
     const { id, startKey, endKey } = blocker.region
     throw new SnapshotRejectedError(
@@ -227,6 +228,6 @@ export class SnapshotManager {
   }
 }
 
-function nameOf(regionId: RegionId, { index, term }: Snapshot): SnapshotName {
+function snapshotKeyOf(regionId: RegionId, { index, term }: Snapshot): SnapshotKey {
   return { regionId, index, term }
 }

@@ -1,6 +1,6 @@
 import type { Checksum, EngineSnapshot, Region } from '@stratakv/core'
 import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
-import { encodeChunk, pairBytes, type SnapshotPair, snapshotFamilies } from './snapshot-format.ts'
+import { encodeChunk, pairBytes, type SnapshotPair, snapshotColumnFamilies } from './snapshot-format.ts'
 
 export interface SnapshotSourceOptions {
   /** Approximate maximum size of a chunk. A key-value pair that exceeds it is sent in a chunk of its own. */
@@ -16,7 +16,7 @@ export async function* snapshotChunks(
 ): AsyncGenerator<Uint8Array> {
   let pairCount = 0
   let chunkCount = 0
-  for (const cf of snapshotFamilies) {
+  for (const cf of snapshotColumnFamilies) {
     const cursor = engine.iterate(cf, { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) })
     try {
       let pairs: SnapshotPair[] = []

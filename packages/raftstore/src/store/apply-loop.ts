@@ -6,7 +6,7 @@ import {
   type ApplyEffect,
   type ApplyTarget,
   applyEntry,
-  type EngineStep,
+  type EngineMutation,
   isPlainWrite,
 } from '../apply/apply-entry.ts'
 import type { MergeSource } from '../apply/merge-source.ts'
@@ -40,9 +40,9 @@ function isLastOfBatch({ effect }: AppliedEntry): boolean {
  * Counts the deleted keys that may free significant space; Infinity for a range delete. Locks are ignored, because they
  * are small and every commit deletes some.
  */
-function deletedKeyCount(step: EngineStep): number {
-  if (step.type === 'put' || step.cf === 'lock' || step.cf === 'raft') return 0
-  return step.type === 'delete' ? 1 : Number.POSITIVE_INFINITY
+function deletedKeyCount(mutation: EngineMutation): number {
+  if (mutation.type === 'put' || mutation.cf === 'lock' || mutation.cf === 'raft') return 0
+  return mutation.type === 'delete' ? 1 : Number.POSITIVE_INFINITY
 }
 
 /** Effects whose batch need not be synced. After a crash the entry is applied again, or its effect does not matter. */
@@ -59,7 +59,7 @@ export interface ApplyLoopDeps {
   readonly confChanges: ConfChangeCodec
   readonly onFailed: (error: Error) => void
   readonly reserveSplit: ApplyContext['reserveSplit']
-  readonly targetOf: (regionId: RegionId) => MergeCandidate | undefined
+  readonly getMergeCandidate: (regionId: RegionId) => MergeCandidate | undefined
   /** Called when keys of a region are deleted from the engine. `keyCount` is Infinity for a range. */
   readonly onDeleted: (region: Region, keyCount: number) => void
   /**
@@ -89,7 +89,7 @@ export interface ApplyLoopOptions {
 export class ApplyLoop {
   readonly #engine: KvEngine
   readonly #context: ApplyContext
-  readonly #targetOf: (regionId: RegionId) => MergeCandidate | undefined
+  readonly #getMergeCandidate: (regionId: RegionId) => MergeCandidate | undefined
   readonly #shouldAckEarly: () => boolean
   readonly #onDeleted: ApplyLoopDeps['onDeleted']
   readonly #maxBatchBytes: number
@@ -111,16 +111,16 @@ export class ApplyLoop {
   #batch: Promise<void> = Promise.resolve()
 
   constructor(deps: ApplyLoopDeps, { maxBatchBytes }: ApplyLoopOptions) {
-    const { engine, confChanges, onFailed, onDeleted, targetOf, shouldAckEarly } = deps
+    const { engine, confChanges, onFailed, onDeleted, getMergeCandidate, shouldAckEarly } = deps
     this.#engine = engine
     this.#shouldAckEarly = shouldAckEarly
     this.#onDeleted = onDeleted
-    this.#targetOf = targetOf
-    const sourceOf = (regionId: RegionId) => {
-      const source = targetOf(regionId)
+    this.#getMergeCandidate = getMergeCandidate
+    const getMergeSource = (regionId: RegionId) => {
+      const source = getMergeCandidate(regionId)
       return source && { state: source.target.state, entries: source.entries }
     }
-    this.#context = { confChanges, sourceOf, reserveSplit: deps.reserveSplit }
+    this.#context = { confChanges, getMergeSource, reserveSplit: deps.reserveSplit }
     this.#onFailed = onFailed
     this.#maxBatchBytes = maxBatchBytes
   }
@@ -136,7 +136,7 @@ export class ApplyLoop {
   }
 
   /** True if entries have been staged since the last `start`. */
-  get isWaiting(): boolean {
+  get hasUnflushedEntries(): boolean {
     return this.#startedCount < this.#stagedCount && this.#staged.length > 0
   }
 
@@ -147,7 +147,7 @@ export class ApplyLoop {
 
   /** Starts writing everything staged so far to the engine. */
   start(): void {
-    if (!this.isWaiting) return
+    if (!this.hasUnflushedEntries) return
     this.#startedCount = this.#stagedCount
     if (this.#isRunning) return
     this.#isRunning = true
@@ -162,19 +162,19 @@ export class ApplyLoop {
     const pending = [...this.#written, ...this.#staged, ...this.#queue]
     const last = pending.findLast((task) => target === undefined || task.target === target)
     if (last === undefined) return
-    while (!this.#isFailed && this.#firstPending <= last.number) {
+    while (!this.#isFailed && this.#oldestPendingNumber <= last.number) {
       this.start()
       await this.#nextBatch()
     }
   }
 
   /** Number of the oldest task that is not done. */
-  get #firstPending(): number {
+  get #oldestPendingNumber(): number {
     return (this.#written[0] ?? this.#staged[0] ?? this.#queue[0])?.number ?? Number.POSITIVE_INFINITY
   }
 
   /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
-  async applied(): Promise<void> {
+  async waitApplied(): Promise<void> {
     // Read the count first, because `start` can stage additional tasks without submitting them. Waiting for those
     // would busy-loop on a finished batch.
     const count = this.#stagedCount
@@ -223,14 +223,14 @@ export class ApplyLoop {
 
   #stageNext(): void {
     const { target, entries, number } = this.#queue[0]!
-    const isEarly = this.#shouldAckEarly()
+    const ackEarly = this.#shouldAckEarly()
     const staged: AppliedEntry[] = []
     for (const entry of target.isMerged ? [] : entries) {
-      const result = applyEntry(target.state, entry, this.#context, target.commandAt(entry))
-      target.state = result.after
+      const result = applyEntry(target.state, entry, this.#context, target.getProposedCommand(entry))
+      target.state = result.stateAfter
       this.#markSourceMerged(result.effect)
       this.#stagedBytes += entry.data.length
-      this.#isUrgent ||= !isEarly || !isPlainWrite(result)
+      this.#isUrgent ||= !ackEarly || !isPlainWrite(result)
       staged.push(result)
       if (isLastOfBatch(result) || this.#stagedBytes >= this.#maxBatchBytes) break
     }
@@ -239,12 +239,12 @@ export class ApplyLoop {
     if (staged.length === 0) return
     this.#staged.push({ target, number, staged })
     this.#stagedCount++
-    if (isEarly) target.onStaged(staged)
+    if (ackEarly) target.onStaged(staged)
   }
 
   #takeBatch(): StagedTask[] {
-    const cut = this.#staged.findIndex(({ staged }) => isLastOfBatch(staged.at(-1)!))
-    const batch = this.#staged.splice(0, cut < 0 ? this.#staged.length : cut + 1)
+    const boundaryIndex = this.#staged.findIndex(({ staged }) => isLastOfBatch(staged.at(-1)!))
+    const batch = this.#staged.splice(0, boundaryIndex < 0 ? this.#staged.length : boundaryIndex + 1)
     if (this.#staged.length > 0) return batch
     this.#stagedBytes = 0
     this.#isUrgent = false
@@ -254,27 +254,27 @@ export class ApplyLoop {
   async #runBatch(): Promise<void> {
     const batch = this.#takeBatch()
     this.#written = batch
-    const lastOf = new Map(batch.map((task) => [task.target, task]))
-    const steps: EngineStep[] = []
+    const lastTaskByTarget = new Map(batch.map((task) => [task.target, task]))
+    const mutations: EngineMutation[] = []
     let mustSync = false
     for (const task of batch) {
       const { target, staged } = task
       let deletedCount = 0
-      for (const { steps: own, effect } of staged) {
-        for (const step of own) {
-          steps.push(step)
-          deletedCount += deletedKeyCount(step)
+      for (const { mutations: entryMutations, effect } of staged) {
+        for (const mutation of entryMutations) {
+          mutations.push(mutation)
+          deletedCount += deletedKeyCount(mutation)
         }
         mustSync ||= effect !== undefined && !unsyncedEffects.has(effect.type)
       }
       if (deletedCount > 0) this.#onDeleted(target.state.region, deletedCount)
       // Write the apply state right after the target's last entry. If it were written at the end of the batch, it
       // could recreate a record that a merge in the same batch has deleted.
-      if (lastOf.get(target) !== task) continue
-      const { region, progress } = staged.at(-1)!.after
-      steps.push({ type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(progress) })
+      if (lastTaskByTarget.get(target) !== task) continue
+      const { region, progress } = staged.at(-1)!.stateAfter
+      mutations.push({ type: 'put', cf: 'raft', key: applyStateKey(region.id), value: encodeApplyState(progress) })
     }
-    const written = this.#write(steps, mustSync)
+    const written = this.#write(mutations, mustSync)
     // Stage the next batch while this one is being written.
     this.#stage()
     await written
@@ -285,23 +285,23 @@ export class ApplyLoop {
 
   #markSourceMerged(effect: ApplyEffect | undefined): void {
     if (effect?.type !== 'commit-merge') return
-    const { target } = this.#targetOf(effect.source.id)!
+    const { target } = this.#getMergeCandidate(effect.source.id)!
     target.isMerged = true
-    for (const { effect: earlier } of effect.caughtUp) this.#markSourceMerged(earlier)
+    for (const { effect: earlier } of effect.catchUpEntries) this.#markSourceMerged(earlier)
   }
 
   /** Writes puts and deletes in batches. A range delete is a separate engine call, issued in order between them. */
-  async #write(steps: readonly EngineStep[], sync: boolean): Promise<void> {
+  async #write(mutations: readonly EngineMutation[], sync: boolean): Promise<void> {
     const pending: Promise<void>[] = []
     let batch: KeyChange[] = []
-    for (const step of steps) {
-      if (step.type !== 'delete-range') {
-        batch.push(step)
+    for (const mutation of mutations) {
+      if (mutation.type !== 'delete-range') {
+        batch.push(mutation)
         continue
       }
       if (batch.length > 0) pending.push(this.#engine.write(batch, { sync: false }))
       batch = []
-      pending.push(this.#engine.deleteRange(step.cf, step.start, step.end, { sync: false }))
+      pending.push(this.#engine.deleteRange(mutation.cf, mutation.start, mutation.end, { sync: false }))
     }
     if (batch.length > 0) pending.push(this.#engine.write(batch, { sync }))
     // The engine applies the calls in order. Await all of them so that no error is missed.

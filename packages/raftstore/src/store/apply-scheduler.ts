@@ -5,11 +5,11 @@ import type { ApplyLoop } from './apply-loop.ts'
  * Early acknowledgement is disabled for this long after a read had to wait for the engine, because more reads are
  * likely.
  */
-const readerWindowMs = 1000
+const earlyAckPauseMs = 1000
 
 export interface ApplySchedulerDeps {
   readonly clock: Clock
-  readonly applyLoop: Pick<ApplyLoop, 'isWaiting' | 'isUrgent' | 'start'>
+  readonly applyLoop: Pick<ApplyLoop, 'hasUnflushedEntries' | 'isUrgent' | 'start'>
   readonly schedule: (run: () => void) => void
   readonly isPollScheduled: () => boolean
 }
@@ -34,7 +34,7 @@ export class ApplyScheduler {
   readonly #delayMs: number
   #isScheduled = false
   #timer: Timer | undefined
-  #readersUntil: Instant = Number.NEGATIVE_INFINITY
+  #earlyAckPausedUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(deps: ApplySchedulerDeps, { applyDelayMs }: ApplySchedulerOptions) {
     this.#deps = deps
@@ -45,15 +45,15 @@ export class ApplyScheduler {
    * True for `earlyAckPauseMs` after a read had to wait for the engine. Writes are not acknowledged early during that
    * time.
    */
-  get hasReaders(): boolean {
-    return this.#deps.clock.now() < this.#readersUntil
+  get hasRecentBlockedReads(): boolean {
+    return this.#deps.clock.now() < this.#earlyAckPausedUntil
   }
 
   /** Must be called at the end of each poll round. */
   onRoundEnd(): void {
     const { clock, applyLoop, schedule, isPollScheduled } = this.#deps
-    if (!applyLoop.isWaiting || this.#isScheduled) return
-    if (!applyLoop.isUrgent && !this.hasReaders) {
+    if (!applyLoop.hasUnflushedEntries || this.#isScheduled) return
+    if (!applyLoop.isUrgent && !this.hasRecentBlockedReads) {
       this.#timer ??= clock.after(this.#delayMs, () => {
         this.#timer = undefined
         applyLoop.start()
@@ -69,9 +69,9 @@ export class ApplyScheduler {
   }
 
   /** Must be called when a read waits for staged entries to reach the engine. */
-  onReaderWaits(): void {
+  onReadBlocked(): void {
     const { clock, applyLoop } = this.#deps
-    this.#readersUntil = clock.now() + readerWindowMs
+    this.#earlyAckPausedUntil = clock.now() + earlyAckPauseMs
     applyLoop.start()
   }
 

@@ -1,7 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../peer-message.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
-import { mergedNotice, routeOf, tombstoneFor } from './message-route.ts'
+import { createMergedMessage, createTombstoneMessage, routeMessage } from './message-route.ts'
 import type { ReplicaLifecycle } from './replica-lifecycle.ts'
 import type { ReplicaTable } from './replica-table.ts'
 import { findCreationBlocker } from './snapshot-overlaps.ts'
@@ -47,19 +47,19 @@ export class Inbox {
   #route(message: PeerMessage): void {
     const { storeId, replicas, lifecycle, snapshots, transport } = this.#deps
     const replica = replicas.get(message.regionId)
-    const canReadLocally = message.to.storeId === storeId && !replicas.isChanging(message.regionId)
-    const route = canReadLocally ? routeOf(message, replica) : 'drop'
+    const isDeliverable = message.to.storeId === storeId && !replicas.isInTransition(message.regionId)
+    const route = isDeliverable ? routeMessage(message, replica) : 'drop'
     if (route !== 'step') snapshots.discard(message)
     if (route === 'create') {
       if (this.#mayCreate(message)) lifecycle.create(message)
       else {
-        replicas.keepEarlyVote(message)
+        replicas.addPendingVote(message)
         this.#replyIfMerged(message)
       }
     } else if (replica === undefined || route === 'drop') this.#droppedCount++
     else if (route === 'destroy') lifecycle.destroy(replica)
     else if (route === 'record-merge') replica.knownMergedInto = message.mergedInto
-    else if (route === 'send-tombstone') transport.send(tombstoneFor(replica, message))
+    else if (route === 'send-tombstone') transport.send(createTombstoneMessage(replica, message))
     else if (message.extra !== undefined) replica.hibernation.onExtraMessage(message, message.extra)
     else if (message.message.type !== 'snapshot') replica.step(message)
     else if (snapshots.canStep(message)) {
@@ -75,7 +75,7 @@ export class Inbox {
     const { regionId, to, isTombstone } = message
     const tombstone = replicas.tombstone(regionId)
     if (isTombstone || tombstone?.mergedInto === undefined || !replicas.isRemoved(regionId, to)) return
-    transport.send(mergedNotice(tombstone.region, tombstone.mergedInto, message))
+    transport.send(createMergedMessage(tombstone.region, tombstone.mergedInto, message))
   }
 
   /**

@@ -27,7 +27,7 @@ function transferAll(replicas: ReplicaTable, now: Instant): boolean {
   let hasRemaining = false
   let rotation = 0
   for (const replica of replicas.values()) {
-    const target = pickTransferTarget(replica, now, rotation++)
+    const target = pickTransferee(replica, now, rotation++)
     if (target === undefined) continue
     hasRemaining = true
     if (replica.isHandingOver) continue
@@ -47,7 +47,7 @@ function transferAll(replicas: ReplicaTable, now: Instant): boolean {
  * voters were recently down, picks the one that has been up the longest. If no voter is caught up, picks the one with
  * the smallest lag.
  */
-function pickTransferTarget(replica: Replica, now: Instant, rotation: number): PeerId | undefined {
+function pickTransferee(replica: Replica, now: Instant, rotation: number): PeerId | undefined {
   if (!replica.isLeader) return undefined
   const { node, region, meta } = replica
   const voters = region.peers

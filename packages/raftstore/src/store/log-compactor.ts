@@ -15,7 +15,7 @@ export class LogCompactor {
   readonly #deps: LogCompactorDeps
   readonly #intervalMs: number
   /** For each region, the first index to keep. */
-  readonly #due = new Map<RegionId, LogIndex>()
+  readonly #pending = new Map<RegionId, LogIndex>()
   #timer: Timer | undefined
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
@@ -29,7 +29,7 @@ export class LogCompactor {
   /** Schedules the removal of the region's log entries up to and including `index`. */
   add(regionId: RegionId, index: LogIndex): void {
     if (this.#isClosed) return
-    this.#due.set(regionId, Math.max(index + 1, this.#due.get(regionId) ?? 0))
+    this.#pending.set(regionId, Math.max(index + 1, this.#pending.get(regionId) ?? 0))
     this.#scheduleNext()
   }
 
@@ -51,12 +51,12 @@ export class LogCompactor {
   }
 
   async #compact(): Promise<void> {
-    const due = [...this.#due]
-    this.#due.clear()
+    const pending = [...this.#pending]
+    this.#pending.clear()
     this.#isRunning = true
     try {
       await this.#deps.engine.syncWal()
-      const changes = due.map(([regionId, index]) => ({ type: 'compact', regionId, index }) as const)
+      const changes = pending.map(([regionId, index]) => ({ type: 'compact', regionId, index }) as const)
       // Not synced: entries that reappear after a crash are ignored, and removed later.
       await this.#deps.logEngine.write(changes, { sync: false })
     } catch (error) {
@@ -64,6 +64,6 @@ export class LogCompactor {
     } finally {
       this.#isRunning = false
     }
-    if (this.#due.size > 0) this.#scheduleNext()
+    if (this.#pending.size > 0) this.#scheduleNext()
   }
 }

@@ -17,11 +17,11 @@ const ownerKey: Uint8Array = Uint8Array.of(0x01)
  *
  * @throws RaftLogMismatchError, StateRecordError
  */
-export async function claimLog(engine: KvEngine, logEngine: RaftLogEngine): Promise<void> {
-  const own = await engine.get('default', storeIdentKey)
-  if (own === undefined) return
+export async function checkLogOwner(engine: KvEngine, logEngine: RaftLogEngine): Promise<void> {
+  const identRecord = await engine.get('default', storeIdentKey)
+  if (identRecord === undefined) return
   const owner = await logEngine.get(ownerRegionId, ownerKey)
-  const identity = decodeStoreIdent(storeIdentKey, own)
+  const identity = decodeStoreIdent(storeIdentKey, identRecord)
   if (owner === undefined) {
     const value = encodeStoreIdent(identity)
     await logEngine.write([{ type: 'put', regionId: ownerRegionId, key: ownerKey, value }], { sync: true })

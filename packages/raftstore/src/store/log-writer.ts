@@ -26,7 +26,7 @@ const maxWriteBytes = 256 * 1024 * 1024
 
 interface Batch {
   readonly changes: RaftLogChange[]
-  readonly durable: (() => void)[]
+  readonly onDurable: (() => void)[]
   isWritten: boolean
   /** Positions in `changes` at which another write to the engine begins. */
   readonly splitPoints: number[]
@@ -48,7 +48,7 @@ export class LogWriter {
   #next: Batch = emptyBatch()
   /** Oldest first. */
   readonly #inFlight: Batch[] = []
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
   #hasFailed = false
 
   constructor(engine: RaftLogEngine, { poolSize }: LogWriterOptions, events: LogWriterEvents) {
@@ -67,18 +67,18 @@ export class LogWriter {
    * after a failure.
    */
   async drained(regionId?: RegionId): Promise<void> {
-    const isRelevant = ({ changes, durable }: Batch) =>
-      regionId === undefined ? durable.length > 0 : changes.some((change) => change.regionId === regionId)
+    const isRelevant = ({ changes, onDurable }: Batch) =>
+      regionId === undefined ? onDurable.length > 0 : changes.some((change) => change.regionId === regionId)
     const last = [...this.#inFlight, this.#next].findLast(isRelevant)
     if (last === undefined) return
     while (!this.#hasFailed && (last === this.#next || this.#inFlight.includes(last))) {
       this.flush()
-      await new Promise<void>((resolve) => this.#waiting.push(resolve))
+      await new Promise<void>((resolve) => this.#waiters.push(resolve))
     }
   }
 
   /** Adds changes to the next write. The writer owns their buffers until it calls `onDurable`. */
-  add(changes: readonly RaftLogChange[], durable: () => void): void {
+  add(changes: readonly RaftLogChange[], onDurable: () => void): void {
     const batch = this.#next
     // A batch may be split only between calls, because a region's entries and its Raft state must be written
     // atomically.
@@ -90,12 +90,12 @@ export class LogWriter {
       batch.changes.push(change)
       if (change.type === 'append') for (const entry of change.entries) batch.bytes += entry.length
     }
-    batch.durable.push(durable)
+    batch.onDurable.push(onDurable)
   }
 
   /** Starts writing the added changes, unless the limit on writes in flight has been reached. */
   flush(): void {
-    if (this.#next.durable.length === 0 || this.#hasFailed) return
+    if (this.#next.onDurable.length === 0 || this.#hasFailed) return
     if (this.#inFlight.length >= Math.max(1, this.#poolSize) || this.#dependsOnWriteInFlight()) return
     const batch = this.#next
     this.#next = emptyBatch()
@@ -125,25 +125,25 @@ export class LogWriter {
           await this.#engine.write(changes.slice(from, splitPoints[at]), { sync: true })
       }
       batch.isWritten = true
-      this.#report()
+      this.#notifyDurable()
     } catch (error) {
       if (this.#hasFailed) return
       this.#hasFailed = true
-      for (const resolve of this.#waiting.splice(0)) resolve()
+      for (const resolve of this.#waiters.splice(0)) resolve()
       this.#events.onFailed(error as Error)
     }
   }
 
   /** Calls back in submission order: a finished write waits for earlier ones. */
-  #report(): void {
+  #notifyDurable(): void {
     while (!this.#hasFailed && this.#inFlight[0]?.isWritten) {
-      for (const durable of this.#inFlight.shift()!.durable) durable()
+      for (const onDurable of this.#inFlight.shift()!.onDurable) onDurable()
     }
-    for (const resolve of this.#waiting.splice(0)) resolve()
+    for (const resolve of this.#waiters.splice(0)) resolve()
     this.#events.onWritten()
   }
 }
 
 function emptyBatch(): Batch {
-  return { changes: [], durable: [], isWritten: false, splitPoints: [], bytes: 0 }
+  return { changes: [], onDurable: [], isWritten: false, splitPoints: [], bytes: 0 }
 }

@@ -2,7 +2,7 @@ import { type Region, type RegionEpoch, type RegionId, RegionNotFoundError, type
 import { MergeError } from '../apply/merge-region.ts'
 import type { RegionCommand } from '../command/region-command.ts'
 import type { MergeState, RegionState } from '../region-state.ts'
-import { entriesAfter, isSameRegion, type MergeLimits, mergeCommand } from '../replica/merge-readiness.ts'
+import { buildPrepareMerge, entriesAfter, isSameRegion, type MergeLimits } from '../replica/merge-readiness.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
@@ -10,9 +10,9 @@ import type { ReplicaTable } from './replica-table.ts'
 export interface MergeTargetState {
   readonly epoch: RegionEpoch
   /** True when the target has a replica on this store. */
-  readonly canReadLocally: boolean
+  readonly hasLocalReplica: boolean
   /** The epoch in the last Raft snapshot that was applied to the target's replica. */
-  readonly restoredEpoch: RegionEpoch | undefined
+  readonly snapshotEpoch: RegionEpoch | undefined
 }
 
 /**
@@ -30,10 +30,10 @@ function decideMergeAction(
 ): 'commit' | 'roll-back' | 'wait' {
   if (target === undefined) return 'wait'
   if (isNewerEpoch(target.epoch, epoch)) {
-    return target.restoredEpoch !== undefined && isNewerEpoch(target.restoredEpoch, epoch) ? 'wait' : 'roll-back'
+    return target.snapshotEpoch !== undefined && isNewerEpoch(target.snapshotEpoch, epoch) ? 'wait' : 'roll-back'
   }
   const hasSameEpoch = target.epoch.version === epoch.version && target.epoch.confVer === epoch.confVer
-  return hasSameEpoch && target.canReadLocally ? 'commit' : 'wait'
+  return hasSameEpoch && target.hasLocalReplica ? 'commit' : 'wait'
 }
 
 /** True if either counter of `epoch` is greater than that of `other`. */
@@ -58,7 +58,7 @@ export class MergeDriver {
   }
 
   /** See `RaftStore.mergeInto`. */
-  async begin(sourceId: RegionId, target: Region): Promise<void> {
+  async start(sourceId: RegionId, target: Region): Promise<void> {
     // Reject an impossible merge before observers write anything for it.
     this.#prepareCommand(sourceId, target)
     const source = this.#deps.replicas.get(sourceId)!
@@ -69,9 +69,9 @@ export class MergeDriver {
   #prepareCommand(sourceId: RegionId, target: Region): RegionCommand {
     const { replicas, storeId, limits } = this.#deps
     const source = replicas.get(sourceId)
-    const into = replicas.get(target.id)
+    const localTarget = replicas.get(target.id)
     if (source === undefined) throw new RegionNotFoundError(sourceId)
-    if (into === undefined || !isSameRegion(into.region, target) || into.merging !== undefined) {
+    if (localTarget === undefined || !isSameRegion(localTarget.region, target) || localTarget.merging !== undefined) {
       throw new MergeError(
         source.region,
         `target region ${target.id} is missing, has changed or is merging on store ${storeId}`,
@@ -81,7 +81,7 @@ export class MergeDriver {
       if (merging?.target.id === sourceId)
         throw new MergeError(source.region, 'another region is being merged into this one')
     }
-    return mergeCommand(source, into.region, limits)
+    return buildPrepareMerge(source, localTarget.region, limits)
   }
 
   check(source: Replica): void {
@@ -99,11 +99,13 @@ export class MergeDriver {
   #targetState({ id }: Region): MergeTargetState | undefined {
     const target = this.#deps.replicas.get(id)
     if (target?.isInitialized) {
-      const { region, restoredEpoch } = target
-      return { epoch: region.epoch, restoredEpoch, canReadLocally: true }
+      const { region, snapshotEpoch } = target
+      return { epoch: region.epoch, snapshotEpoch, hasLocalReplica: true }
     }
     const tombstone = this.#deps.replicas.tombstone(id)
-    return tombstone && { epoch: tombstone.region.epoch, restoredEpoch: tombstone.restoredEpoch, canReadLocally: false }
+    return (
+      tombstone && { epoch: tombstone.region.epoch, snapshotEpoch: tombstone.snapshotEpoch, hasLocalReplica: false }
+    )
   }
 
   #commit(source: Replica, { target, minIndex, commit }: NonNullable<RegionState['merging']>): void {
@@ -124,9 +126,9 @@ export class MergeDriver {
    */
   #destroyOrphan(source: Replica, { id, peers, epoch }: Region): void {
     const { replicas, storeId } = this.#deps
-    const target = replicas.occupant(id)
-    const isExpected = peers.some((peer) => peer.storeId === storeId) && replicas.tombstone(id) === undefined
-    const canCommit = target === undefined ? isExpected : !isNewerEpoch(target.region.epoch, epoch)
+    const target = replicas.getIncludingInactive(id)
+    const willBeCreated = peers.some((peer) => peer.storeId === storeId) && replicas.tombstone(id) === undefined
+    const canCommit = target === undefined ? willBeCreated : !isNewerEpoch(target.region.epoch, epoch)
     if (!canCommit) this.#deps.destroy(source)
   }
 }

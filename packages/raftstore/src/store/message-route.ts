@@ -15,7 +15,7 @@ import type { Replica } from '../replica/replica.ts'
 export type MessageRoute = 'drop' | 'record-merge' | 'create' | 'destroy' | 'send-tombstone' | 'step'
 
 /** Decides how to handle a message. `replica` is the receiving store's replica of the region, if any. */
-export function routeOf(message: PeerMessage, replica: Replica | undefined): MessageRoute {
+export function routeMessage(message: PeerMessage, replica: Replica | undefined): MessageRoute {
   const { to, epoch, isTombstone } = message
   if (replica === undefined) return 'create'
   if (replica.meta.id > to.id) return 'drop'
@@ -25,22 +25,22 @@ export function routeOf(message: PeerMessage, replica: Replica | undefined): Mes
   }
   if (replica.meta.id < to.id || (isTombstone && epoch.confVer > replica.region.epoch.confVer)) return 'destroy'
   if (isTombstone) return 'drop'
-  return isStale(replica, message) ? 'send-tombstone' : 'step'
+  return isFromStalePeer(replica, message) ? 'send-tombstone' : 'step'
 }
 
 /** True if the sender is a stale peer: it was removed from the region but has not learned that yet. */
-function isStale({ region, isInitialized }: Replica, { from, epoch }: PeerMessage): boolean {
+function isFromStalePeer({ region, isInitialized }: Replica, { from, epoch }: PeerMessage): boolean {
   return isInitialized && epoch.confVer < region.epoch.confVer && !region.peers.some(({ id }) => id === from.id)
 }
 
 /** Builds the response that notifies the sender that it is no longer a member of the region. */
-export function tombstoneFor({ regionId, region, meta }: Replica, { from }: PeerMessage): PeerMessage {
+export function createTombstoneMessage({ regionId, region, meta }: Replica, { from }: PeerMessage): PeerMessage {
   const message = newMessage('heartbeat', from.id, meta.id, 0)
   return { regionId, from: meta, to: from, epoch: region.epoch, range: undefined, isTombstone: true, message }
 }
 
 /** Builds the response that notifies the sender that its region was merged into another. */
-export function mergedNotice(region: Region, mergedInto: Region, { from, to }: PeerMessage): PeerMessage {
+export function createMergedMessage(region: Region, mergedInto: Region, { from, to }: PeerMessage): PeerMessage {
   const { id: regionId, epoch } = region
   const message = newMessage('heartbeat', from.id, to.id, 0)
   return { regionId, from: to, to: from, epoch, range: undefined, isTombstone: true, mergedInto, message }

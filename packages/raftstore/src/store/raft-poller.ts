@@ -67,7 +67,7 @@ export class RaftPoller {
   }
 
   /** Stops polling the replica. */
-  forget(replica: Replica): void {
+  remove(replica: Replica): void {
     this.#dirty.delete(replica)
   }
 
@@ -92,7 +92,7 @@ export class RaftPoller {
     const dirty = [...this.#dirty]
     this.#dirty.clear()
     for (const replica of dirty) {
-      const ready = replicas.isChanging(replica.regionId) ? undefined : replica.collect()
+      const ready = replicas.isInTransition(replica.regionId) ? undefined : replica.collect()
       if (ready !== undefined) this.#handleReady(replica, ready)
     }
     for (const message of this.#outbox.splice(0)) transport.send(message)
@@ -104,13 +104,13 @@ export class RaftPoller {
     const { isStopped, writer, lifecycle, applyLoop } = this.#deps
     const { changes, messages, persistedMessages, committedEntries, snapshot, number } = ready
     for (const message of messages) this.#send(replica, message)
-    replica.track(number, () => {
+    replica.trackReady(number, () => {
       if (!isStopped()) for (const message of persistedMessages) this.#send(replica, message)
     })
-    if (snapshot !== undefined) lifecycle.restore(replica, { ...ready, snapshot })
-    else if (changes.length > 0) writer.add(changes, () => replica.durable(number))
-    else replica.durable(number)
-    if (committedEntries.length > 0) applyLoop.add({ target: replica.applying, entries: committedEntries })
+    if (snapshot !== undefined) lifecycle.applySnapshot(replica, { ...ready, snapshot })
+    else if (changes.length > 0) writer.add(changes, () => replica.markDurable(number))
+    else replica.markDurable(number)
+    if (committedEntries.length > 0) applyLoop.add({ target: replica.applyTarget, entries: committedEntries })
   }
 
   #send(replica: Replica, message: PeerMessage): void {

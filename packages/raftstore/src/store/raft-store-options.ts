@@ -29,7 +29,7 @@ export interface RaftStoreDeps {
   /**
    * Returns true if writes may be acknowledged before they reach the engine. Default: always true. If the engine write
    * fails after an early acknowledgement, the region cannot be read on this store until a restart. On a nearly full
-   * disk it is therefore better to wait for the engine; see `DiskSpaceGate.hasDiskHeadroom`.
+   * disk it is therefore better to wait for the engine; see `DiskSpaceGuard.hasDiskHeadroom`.
    */
   readonly canAckEarly?: () => boolean
   /**

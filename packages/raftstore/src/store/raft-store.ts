@@ -14,7 +14,7 @@ import {
   type StoreId,
   StoreStoppedError,
 } from '@stratakv/core'
-import { eraftConfChanges } from '@stratakv/raft/wire'
+import { eraftConfChangeCodec } from '@stratakv/raft/wire'
 import { SnapshotRejectedError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
@@ -23,18 +23,18 @@ import type { LoadedReplica } from '../replica/load-replica.ts'
 import { ProposeWaitHistogram } from '../replica/propose-wait-histogram.ts'
 import type { Replica } from '../replica/replica.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
+import { SnapshotFileStore } from '../snapshot/snapshot-file-store.ts'
 import { type SnapshotCounts, SnapshotManager } from '../snapshot/snapshot-manager.ts'
-import { SnapshotSpool } from '../snapshot/snapshot-spool.ts'
 import { ApplyLoop } from './apply-loop.ts'
+import { ApplyResultHandler } from './apply-result-handler.ts'
 import { ApplyScheduler } from './apply-scheduler.ts'
-import { connectReplica, type StoreContext } from './connect-replica.ts'
-import { ConsistencyCheck } from './consistency-check.ts'
-import { EntryEffects } from './entry-effects.ts'
-import { HotReads } from './hot-reads.ts'
+import { ConsistencyChecker } from './consistency-checker.ts'
+import { createReplica, type StoreContext } from './create-replica.ts'
+import { HotReadTracker } from './hot-read-tracker.ts'
 import { Inbox } from './inbox.ts'
 import { evictLeaders } from './leader-eviction.ts'
 import { LogCompactor } from './log-compactor.ts'
-import { claimLog } from './log-owner.ts'
+import { checkLogOwner } from './log-owner.ts'
 import { LogPurger } from './log-purger.ts'
 import { LogWriter } from './log-writer.ts'
 import { MergeDriver } from './merge-driver.ts'
@@ -48,7 +48,7 @@ import {
 } from './raft-store-options.ts'
 import { RegionObservers } from './region-observers.ts'
 import { ReplicaLifecycle } from './replica-lifecycle.ts'
-import { finishInterrupted } from './replica-removal.ts'
+import { recoverInterruptedOperations } from './replica-removal.ts'
 import { ReplicaTable } from './replica-table.ts'
 import { findSnapshotOverlaps } from './snapshot-overlaps.ts'
 import { SpaceReclaimer } from './space-reclaimer.ts'
@@ -78,7 +78,7 @@ export class RaftStore {
   readonly #applyScheduler: ApplyScheduler
   readonly #compactor: LogCompactor
   readonly #purger: LogPurger
-  readonly #space: SpaceReclaimer
+  readonly #spaceReclaimer: SpaceReclaimer
   readonly #snapshots: SnapshotManager
   readonly #lifecycle: ReplicaLifecycle
   readonly #observers = new RegionObservers()
@@ -90,19 +90,19 @@ export class RaftStore {
   readonly failed: Promise<Error>
   #reportFailure: (error: Error) => void = () => {}
   readonly #merges: MergeDriver
-  readonly #consistency: ConsistencyCheck
+  readonly #consistency: ConsistencyChecker
   readonly #writer: LogWriter
   readonly #proposeWaits = new ProposeWaitHistogram()
-  readonly #hotReads = new HotReads()
+  readonly #hotReads = new HotReadTracker()
   readonly #inbox: Inbox
   readonly #poller: RaftPoller
-  readonly #ticks: Ticker
+  readonly #ticker: Ticker
   readonly #context: StoreContext
   #failure: Error | undefined
   #isClosed = false
   #closing: Promise<void> | undefined
 
-  private constructor(deps: RaftStoreDeps, options: RaftStoreOptions, spool: SnapshotSpool) {
+  private constructor(deps: RaftStoreDeps, options: RaftStoreOptions, snapshotFiles: SnapshotFileStore) {
     this.storeId = options.storeId
     this.engine = deps.engine
     this.clock = deps.clock
@@ -117,8 +117,8 @@ export class RaftStore {
       destroy: (replica) => this.#lifecycle.destroy(replica),
     })
     const onFailed = (error: Error) => this.#fail(error)
-    this.#space = new SpaceReclaimer(deps)
-    this.#consistency = new ConsistencyCheck(
+    this.#spaceReclaimer = new SpaceReclaimer(deps)
+    this.#consistency = new ConsistencyChecker(
       { ...deps, replicas: this.replicas, onFailed },
       { intervalMs: options.consistencyCheckIntervalMs },
     )
@@ -131,12 +131,12 @@ export class RaftStore {
     this.#applyLoop = new ApplyLoop(
       {
         engine: deps.engine,
-        confChanges: eraftConfChanges,
+        confChanges: eraftConfChangeCodec,
         onFailed,
         reserveSplit: (created) => this.#lifecycle.reserveSplit(created),
-        targetOf: (id) => this.#lifecycle.mergeCandidate(id),
-        onDeleted: (region, keyCount) => this.#space.deleted(region, keyCount),
-        shouldAckEarly: () => !this.#applyScheduler.hasReaders && (deps.canAckEarly?.() ?? true),
+        getMergeCandidate: (id) => this.#lifecycle.mergeCandidate(id),
+        onDeleted: (region, keyCount) => this.#spaceReclaimer.recordDeletes(region, keyCount),
+        shouldAckEarly: () => !this.#applyScheduler.hasRecentBlockedReads && (deps.canAckEarly?.() ?? true),
       },
       { maxBatchBytes: options.maxApplyBatchBytes },
     )
@@ -150,7 +150,7 @@ export class RaftStore {
     const onCompactionNeeded = (regions: readonly RegionId[]) => this.#gcLogs(regions)
     this.#purger = new LogPurger({ ...deps, onCompactionNeeded, onFailed }, { intervalMs: options.logPurgeIntervalMs })
     this.#snapshots = new SnapshotManager(
-      { ...deps, spool, overlapsWith: (region) => findSnapshotOverlaps(region, this.replicas), onFailed },
+      { ...deps, snapshotFiles, findOverlaps: (region) => findSnapshotOverlaps(region, this.replicas), onFailed },
       { chunkBytes: options.snapshotChunkBytes },
     )
     this.#lifecycle = new ReplicaLifecycle(
@@ -164,16 +164,16 @@ export class RaftStore {
       {
         storeId: options.storeId,
         isStopped: () => this.#isStopped,
-        addReplica: (loaded, meta, isRestored = false) => this.#addReplica(loaded, meta, isRestored),
+        addReplica: (loaded, meta, isRestart = false) => this.#addReplica(loaded, meta, isRestart),
         onRemoved: (replica) => {
-          this.#poller.forget(replica)
-          this.#consistency.forget(replica.regionId)
+          this.#poller.remove(replica)
+          this.#consistency.onReplicaRemoved(replica.regionId)
         },
         observers: this.#observers,
         onFailed,
       },
     )
-    const parts = {
+    const commonDeps = {
       storeId: options.storeId,
       transport: deps.transport,
       replicas: this.replicas,
@@ -181,18 +181,18 @@ export class RaftStore {
       snapshots: this.#snapshots,
       isStopped: () => this.#isStopped,
     }
-    this.#inbox = new Inbox(parts)
+    this.#inbox = new Inbox(commonDeps)
     this.#poller = new RaftPoller({
-      ...parts,
+      ...commonDeps,
       inbox: this.#inbox,
       writer,
       applyLoop: this.#applyLoop,
       schedule,
-      takeTicks: () => this.#ticks.take(),
+      takeTicks: () => this.#ticker.take(),
       onRoundEnd: () => this.#applyScheduler.onRoundEnd(),
     })
-    const effects = new EntryEffects({
-      ...parts,
+    const resultHandler = new ApplyResultHandler({
+      ...commonDeps,
       merges: this.#merges,
       consistency: this.#consistency,
       compactor: this.#compactor,
@@ -211,13 +211,13 @@ export class RaftStore {
       proposeWaits: this.#proposeWaits,
       readGuard: () => this.#readGuard,
       onApplied: (replica, entries) => {
-        if (!this.#isClosed) effects.applied(replica, entries)
+        if (!this.#isClosed) resultHandler.onApplied(replica, entries)
       },
       onFailed,
     }
-    this.#ticks = new Ticker(
+    this.#ticker = new Ticker(
       {
-        ...parts,
+        ...commonDeps,
         clock: deps.clock,
         poller: this.#poller,
         merges: this.#merges,
@@ -234,14 +234,14 @@ export class RaftStore {
   static async open(deps: RaftStoreDeps, options: RaftStoreOptions): Promise<RaftStore> {
     checkArgument('deps', deps, raftStoreDepsCheck)
     checkArgument('options', options, raftStoreOptionsCheck)
-    await claimLog(deps.engine, deps.logEngine)
-    const spool = await SnapshotSpool.open(deps.fileSystem, options.snapshotDirectory, deps.checksum)
-    await finishInterrupted({ ...deps, spool }, await loadRegionRecords(deps.engine))
+    await checkLogOwner(deps.engine, deps.logEngine)
+    const snapshotFiles = await SnapshotFileStore.open(deps.fileSystem, options.snapshotDirectory, deps.checksum)
+    await recoverInterruptedOperations({ ...deps, snapshotFiles }, await loadRegionRecords(deps.engine))
     // A region that is still `applying` at this point has a missing or corrupt snapshot file.
     const records = await loadRegionRecords(deps.engine)
-    const store = new RaftStore(deps, options, spool)
+    const store = new RaftStore(deps, options, snapshotFiles)
     await store.#lifecycle.load(records)
-    store.#ticks.start()
+    store.#ticker.start()
     store.#purger.start()
     return store
   }
@@ -272,9 +272,9 @@ export class RaftStore {
   }
 
   /** Resolves when every region whose only voter is local has a leader and has applied all acknowledged writes. */
-  async awaitSoleLeaders(): Promise<void> {
+  async waitForSoleVoterLeaders(): Promise<void> {
     for (const replica of this.replicas.values())
-      if (isSoleVoter(replica.region, replica.meta)) await replica.awaitLeading()
+      if (isSoleVoter(replica.region, replica.meta)) await replica.waitForLeadership()
   }
 
   /**
@@ -283,8 +283,8 @@ export class RaftStore {
    */
   observe(observer: RegionObserver): () => void {
     checkArgument('observer', observer, regionObserverCheck)
-    for (const { leadingTerm, region } of this.replicas.values()) {
-      if (leadingTerm !== undefined) observer.onBecomeLeader?.(region, leadingTerm, false)
+    for (const { leaderTerm, region } of this.replicas.values()) {
+      if (leaderTerm !== undefined) observer.onBecomeLeader?.(region, leaderTerm, false)
     }
     return this.#observers.add(observer)
   }
@@ -313,11 +313,11 @@ export class RaftStore {
    * directly.
    */
   awaitApplied(): Promise<void> {
-    return this.#applyLoop.applied()
+    return this.#applyLoop.waitApplied()
   }
 
   /** Resolves when everything submitted to the Raft log before this call is durable; immediately after a failure. */
-  awaitLogged(): Promise<void> {
+  waitForLogSync(): Promise<void> {
     return this.#writer.drained()
   }
 
@@ -326,7 +326,7 @@ export class RaftStore {
    * writes.
    */
   takeProposeWaitMs(): number | undefined {
-    return this.#proposeWaits.take()
+    return this.#proposeWaits.takeP99()
   }
 
   /** Returns the read flow of the store's hot regions since the last call, for both leaders and followers. */
@@ -357,7 +357,7 @@ export class RaftStore {
    * the sender. It is applied later, if Raft accepts it.
    * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
    */
-  async receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async takeSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     checkArgument('message', message, is.anyObject)
     checkArgument('chunks', chunks, is.anyObject)
     const { regionId, to } = message
@@ -391,7 +391,7 @@ export class RaftStore {
   async mergeInto(regionId: RegionId, target: Region): Promise<void> {
     checkArgument('regionId', regionId, is.unsigned)
     checkArgument('target', target, regionCheck)
-    return this.#merges.begin(regionId, target)
+    return this.#merges.start(regionId, target)
   }
 
   /** Destroys the local replica if `region`, as PD knows it, has a newer epoch and no longer contains the peer. */
@@ -427,7 +427,7 @@ export class RaftStore {
   async reclaimDiskSpace(): Promise<void> {
     this.#gcLogs([...this.replicas.values()].map(({ regionId }) => regionId))
     await this.#purger.purge()
-    if (!this.#isStopped) await this.#space.reclaim()
+    if (!this.#isStopped) await this.#spaceReclaimer.reclaim()
   }
 
   /**
@@ -441,7 +441,7 @@ export class RaftStore {
 
   async #close(): Promise<void> {
     this.#isClosed = true
-    this.#ticks.close()
+    this.#ticker.close()
     this.#applyScheduler.close()
     this.#compactor.close()
     this.#purger.close()
@@ -449,7 +449,7 @@ export class RaftStore {
     await this.#applyLoop.drained()
     await this.#consistency.close()
     await this.#snapshots.close()
-    await this.replicas.settled()
+    await this.replicas.waitForTransitions()
     await this.#compactor.drained()
     await this.#purger.drained()
   }
@@ -483,8 +483,8 @@ export class RaftStore {
     }
   }
 
-  #addReplica(loaded: LoadedReplica, meta: Peer, isRestored: boolean): Replica {
-    const replica = connectReplica(loaded, meta, isRestored, this.#context, this.#options)
+  #addReplica(loaded: LoadedReplica, meta: Peer, isRestart: boolean): Replica {
+    const replica = createReplica(loaded, meta, isRestart, this.#context, this.#options)
     this.replicas.add(replica)
     return replica
   }

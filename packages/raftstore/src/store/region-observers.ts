@@ -1,5 +1,5 @@
 import type { AppliedWrite, Modify, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
-import type { AppliedEntry, EngineStep } from '../apply/apply-entry.ts'
+import type { AppliedEntry, EngineMutation } from '../apply/apply-entry.ts'
 import { logicalEndKey, logicalKey } from '../keys.ts'
 
 /** The observers of a store. */
@@ -29,10 +29,10 @@ export class RegionObservers {
   }
 
   /** Must be called for each applied entry while `observesWrites` is true. */
-  applied(entry: AppliedEntry): void {
+  onApplied(entry: AppliedEntry): void {
     if (entry.keysWritten === 0) return
-    const { region, progress } = entry.after
-    const write: AppliedWrite = { ...progress.applied, changes: entry.steps.map(toLogicalChange) }
+    const { region, progress } = entry.stateAfter
+    const write: AppliedWrite = { ...progress.applied, changes: entry.mutations.map(toLogicalChange) }
     this.notify((observer) => observer.onWrite?.(region, write))
   }
 
@@ -45,9 +45,9 @@ export class RegionObservers {
 }
 
 /** Converts an engine mutation to one with logical keys. */
-function toLogicalChange(step: EngineStep): Modify {
-  if (step.type === 'delete-range') {
-    return { ...step, start: logicalKey(step.start), end: logicalEndKey(step.end) }
+function toLogicalChange(mutation: EngineMutation): Modify {
+  if (mutation.type === 'delete-range') {
+    return { ...mutation, start: logicalKey(mutation.start), end: logicalEndKey(mutation.end) }
   }
-  return { ...step, key: logicalKey(step.key) }
+  return { ...mutation, key: logicalKey(mutation.key) }
 }

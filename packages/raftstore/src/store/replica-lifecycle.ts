@@ -14,13 +14,13 @@ import type { ApplyEffect } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { isSoleVoter } from '../region-voters.ts'
 import {
+  createUninitializedState,
+  findRemovedPeer,
   hardStateOf,
   type LoadedReplica,
   loadReplica,
-  loadRestoredEpoch,
-  removedPeerOf,
+  loadSnapshotEpoch,
   replicaFromSplit,
-  uninitializedReplica,
 } from '../replica/load-replica.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { ReplicaReady } from '../replica/replica-options.ts'
@@ -45,7 +45,7 @@ export interface ReplicaLifecycleDeps {
 export interface ReplicaLifecycleHost {
   readonly storeId: StoreId
   readonly isStopped: () => boolean
-  readonly addReplica: (loaded: LoadedReplica, meta: Peer, isRestored?: boolean) => Replica
+  readonly addReplica: (loaded: LoadedReplica, meta: Peer, isRestart?: boolean) => Replica
   /** Called when a replica has been stopped and must no longer be polled. */
   readonly onRemoved: (replica: Replica) => void
   readonly observers: RegionObservers
@@ -71,9 +71,9 @@ export class ReplicaLifecycle {
    * New regions whose split is being written to the engine. `mustDestroy` is set if the peer was removed in the
    * meantime.
    */
-  readonly #splitting = new Map<RegionId, { mustDestroy: boolean }>()
+  readonly #pendingSplits = new Map<RegionId, { mustDestroy: boolean }>()
   /** The hard states that uninitialized replicas persisted before the store was opened. */
-  readonly #earlierHardStates = new Map<RegionId, HardState>()
+  readonly #uninitializedHardStates = new Map<RegionId, HardState>()
 
   constructor(deps: ReplicaLifecycleDeps, host: ReplicaLifecycleHost) {
     this.#deps = deps
@@ -89,18 +89,18 @@ export class ReplicaLifecycle {
       const { state, region, merge } = record
       const meta = region.peers.find((peer) => peer.storeId === storeId)
       if (state === 'tombstone') {
-        const restoredEpoch = await loadRestoredEpoch(engine, region.id)
-        replicas.markTombstone(meta, { region, restoredEpoch, mergedInto: merge?.target })
+        const snapshotEpoch = await loadSnapshotEpoch(engine, region.id)
+        replicas.markTombstone(meta, { region, snapshotEpoch, mergedInto: merge?.target })
         continue
       }
       const loaded = await loadReplica(engine, logEngine, record)
-      const replica = this.#host.addReplica(loaded, meta ?? removedPeerOf(loaded, storeId), true)
+      const replica = this.#host.addReplica(loaded, meta ?? findRemovedPeer(loaded, storeId), true)
       if (meta === undefined) removed.push(replica)
     }
     for (const id of logEngine.regions()) {
       // Region 0 holds the identity of the store.
-      if (id === 0 || replicas.occupant(id) !== undefined) continue
-      this.#earlierHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
+      if (id === 0 || replicas.getIncludingInactive(id) !== undefined) continue
+      this.#uninitializedHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
       // A late split or message must not create an older peer, because destroying that peer would erase the term and
       // vote of the recorded peer.
       const peerId = await logEngine.get(id, peerIdKey)
@@ -121,13 +121,13 @@ export class ReplicaLifecycle {
     const { replicas } = this.#deps
     const meta = peers.find(({ storeId }) => storeId === this.#host.storeId)
     if (meta === undefined || replicas.isRemoved(id, meta)) return false
-    const existing = replicas.occupant(id)
+    const existing = replicas.getIncludingInactive(id)
     if (
       existing !== undefined &&
-      (replicas.isChanging(id) || existing.meta.id !== meta.id || existing.node.lastIndex > 0)
+      (replicas.isInTransition(id) || existing.meta.id !== meta.id || existing.node.lastIndex > 0)
     )
       return false
-    this.#splitting.set(id, { mustDestroy: false })
+    this.#pendingSplits.set(id, { mustDestroy: false })
     return true
   }
 
@@ -139,15 +139,15 @@ export class ReplicaLifecycle {
     const { regionId, to } = message
     const finish = (hardState: HardState) => {
       // A split may have created the replica during the log engine read.
-      if (this.#host.isStopped() || this.#deps.replicas.occupant(regionId) !== undefined) return
-      if (this.#splitting.has(regionId)) return
+      if (this.#host.isStopped() || this.#deps.replicas.getIncludingInactive(regionId) !== undefined) return
+      if (this.#pendingSplits.has(regionId)) return
       // A peer with a term may have renewed a leader's lease just before a restart.
-      const replica = this.#host.addReplica(uninitializedReplica(regionId, hardState), to, hardState.term > 0)
+      const replica = this.#host.addReplica(createUninitializedState(regionId, hardState), to, hardState.term > 0)
       replica.step(message)
     }
     const record = this.#deps.logEngine.get(regionId, raftStateKey)
     if (isPromise(record))
-      this.#change(
+      this.#startTransition(
         regionId,
         record.then((bytes) => finish(hardStateOf(bytes))),
       )
@@ -159,7 +159,7 @@ export class ReplicaLifecycle {
    * is true if this store leads `region`.
    */
   addSplit(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
-    const replicas = created.map((each) => this.#addCreated(each))
+    const replicas = created.map((each) => this.#addSplitReplica(each))
     this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
     // Replicas on other stores wait for an election timeout, because until then the old region's leader may still read
     // these keys under its lease.
@@ -167,18 +167,18 @@ export class ReplicaLifecycle {
   }
 
   /** Adds the replica of a region created by a split. Returns it if it may campaign immediately. */
-  #addCreated(region: Region): Replica | undefined {
-    const reserved = this.#splitting.get(region.id)
+  #addSplitReplica(region: Region): Replica | undefined {
+    const reserved = this.#pendingSplits.get(region.id)
     if (reserved === undefined) return undefined
-    this.#splitting.delete(region.id)
+    this.#pendingSplits.delete(region.id)
     const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)!
     // A message from a faster store may already have created the replica, and it may have voted.
-    const existing = this.#deps.replicas.occupant(region.id)
-    const hardState = existing?.hardState ?? this.#earlierHardStates.get(region.id)
+    const existing = this.#deps.replicas.getIncludingInactive(region.id)
+    const hardState = existing?.hardState ?? this.#uninitializedHardStates.get(region.id)
     existing?.stop(new RegionNotFoundError(region.id), 'replica-gone')
     if (existing !== undefined) this.#host.onRemoved(existing)
     // The uninitialized replica may also have renewed the lease of a leader that the new replica does not know.
-    const mayHaveRenewedLease = (existing?.node.leader ?? 0) !== 0 || this.#earlierHardStates.has(region.id)
+    const mayHaveRenewedLease = (existing?.node.leader ?? 0) !== 0 || this.#uninitializedHardStates.has(region.id)
     const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta, mayHaveRenewedLease)
     if (!reserved.mustDestroy) return mayHaveRenewedLease ? undefined : replica
     this.destroy(replica)
@@ -188,29 +188,29 @@ export class ReplicaLifecycle {
   /** Removes a replica and its data. */
   destroy(replica: Replica): void {
     const { regionId, meta } = replica
-    const reserved = this.#splitting.get(regionId)
+    const reserved = this.#pendingSplits.get(regionId)
     if (reserved !== undefined) {
       reserved.mustDestroy = true
       return
     }
     // The merge target already owns the data, and `finishMerge` is about to remove this replica.
-    if (replica.applying.isMerged) return
+    if (replica.applyTarget.isMerged) return
     this.#stop(replica)
     const remove = async () => {
       // Writes in flight must not reach the engines after the tombstone.
-      if (replica.isRestoring) await this.#deps.snapshots.drained()
-      await this.#drained(replica)
-      const { region } = replica.applying.state
+      if (replica.isApplyingSnapshot) await this.#deps.snapshots.drained()
+      await this.#waitForWrites(replica)
+      const { region } = replica.applyTarget.state
       const isMember = region.peers.some(({ id }) => id === meta.id)
       const tombstoneRegion = isMember ? region : { ...region, peers: [...region.peers, meta] }
       await destroyReplica(this.#deps, tombstoneRegion, replica.isInitialized)
       this.#deps.replicas.markTombstone(meta, {
         region: tombstoneRegion,
-        restoredEpoch: replica.restoredEpoch,
+        snapshotEpoch: replica.snapshotEpoch,
         mergedInto: undefined,
       })
     }
-    this.#change(regionId, remove())
+    this.#startTransition(regionId, remove())
   }
 
   /** See `RaftStore.removeIfStale`. */
@@ -225,21 +225,21 @@ export class ReplicaLifecycle {
   mergeCandidate(regionId: RegionId): MergeCandidate | undefined {
     const replica = this.#deps.replicas.get(regionId)
     const entries: MergeCandidate['entries'] = (from, to) => replica!.log.entries(from, to, Number.POSITIVE_INFINITY)
-    return replica && { target: replica.applying, entries }
+    return replica && { target: replica.applyTarget, entries }
   }
 
   /**
    * Removes the replica of a merge source. In the engine, the source has already been merged into the region `into`.
    */
-  finishMerge({ source, caughtUp }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
+  finishMerge({ source, catchUpEntries }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
     const { observers } = this.#host
-    for (const entry of caughtUp) {
-      const { effect, after } = entry
-      if (observers.observesWrites) observers.applied(entry)
-      if (effect?.type === 'split') this.addSplit(after.region, effect.created, false)
-      if (effect?.type === 'commit-merge') this.finishMerge(effect, after.region)
+    for (const entry of catchUpEntries) {
+      const { effect, stateAfter } = entry
+      if (observers.observesWrites) observers.onApplied(entry)
+      if (effect?.type === 'split') this.addSplit(stateAfter.region, effect.created, false)
+      if (effect?.type === 'commit-merge') this.finishMerge(effect, stateAfter.region)
     }
-    const replica = this.#deps.replicas.occupant(source.id)
+    const replica = this.#deps.replicas.getIncludingInactive(source.id)
     assert(replica !== undefined, 'a merge source exists until the merge is finished')
     this.#removeMerged(replica, source, into)
     observers.notify((observer) => observer.onRegionChange?.({ type: 'merge', region: into, source }))
@@ -248,42 +248,43 @@ export class ReplicaLifecycle {
       await this.#deps.writer.drained(source.id)
       await this.#deps.logEngine.write([{ type: 'clean', regionId: source.id }], { sync: true })
     }
-    this.#change(source.id, clean())
+    this.#startTransition(source.id, clean())
   }
 
   /**
    * Replaces the replica's data with a snapshot. Also removes replicas in the snapshot's range whose regions were
    * merged on other stores.
    */
-  restore(replica: Replica, work: ReplicaReady & { readonly snapshot: Snapshot }): void {
+  applySnapshot(replica: Replica, ready: ReplicaReady & { readonly snapshot: Snapshot }): void {
     const { replicas, snapshots, writer } = this.#deps
-    const overlaps = snapshots.overlapsOf(work.snapshot)
-    const removals = overlaps.blockers.map(({ regionId }) => replicas.changeOf(regionId))
+    const overlaps = snapshots.overlapsOfSnapshot(ready.snapshot)
+    const removals = overlaps.blockers.map(({ regionId }) => replicas.transitionOf(regionId))
     const replaced = overlaps.replaced.map((source) => {
       const { region, knownMergedInto: mergedInto } = source
       assert(mergedInto !== undefined, 'a snapshot replaces only replicas that are known to be merged')
       this.#removeMerged(source, region, mergedInto)
       return { region, mergedInto }
     })
-    const done = snapshots.apply(replica, work, {
+    const done = snapshots.apply(replica, ready, {
       replaced,
-      ready: async () => {
+      waitForWrites: async () => {
         await Promise.all(removals)
-        if (replaced.length > 0) await Promise.all([replica, ...overlaps.replaced].map((each) => this.#drained(each)))
+        if (replaced.length > 0)
+          await Promise.all([replica, ...overlaps.replaced].map((each) => this.#waitForWrites(each)))
       },
       onCorrupted: (stored) => this.#reopenWithoutData(replica, stored),
-      onRestored: () => {
+      onApplied: () => {
         replicas.invalidateOrder()
         if (replica.stopped !== undefined) return
         const { region } = replica
         this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'snapshot', region }))
-        const durable = () => replica.durable(work.number)
-        if (work.changes.length === 0) return durable()
-        writer.add(work.changes, durable)
+        const durable = () => replica.markDurable(ready.number)
+        if (ready.changes.length === 0) return durable()
+        writer.add(ready.changes, durable)
         writer.flush()
       },
     })
-    for (const { region } of replaced) this.#change(region.id, done)
+    for (const { region } of replaced) this.#startTransition(region.id, done)
   }
 
   /**
@@ -294,7 +295,7 @@ export class ReplicaLifecycle {
     if (this.#host.isStopped()) return
     if (replica.stopped !== undefined) {
       // The replica is being destroyed. Its tombstone must match the region state that the snapshot wrote.
-      replica.restored(region, position)
+      replica.onSnapshotApplied(region, position)
       this.#deps.replicas.invalidateOrder()
       return
     }
@@ -302,7 +303,7 @@ export class ReplicaLifecycle {
     const loaded = {
       region,
       progress: { applied: position, truncated: position },
-      restoredEpoch: region.epoch,
+      snapshotEpoch: region.epoch,
       needsSnapshot: true,
       hardState: { ...hardState, commit: position.index },
       entries: [],
@@ -311,26 +312,26 @@ export class ReplicaLifecycle {
   }
 
   /** Resolves when no write of a stopped replica is in flight. */
-  async #drained({ applying, regionId }: Replica): Promise<void> {
-    await this.#deps.applyLoop.drained(applying)
+  async #waitForWrites({ applyTarget, regionId }: Replica): Promise<void> {
+    await this.#deps.applyLoop.drained(applyTarget)
     await this.#deps.writer.drained(regionId)
   }
 
   #stop(replica: Replica): void {
     replica.stop(new RegionNotFoundError(replica.regionId), 'replica-gone')
     this.#host.onRemoved(replica)
-    this.#deps.snapshots.forget(replica.regionId)
+    this.#deps.snapshots.onReplicaRemoved(replica.regionId)
   }
 
   /** Removes a replica whose region was merged into `mergedInto`. `region` is its last known state. */
   #removeMerged(replica: Replica, region: Region, mergedInto: Region): void {
-    const { restoredEpoch, meta } = replica
+    const { snapshotEpoch, meta } = replica
     this.#stop(replica)
-    this.#deps.replicas.markTombstone(meta, { region, restoredEpoch, mergedInto })
+    this.#deps.replicas.markTombstone(meta, { region, snapshotEpoch, mergedInto })
   }
 
-  #change(regionId: RegionId, run: Promise<void>): void {
-    this.#deps.replicas.change(
+  #startTransition(regionId: RegionId, run: Promise<void>): void {
+    this.#deps.replicas.startTransition(
       regionId,
       run.catch((error: Error) => this.#host.onFailed(error)),
     )

@@ -1,7 +1,7 @@
 import type { KvEngine, RaftLogEngine, Region } from '@stratakv/core'
 import { StateRecordError } from '../errors.ts'
 import { applyStateKey, regionStateKey } from '../keys.ts'
-import { type ApplySnapshotDeps, deleteData, deleteDataBetween, finishSnapshot } from '../snapshot/apply-snapshot.ts'
+import { type ApplySnapshotDeps, deleteData, deleteStaleData, finishSnapshot } from '../snapshot/apply-snapshot.ts'
 import {
   decodeApplyState,
   decodeRaftState,
@@ -37,12 +37,15 @@ export async function destroyReplica(
 }
 
 /** Finishes the snapshot applications and replica removals that a crash interrupted. */
-export async function finishInterrupted(deps: ApplySnapshotDeps, records: readonly RegionRecord[]): Promise<void> {
+export async function recoverInterruptedOperations(
+  deps: ApplySnapshotDeps,
+  records: readonly RegionRecord[],
+): Promise<void> {
   const { engine, logEngine } = deps
   for (const { state, region } of records) {
     const { id } = region
     if (state === 'tombstone') {
-      // Other regions may own the tombstone's range by now, so its data is left to `deleteDataBetween`. A hard state without a log may
+      // Other regions may own the tombstone's range by now, so its data is left to `deleteStaleData`. A hard state without a log may
       // hold the vote of a newer, uninitialized peer.
       const raftRecord = await logEngine.get(id, raftStateKey)
       if (
@@ -66,10 +69,10 @@ export async function finishInterrupted(deps: ApplySnapshotDeps, records: readon
         : { term: applied.term, vote: 0, commit: applied.index }
     await finishSnapshot(deps, { region, position: applied, hardState })
   }
-  await deleteDataBetween(
+  await deleteStaleData(
     engine,
     records.filter(({ state }) => state !== 'tombstone').map(({ region }) => region),
   )
   // The leader resends any snapshot that Raft had not accepted yet.
-  await deps.spool.removeAll()
+  await deps.snapshotFiles.removeAll()
 }

@@ -8,7 +8,7 @@ export interface Tombstone {
   /** The replica's last known region metadata. */
   readonly region: Region
   /** Epoch of the last Raft snapshot that was applied to the replica. */
-  readonly restoredEpoch: RegionEpoch | undefined
+  readonly snapshotEpoch: RegionEpoch | undefined
   /** The merge target, if the region was merged. */
   readonly mergedInto: Region | undefined
 }
@@ -18,7 +18,7 @@ export interface Tombstone {
  * request is dropped, which delays that region's election. One split can create hundreds of regions, because bulk
  * loaders and TiDB pre-split tables.
  */
-const maxEarlyVoteCount = 4096
+const maxPendingVotes = 4096
 
 /**
  * The registry of a store's replicas and tombstones (TiKV's `StoreMeta`). A replica that is being created or destroyed
@@ -31,18 +31,18 @@ export class ReplicaTable {
   /** Active replicas, and those that are being removed. */
   readonly #replicas = new Map<RegionId, Replica>()
   /** Creations and removals in progress. */
-  readonly #changes = new Map<RegionId, Promise<void>>()
+  readonly #transitions = new Map<RegionId, Promise<void>>()
   readonly #tombstones = new Map<RegionId, Tombstone>()
   /** The greatest id of a removed peer, by region. Peer ids increase monotonically. */
   readonly #removedPeerIds = new Map<RegionId, number>()
   /** Buffered vote requests for replicas that do not exist yet, oldest first. */
-  readonly #earlyVotes = new Map<RegionId, PeerMessage>()
+  readonly #pendingVotes = new Map<RegionId, PeerMessage>()
   /** Initialized replicas by ascending start key. Rebuilt lazily after a change. */
   #ordered: readonly Replica[] | undefined
 
   /** Returns the active replica of a region. */
   get(regionId: RegionId): Replica | undefined {
-    return this.isChanging(regionId) ? undefined : this.#replicas.get(regionId)
+    return this.isInTransition(regionId) ? undefined : this.#replicas.get(regionId)
   }
 
   /** Number of replicas on this store. */
@@ -52,15 +52,15 @@ export class ReplicaTable {
 
   /** The active replicas, in no particular order. Replicas may be added and removed during the iteration. */
   *values(): IterableIterator<Replica> {
-    for (const replica of this.#replicas.values()) if (!this.isChanging(replica.regionId)) yield replica
+    for (const replica of this.#replicas.values()) if (!this.isInTransition(replica.regionId)) yield replica
   }
 
   /**
    * Returns up to `maxCount` regions that precede the given start key, nearest first. A client with a stale epoch needs
    * them, because a split region keeps its last range and the new regions precede it.
    */
-  before({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
-    const ordered = this.#inOrder()
+  regionsBefore({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
+    const ordered = this.#sortedReplicas()
     const upTo = countUpTo(ordered, startKey)
     const last = ordered[upTo - 1]
     const end = last !== undefined && compareBytes(last.region.startKey, startKey) === 0 ? upTo - 1 : upTo
@@ -71,12 +71,12 @@ export class ReplicaTable {
   }
 
   /** Returns the region's replica, even if it is being removed. */
-  occupant(regionId: RegionId): Replica | undefined {
+  getIncludingInactive(regionId: RegionId): Replica | undefined {
     return this.#replicas.get(regionId)
   }
 
   /** All replicas, including those that are being removed. */
-  occupants(): IterableIterator<Replica> {
+  valuesIncludingInactive(): IterableIterator<Replica> {
     return this.#replicas.values()
   }
 
@@ -85,7 +85,9 @@ export class ReplicaTable {
    * `id` itself is excluded.
    */
   overlapping({ id, startKey, endKey }: Pick<Region, 'startKey' | 'endKey'> & { readonly id?: RegionId }): Replica[] {
-    return this.#inOrder().filter(({ region }) => region.id !== id && rangesOverlap(region, { startKey, endKey }))
+    return this.#sortedReplicas().filter(
+      ({ region }) => region.id !== id && rangesOverlap(region, { startKey, endKey }),
+    )
   }
 
   add(replica: Replica): void {
@@ -122,26 +124,26 @@ export class ReplicaTable {
   }
 
   /** True while the region's replica is being created or removed. */
-  isChanging(regionId: RegionId): boolean {
-    return this.#changes.size > 0 && this.#changes.has(regionId)
+  isInTransition(regionId: RegionId): boolean {
+    return this.#transitions.size > 0 && this.#transitions.has(regionId)
   }
 
   /** Resolves when the creation or removal in progress has finished. */
-  changeOf(regionId: RegionId): Promise<void> | undefined {
-    return this.#changes.get(regionId)
+  transitionOf(regionId: RegionId): Promise<void> | undefined {
+    return this.#transitions.get(regionId)
   }
 
   /** Marks the region's replica as inactive until the given promise resolves. The promise must not reject. */
-  change(regionId: RegionId, change: Promise<void>): void {
-    const done = change.then(() => {
-      if (this.#changes.get(regionId) === done) this.#changes.delete(regionId)
+  startTransition(regionId: RegionId, startTransition: Promise<void>): void {
+    const done = startTransition.then(() => {
+      if (this.#transitions.get(regionId) === done) this.#transitions.delete(regionId)
     })
-    this.#changes.set(regionId, done)
+    this.#transitions.set(regionId, done)
   }
 
   /** Resolves when no creation or removal is in progress. */
-  async settled(): Promise<void> {
-    await Promise.all(this.#changes.values())
+  async waitForTransitions(): Promise<void> {
+    await Promise.all(this.#transitions.values())
   }
 
   /**
@@ -149,21 +151,21 @@ export class ReplicaTable {
    * region requests votes before other stores have created their replicas. Without the buffer, the new region would
    * have no leader for an election timeout. (TiKV components/raftstore/src/store/fsm/store.rs, pending_msgs.)
    */
-  keepEarlyVote(message: PeerMessage): void {
+  addPendingVote(message: PeerMessage): void {
     const { type } = message.message
     if (type !== 'vote' && type !== 'pre-vote') return
-    this.#earlyVotes.delete(message.regionId)
-    this.#earlyVotes.set(message.regionId, message)
-    if (this.#earlyVotes.size > maxEarlyVoteCount) this.#earlyVotes.delete(this.#earlyVotes.keys().next().value!)
+    this.#pendingVotes.delete(message.regionId)
+    this.#pendingVotes.set(message.regionId, message)
+    if (this.#pendingVotes.size > maxPendingVotes) this.#pendingVotes.delete(this.#pendingVotes.keys().next().value!)
   }
 
-  takeEarlyVote(regionId: RegionId): PeerMessage | undefined {
-    const message = this.#earlyVotes.get(regionId)
-    this.#earlyVotes.delete(regionId)
+  takePendingVote(regionId: RegionId): PeerMessage | undefined {
+    const message = this.#pendingVotes.get(regionId)
+    this.#pendingVotes.delete(regionId)
     return message
   }
 
-  #inOrder(): readonly Replica[] {
+  #sortedReplicas(): readonly Replica[] {
     this.#ordered ??= [...this.#replicas.values()]
       .filter(({ region }) => region.peers.length > 0)
       .sort((left, right) => compareBytes(left.region.startKey, right.region.startKey))

@@ -13,7 +13,7 @@ import type { ReplicaTable } from './replica-table.ts'
  * snapshot skips.
  */
 export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): SnapshotOverlaps {
-  const merging = [...replicas.occupants()].filter(({ merging: merge, knownMergedInto, regionId }) => {
+  const merging = [...replicas.valuesIncludingInactive()].filter(({ merging: merge, knownMergedInto, regionId }) => {
     if (regionId === region.id) return false
     if (knownMergedInto?.id === region.id) return true
     return merge?.target.id === region.id && isNewerEpoch(region.epoch, merge.target.epoch)
@@ -39,7 +39,7 @@ function classify(regionId: RegionId, overlapping: readonly Replica[], replicas:
     if (stopped !== undefined || target === undefined) return false
     if (target.id === regionId) return true
     // The local replica of the target may still absorb the region by applying the merge.
-    const replica = replicas.occupant(target.id)
+    const replica = replicas.getIncludingInactive(target.id)
     return replica === undefined || (overlapping.includes(replica) && replica.knownMergedInto !== undefined)
   }
   return {

@@ -9,7 +9,7 @@ export interface SpaceReclaimerDeps {
 /** Minimum time between two compactions of a region, however many keys are deleted. */
 const cooldownMs = 60_000
 
-interface Garbage {
+interface DeletedKeys {
   region: Region
   keyCount: number
 }
@@ -20,7 +20,7 @@ interface Garbage {
  */
 export class SpaceReclaimer {
   readonly #deps: SpaceReclaimerDeps
-  readonly #garbage = new Map<RegionId, Garbage>()
+  readonly #deletedKeys = new Map<RegionId, DeletedKeys>()
   readonly #cooldownUntil = new Map<RegionId, Instant>()
 
   constructor(deps: SpaceReclaimerDeps) {
@@ -28,12 +28,12 @@ export class SpaceReclaimer {
   }
 
   /** @param keyCount number of deleted keys, or Infinity for a range delete */
-  deleted(region: Region, keyCount: number): void {
-    const known = this.#garbage.get(region.id)
-    if (known === undefined) this.#garbage.set(region.id, { region, keyCount })
+  recordDeletes(region: Region, keyCount: number): void {
+    const existing = this.#deletedKeys.get(region.id)
+    if (existing === undefined) this.#deletedKeys.set(region.id, { region, keyCount })
     else {
-      known.region = region
-      known.keyCount += keyCount
+      existing.region = region
+      existing.keyCount += keyCount
     }
   }
 
@@ -41,14 +41,14 @@ export class SpaceReclaimer {
   async reclaim(): Promise<void> {
     const { engine, clock } = this.#deps
     if (engine.compactRange === undefined) return
-    let worst: Garbage | undefined
-    for (const garbage of this.#garbage.values()) {
-      if (clock.now() < (this.#cooldownUntil.get(garbage.region.id) ?? 0)) continue
-      if (worst === undefined || garbage.keyCount > worst.keyCount) worst = garbage
+    let candidate: DeletedKeys | undefined
+    for (const deletedKeys of this.#deletedKeys.values()) {
+      if (clock.now() < (this.#cooldownUntil.get(deletedKeys.region.id) ?? 0)) continue
+      if (candidate === undefined || deletedKeys.keyCount > candidate.keyCount) candidate = deletedKeys
     }
-    if (worst === undefined) return
-    const { id, startKey, endKey } = worst.region
-    this.#garbage.delete(id)
+    if (candidate === undefined) return
+    const { id, startKey, endKey } = candidate.region
+    this.#deletedKeys.delete(id)
     this.#cooldownUntil.set(id, clock.now() + cooldownMs)
     for (const cf of ['default', 'write'] as const) await engine.compactRange(cf, dataKey(startKey), dataEndKey(endKey))
   }

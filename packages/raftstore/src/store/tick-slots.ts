@@ -49,7 +49,7 @@ export class TickSlots {
    * Adds slots if the replica count requires it. Every slot then waits at least a full interval, which delays some
    * ticks once. Slots are never removed, because a fluctuating count would delay ticks each time.
    */
-  spread(replicaCount: number, now: Instant): void {
+  growSlots(replicaCount: number, now: Instant): void {
     let slotCount = 1
     while (slotCount < maxSlotCount && replicaCount >= 2 * slotCount * replicasPerSlot) slotCount *= 2
     if (slotCount <= this.#tickedAt.length) return

@@ -55,7 +55,7 @@ export class Ticker {
     const { clock, replicas } = this.#deps
     const now = clock.now()
     const isDue = this.#slots.take(now)
-    this.#slots.spread(replicas.size, now)
+    this.#slots.growSlots(replicas.size, now)
     if (!this.#isClosed) this.start()
     // Nothing is due if the timer fired slightly early.
     if (isDue !== undefined) this.#checkReplicas(now)

@@ -84,9 +84,9 @@ export function decodeReadIndexResult(bytes: Uint8Array): ReadIndexResult | unde
 }
 
 function encode(id: number, parts: readonly Part[]): Uint8Array {
-  const first = new Uint8Array(idBytes)
-  new DataView(first.buffer).setFloat64(0, id)
-  if (parts.length === 0) return first
+  const idHeader = new Uint8Array(idBytes)
+  new DataView(idHeader.buffer).setFloat64(0, id)
+  if (parts.length === 0) return idHeader
   const pieces = parts.flatMap(({ kind, position, body }) => {
     const header = new Uint8Array(headerBytes)
     const view = new DataView(header.buffer)
@@ -95,7 +95,7 @@ function encode(id: number, parts: readonly Part[]): Uint8Array {
     view.setUint32(5, body.length)
     return [header, body]
   })
-  return concatBytes(first, ...pieces)
+  return concatBytes(idHeader, ...pieces)
 }
 
 function decode(bytes: Uint8Array): { readonly id: number; readonly parts: readonly Part[] } | undefined {

@@ -33,7 +33,7 @@ import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
 import { RegionStats } from './region-stats.ts'
 import {
   estimateSizeBytes,
-  middleKey,
+  findMiddleKey,
   type SplitCheckOptions,
   scanForSplit,
   splitCheckOptionsCheck,
@@ -70,8 +70,8 @@ export interface PdWorkerOptions {
  * Region heartbeats are spread over the interval in batches. These are the maximum number of batches and the minimum
  * batch size.
  */
-const maxHeartbeatSlices = 100
-const minHeartbeatSlice = 50
+const maxHeartbeatBatches = 100
+const minHeartbeatBatchSize = 50
 /**
  * After a PD leader change, the heartbeats of all regions are sent within this time instead of a full heartbeat
  * interval.
@@ -109,13 +109,13 @@ export class PdWorker {
   readonly #unobserve: () => void
   readonly #stats = new RegionStats()
   /** Regions with a heartbeat due in the next microtask. */
-  readonly #changed = new Set<RegionId>()
+  readonly #pendingHeartbeats = new Set<RegionId>()
   /** Splits in flight. Each value is a function that cancels the wait for PD's AskSplit response. */
   readonly #splitting = new Map<RegionId, () => void>()
   readonly #stalePeers: StalePeerChecker
   #heartbeatTimer: Timer | undefined
   #splitTimer: Timer | undefined
-  #isFlushDue = false
+  #isFlushScheduled = false
   #isClosed = false
   #splitCheck: Promise<void> = Promise.resolve()
 
@@ -145,8 +145,8 @@ export class PdWorker {
   /** Sends a heartbeat for every region that this store leads. Resolves when each has been delivered or has failed. */
   async reportAll(): Promise<void> {
     // Drop the pending heartbeats, so that those regions are not reported twice.
-    this.#changed.clear()
-    await Promise.all([...this.#deps.store.replicas.values()].map((replica) => this.#report(replica)))
+    this.#pendingHeartbeats.clear()
+    await Promise.all([...this.#deps.store.replicas.values()].map((replica) => this.#sendHeartbeat(replica)))
   }
 
   /** Stops heartbeats, operator steps and checks. Resolves when the running split check has finished. */
@@ -170,18 +170,18 @@ export class PdWorker {
     const { replicas } = this.#deps.store
     const ids = [...replicas.values()].map(({ regionId }) => regionId)
     // Report a few regions at a time, so that the event loop is not blocked.
-    const sliceCount = Math.min(maxHeartbeatSlices, Math.max(1, Math.ceil(ids.length / minHeartbeatSlice)))
-    const reportSlice = (slice: number): void => {
-      this.#heartbeatTimer = this.#deps.clock.after(roundMs / sliceCount, () => {
-        for (let at = slice; at < ids.length; at += sliceCount) {
+    const batchCount = Math.min(maxHeartbeatBatches, Math.max(1, Math.ceil(ids.length / minHeartbeatBatchSize)))
+    const reportBatch = (batch: number): void => {
+      this.#heartbeatTimer = this.#deps.clock.after(roundMs / batchCount, () => {
+        for (let at = batch; at < ids.length; at += batchCount) {
           const replica = replicas.get(ids[at]!)
-          if (replica !== undefined) void this.#report(replica)
+          if (replica !== undefined) void this.#sendHeartbeat(replica)
         }
-        if (slice + 1 < sliceCount) reportSlice(slice + 1)
+        if (batch + 1 < batchCount) reportBatch(batch + 1)
         else this.#scheduleHeartbeats()
       })
     }
-    reportSlice(0)
+    reportBatch(0)
   }
 
   #onBecomeLeader(region: Region): void {
@@ -191,21 +191,21 @@ export class PdWorker {
   }
 
   #scheduleReport({ id }: Region): void {
-    this.#changed.add(id)
-    if (this.#isFlushDue) return
-    this.#isFlushDue = true
+    this.#pendingHeartbeats.add(id)
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     queueMicrotask(() => {
-      this.#isFlushDue = false
-      for (const regionId of this.#changed) {
+      this.#isFlushScheduled = false
+      for (const regionId of this.#pendingHeartbeats) {
         const replica = this.#deps.store.replicas.get(regionId)
-        if (replica !== undefined) void this.#report(replica)
+        if (replica !== undefined) void this.#sendHeartbeat(replica)
       }
-      this.#changed.clear()
+      this.#pendingHeartbeats.clear()
     })
   }
 
   /** Sends a region heartbeat if the replica is the leader. Never rejects, because most callers do not await it. */
-  async #report(replica: Replica): Promise<void> {
+  async #sendHeartbeat(replica: Replica): Promise<void> {
     if (!replica.isLeader || this.#isClosed) return
     try {
       await this.#heartbeats.report(this.#buildHeartbeat(replica))
@@ -219,7 +219,9 @@ export class PdWorker {
     const downPeers = replica.downPeers(this.#options.maxPeerDownMs)
     // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart, so report a
     // recovery immediately.
-    replica.members.watch([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () => this.#scheduleReport(region))
+    replica.members.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
+      this.#scheduleReport(region),
+    )
     return {
       region,
       leader: replica.meta,
@@ -250,22 +252,22 @@ export class PdWorker {
     this.#executeStep(replica, step).catch((error: Error) => this.#reportError(error, regionId))
   }
 
-  async #executeStep(replica: Replica, order: RegionOperatorStep): Promise<void> {
+  async #executeStep(replica: Replica, step: RegionOperatorStep): Promise<void> {
     const { region } = replica
-    switch (order.type) {
+    switch (step.type) {
       case 'change-peer':
-        return this.#changePeers(replica, [toConfChange(order.change)])
+        return this.#changePeers(replica, [toConfChange(step.change)])
       case 'change-peers':
-        return this.#changePeers(replica, order.changes.map(toConfChange))
+        return this.#changePeers(replica, step.changes.map(toConfChange))
       case 'transfer-leader':
-        return this.#transferLeader(replica, order.peer.id)
+        return this.#transferLeader(replica, step.peer.id)
       case 'split': {
-        const keys = order.policy === 'use-keys' ? order.keys : await this.#halfSplitKeys(region)
+        const keys = step.policy === 'use-keys' ? step.keys : await this.#halfSplitKeys(region)
         await this.#split(replica, replica.region, keys)
         return
       }
       case 'merge':
-        return this.#deps.store.mergeInto(region.id, order.target)
+        return this.#deps.store.mergeInto(region.id, step.target)
     }
   }
 
@@ -276,8 +278,8 @@ export class PdWorker {
   async #changePeers(replica: Replica, changes: readonly PeerConfChange[]): Promise<void> {
     const { clock } = this.#deps
     const { region, meta, members } = replica
-    const after = changePeers(region, changes)
-    if (!after.peers.some(({ id, role }) => id === meta.id && role !== 'learner')) {
+    const newRegion = changePeers(region, changes)
+    if (!newRegion.peers.some(({ id, role }) => id === meta.id && role !== 'learner')) {
       throw new PeerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
     }
     const startedAt = clock.now()
@@ -285,7 +287,7 @@ export class PdWorker {
     // exist yet.
     const isExempt = (id: PeerId) => isSoleVoter(region, meta) && !region.peers.some((peer) => peer.id === id)
     const hasQuorum = () =>
-      isMajority(after, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
+      isMajority(newRegion, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
     if (!hasQuorum()) for (const { id } of members.others) replica.hibernation.wakeUpPeer(id)
     while (!hasQuorum()) {
       if (this.#isClosed || clock.now() >= startedAt + maxCatchUpMs) {
@@ -315,7 +317,7 @@ export class PdWorker {
   async #halfSplitKeys(region: Region): Promise<readonly Uint8Array[]> {
     const snapshot = this.#deps.store.engine.snapshot()
     try {
-      const key = await middleKey(snapshot, region, () => this.#yieldToEventLoop())
+      const key = await findMiddleKey(snapshot, region, () => this.#yieldToEventLoop())
       return key === undefined ? [] : [key]
     } finally {
       snapshot.release()
@@ -375,10 +377,10 @@ export class PdWorker {
   async #checkSizes(): Promise<void> {
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
-      const grownBytes = this.#stats.grownBytes(replica)
+      const bytesSinceMeasurement = this.#stats.bytesSinceMeasurement(replica)
       // A previous leader would have split an oversized region, so only writes since the replica was opened count.
-      const hasGrown = (grownBytes ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
-      if (grownBytes !== undefined && !hasGrown) continue
+      const hasGrown = (bytesSinceMeasurement ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
+      if (bytesSinceMeasurement !== undefined && !hasGrown) continue
       try {
         if (hasGrown || (await this.#estimateSize(replica)) >= this.#options.split.maxBytes)
           await this.#checkSize(replica)

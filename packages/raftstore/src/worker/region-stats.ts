@@ -10,7 +10,7 @@ export interface RegionStatsSource {
   readonly bytesRead: number
   readonly keysRead: number
   /** Changes when a Raft snapshot replaces the replica's data. */
-  readonly restoredEpoch: RegionEpoch | undefined
+  readonly snapshotEpoch: RegionEpoch | undefined
 }
 
 export interface MeasuredSize {
@@ -23,7 +23,7 @@ interface Measurement extends MeasuredSize {
   /** The replica's `bytesWritten` when the measurement started. */
   readonly atBytesWritten: number
   readonly regionVersion: number
-  readonly restoredEpoch: RegionEpoch | undefined
+  readonly snapshotEpoch: RegionEpoch | undefined
 }
 
 interface Interval {
@@ -52,19 +52,19 @@ type ReportedStats = Pick<
  * Stats are keyed by replica, not by region id, so a replica that is removed and added again starts from zero.
  */
 export class RegionStats {
-  readonly #recordSize = new WeakMap<RegionStatsSource, Measurement>()
+  readonly #measurements = new WeakMap<RegionStatsSource, Measurement>()
   readonly #intervals = new WeakMap<RegionStatsSource, Interval>()
 
   /** @param atBytesWritten the replica's `bytesWritten` when the measurement started */
   recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, atBytesWritten: number): void {
-    const { region, restoredEpoch } = replica
+    const { region, snapshotEpoch } = replica
     const regionVersion = region.epoch.version
-    this.#recordSize.set(replica, { sizeBytes, keyCount, atBytesWritten, regionVersion, restoredEpoch })
+    this.#measurements.set(replica, { sizeBytes, keyCount, atBytesWritten, regionVersion, snapshotEpoch })
   }
 
   /** Bytes written since the size was measured, or `undefined` if there is no valid measurement. */
-  grownBytes(replica: RegionStatsSource): number | undefined {
-    const measurement = this.#measurementOf(replica)
+  bytesSinceMeasurement(replica: RegionStatsSource): number | undefined {
+    const measurement = this.#validMeasurement(replica)
     return measurement && replica.bytesWritten - measurement.atBytesWritten
   }
 
@@ -85,7 +85,7 @@ export class RegionStats {
     const now = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead }
     const last = this.#intervals.get(replica) ?? now
     this.#intervals.set(replica, now)
-    const measurement = this.#measurementOf(replica)
+    const measurement = this.#validMeasurement(replica)
     return {
       bytesWritten: bytesWritten - last.bytesWritten,
       keysWritten: keysWritten - last.keysWritten,
@@ -102,10 +102,10 @@ export class RegionStats {
   }
 
   /** A split, a merge or a snapshot invalidates the measurement, because `bytesWritten` does not reflect them. */
-  #measurementOf(replica: RegionStatsSource): Measurement | undefined {
-    const measurement = this.#recordSize.get(replica)
+  #validMeasurement(replica: RegionStatsSource): Measurement | undefined {
+    const measurement = this.#measurements.get(replica)
     const isCurrent =
-      measurement?.regionVersion === replica.region.epoch.version && measurement.restoredEpoch === replica.restoredEpoch
+      measurement?.regionVersion === replica.region.epoch.version && measurement.snapshotEpoch === replica.snapshotEpoch
     return isCurrent ? measurement : undefined
   }
 }

@@ -1,6 +1,6 @@
 import { compareBytes, type EngineReader, is, type KvEngine, type Region } from '@stratakv/core'
 import { dataEndKey, dataKey, logicalKey } from '../keys.ts'
-import { snapshotFamilies } from '../snapshot/snapshot-format.ts'
+import { snapshotColumnFamilies } from '../snapshot/snapshot-format.ts'
 
 export interface SplitCheckOptions {
   /** `coprocessor.region-split-size`: target size of the regions that a split produces. */
@@ -52,29 +52,28 @@ export async function scanForSplit(
   let largest:
     | { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number }
     | undefined
-  for (const cf of snapshotFamilies) {
+  for (const cf of snapshotColumnFamilies) {
     const cursor = engine.iterate(cf, { lowerBound: dataKey(startKey), upperBound: dataEndKey(endKey) })
     const points: SplitPoint[] = []
-    let familyBytes = 0
-    let familyKeys = 0
+    let cfBytes = 0
+    let cfKeys = 0
     try {
       for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
         const last = points.at(-1)
         const isFull =
-          familyBytes - (last?.sizeBytes ?? 0) >= options.splitBytes ||
-          familyKeys - (last?.keyCount ?? 0) >= options.splitKeys
+          cfBytes - (last?.sizeBytes ?? 0) >= options.splitBytes || cfKeys - (last?.keyCount ?? 0) >= options.splitKeys
         if (isFull)
-          points.push({ key: truncateTimestamp(logicalKey(cursor.key)), sizeBytes: familyBytes, keyCount: familyKeys })
-        familyBytes += cursor.key.length + cursor.value.length
-        familyKeys++
-        if (familyKeys % entriesPerYield === 0) await yieldToEventLoop()
+          points.push({ key: truncateTimestamp(logicalKey(cursor.key)), sizeBytes: cfBytes, keyCount: cfKeys })
+        cfBytes += cursor.key.length + cursor.value.length
+        cfKeys++
+        if (cfKeys % entriesPerYield === 0) await yieldToEventLoop()
       }
     } finally {
       cursor.close()
     }
-    sizeBytes += familyBytes
-    keyCount += familyKeys
-    if (familyBytes > (largest?.sizeBytes ?? -1)) largest = { points, sizeBytes: familyBytes, keyCount: familyKeys }
+    sizeBytes += cfBytes
+    keyCount += cfKeys
+    if (cfBytes > (largest?.sizeBytes ?? -1)) largest = { points, sizeBytes: cfBytes, keyCount: cfKeys }
   }
   if (largest === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
     return { sizeBytes, keyCount, splitKeys: [] }
@@ -94,12 +93,12 @@ function chooseSplitKeys(
   const kept = points.slice(0, maxSplitKeyCount)
   const last = kept.at(-1)
   // Drop the last split key if it would leave a small final region.
-  const isShort = (tail: number, size: number, max: number): boolean => tail + size < max
+  const isSmallTail = (tail: number, size: number, max: number): boolean => tail + size < max
   if (
     kept.length > 1 &&
     last !== undefined &&
-    isShort(sizeBytes - last.sizeBytes, splitBytes, maxBytes) &&
-    isShort(keyCount - last.keyCount, splitKeys, maxKeys)
+    isSmallTail(sizeBytes - last.sizeBytes, splitBytes, maxBytes) &&
+    isSmallTail(keyCount - last.keyCount, splitKeys, maxKeys)
   ) {
     kept.pop()
   }
@@ -113,18 +112,24 @@ function chooseSplitKeys(
 /** The engine's estimate of a region's size on disk, after any compression. Reads no data. */
 export async function estimateSizeBytes(engine: KvEngine, { startKey, endKey }: Region): Promise<number> {
   const [start, end] = [dataKey(startKey), dataEndKey(endKey)]
-  const sizes = await Promise.all(snapshotFamilies.map((cf) => engine.approximateSizeBytes(cf, start, end)))
+  const sizes = await Promise.all(snapshotColumnFamilies.map((cf) => engine.approximateSizeBytes(cf, start, end)))
   return sizes.reduce((sum, bytes) => sum + bytes, 0)
 }
 
 /** The key in the middle of a region, by size; `undefined` when no key can split the region. */
-export async function middleKey(
+export async function findMiddleKey(
   engine: EngineReader,
   region: Region,
   yieldToEventLoop: () => Promise<void>,
 ): Promise<Uint8Array | undefined> {
-  const none = Number.POSITIVE_INFINITY
-  const unlimited = { splitBytes: none, maxBytes: none, splitKeys: none, maxKeys: none, maxSplitKeyCount: 0 }
+  const noLimit = Number.POSITIVE_INFINITY
+  const unlimited = {
+    splitBytes: noLimit,
+    maxBytes: noLimit,
+    splitKeys: noLimit,
+    maxKeys: noLimit,
+    maxSplitKeyCount: 0,
+  }
   const { sizeBytes } = await scanForSplit(engine, region, unlimited, yieldToEventLoop)
   const halves = { ...unlimited, splitBytes: Math.max(1, Math.ceil(sizeBytes / 2)), maxBytes: 0, maxSplitKeyCount: 1 }
   return (await scanForSplit(engine, region, halves, yieldToEventLoop)).splitKeys[0]

@@ -8,7 +8,7 @@ type Corruption = 'corrupt' | 'truncated' | 'missing'
 
 /** Corrupts the end of the snapshot that the store has started to apply, and holds back further ones. */
 async function corruptSnapshot(s: Scenario, storeId: number, corruption: Corruption) {
-  await s.until(() => s.replica(storeId)?.isRestoring)
+  await s.until(() => s.replica(storeId)?.isApplyingSnapshot)
   const disk = s.cluster.diskOf(storeId)
   const path = `/snapshots/${(await disk.list('/snapshots'))[0]!.name}`
   const file = await disk.open(path, 'write')

@@ -92,17 +92,17 @@ describe('a region heartbeat is sent immediately', () => {
   })
 
   it('when a down peer responds again', async () => {
-    const silent = other()
-    const rest = cluster.stores.map(({ id }) => id).filter((id) => id !== silent)
-    cluster.network.cut([silent], rest)
-    cluster.network.cut(rest, [silent])
+    const isolated = other()
+    const rest = cluster.stores.map(({ id }) => id).filter((id) => id !== isolated)
+    cluster.network.cut([isolated], rest)
+    cluster.network.cut(rest, [isolated])
     // A write keeps the region awake: peers of a hibernating region are never reported as down.
     const write = leader().store.kv.write({ regionId: 1 }, [
       { type: 'put', cf: 'default', key: Uint8Array.of(1), value: Uint8Array.of(1) },
     ])
     await cluster.clock.settle(write, electionMs)
     await cluster.clock.advance(2 * regularMs)
-    expect(reports.at(-1)!.report.downPeers).toMatchObject([{ peer: { storeId: silent } }])
+    expect(reports.at(-1)!.report.downPeers).toMatchObject([{ peer: { storeId: isolated } }])
     const healedAt = cluster.clock.now()
     cluster.network.heal()
     await cluster.clock.advance(regularMs / 4)

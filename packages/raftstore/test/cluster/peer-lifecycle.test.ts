@@ -38,7 +38,7 @@ describe('a restart', () => {
     await s.run()
     await s.restart(4)
     expect(s.replica(4)!.isInitialized).toBe(true)
-    await s.cluster.clock.settle(s.on(4).store.awaitSoleLeaders(), electionMs)
+    await s.cluster.clock.settle(s.on(4).store.waitForSoleVoterLeaders(), electionMs)
     await s.end()
   })
 
@@ -52,7 +52,7 @@ describe('a restart', () => {
     s.on(1).engines.kvDisk.latencyMs = 20
     s.cluster.network.isLost = ({ isTombstone }) => isTombstone
     await s.remove(learner(104))
-    await s.until(() => s.replica(4)!.applying.state.region.peers.length === 3)
+    await s.until(() => s.replica(4)!.applyTarget.state.region.peers.length === 3)
     await s.cluster.clock.settle(s.on(4).store.close(), electionMs)
     expect(await stateOn4(s)).toBe('normal')
     const applyState = await s.on(4).engines.engine.get('raft', applyStateKey(1))
@@ -301,7 +301,7 @@ describe('a split that is applied after messages have created the new peer', () 
       s.cluster.network.isLost = ({ regionId, to }) => regionId === 2 && to.storeId === 4
       await s.run(500)
       parent.release()
-      await s.until(() => s.replica(4)!.applying.state.region.epoch.version === 2)
+      await s.until(() => s.replica(4)!.applyTarget.state.region.epoch.version === 2)
     }
     return { s, child, applySplit }
   }

@@ -3,7 +3,7 @@ import { newMessage } from '@stratakv/raft'
 import { describe, expect, it } from 'vitest'
 import { type CommandBody, PdWorker, type PeerMessage } from '../../src/index.ts'
 import { toPeerMessage } from '../../src/replica/outgoing-message.ts'
-import { encodeCommand } from '../../src/wire/command-record.ts'
+import { encodeCommand } from '../../src/wire/command-codec.ts'
 import { electionMs, learner, Scenario, text } from './scenario.ts'
 
 const far = 2 ** 30
@@ -185,7 +185,7 @@ describe('a merge', () => {
     const { persisted } = leader.node.status
     s.on(1).engines.logDisk.latencyMs = 600
     leader.proposeOrForward({ epoch: leader.region.epoch, body: { type: 'write', changes: [] } })
-    await s.until(() => leader.members.othersProgress.every(({ committed }) => committed > persisted))
+    await s.until(() => leader.members.otherPeersProgress.every(({ committed }) => committed > persisted))
     s.on(1)
       .store.mergeInto(1, s.leader(2).region)
       .catch(() => {})

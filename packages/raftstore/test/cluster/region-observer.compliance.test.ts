@@ -26,7 +26,7 @@ async function create(): Promise<RegionObserverFixture> {
   const replicaOf = (regionId: RegionId) => observed.store.replicas.get(regionId)!
   const peerOn = (regionId: RegionId, storeId: number) =>
     replicaOf(regionId).region.peers.find((peer) => peer.storeId === storeId)!.id
-  const elsewhere: Kv = {
+  const otherStoreKv: Kv = {
     snapshot: (context) => leaderElsewhere(context.regionId).kv.snapshot(context),
     write: async (context, changes, onStage) => leaderElsewhere(context.regionId).kv.write(context, changes, onStage),
   }
@@ -34,9 +34,9 @@ async function create(): Promise<RegionObserverFixture> {
   return {
     region: firstRegion,
     kv: observed.kv,
-    elsewhere,
+    otherStoreKv,
     observe: (observer) => observed.store.observe(observer),
-    pass: () => clock.advance(5),
+    advance: () => clock.advance(5),
     settle: (promise) => clock.settle(promise, 60_000),
     async transferAway(regionId) {
       await replicaOf(regionId).transferLeader(peerOn(regionId, otherIds[0]!))
@@ -71,16 +71,16 @@ async function create(): Promise<RegionObserverFixture> {
       network.cut([observed.id], otherIds)
       network.cut(otherIds, [observed.id])
       const { store } = leaderElsewhere(regionId)
-      await elsewhere.write({ regionId }, changes)
+      await otherStoreKv.write({ regionId }, changes)
       await store.awaitApplied()
       // From now on the entries that the observed store lacks are compacted.
       const { region, progress, term } = store.replicas.get(regionId)!
       const body = { type: 'compact-log', index: progress.applied.index, term } as const
       await store.replicas.get(regionId)!.propose({ epoch: region.epoch, body })
       network.heal()
-      await until(() => replicaOf(regionId).restoredEpoch !== undefined)
+      await until(() => replicaOf(regionId).snapshotEpoch !== undefined)
     },
-    async stored(key) {
+    async readEngine(key) {
       const snapshot = observed.store.engine.snapshot()
       try {
         return await snapshot.get('default', dataKey(key))

@@ -89,7 +89,7 @@ export class RegisterClient {
 
   async #read(register: Register, isOver: () => boolean): Promise<void> {
     while (!isOver()) {
-      const atLeast = Math.max(register.acked, register.seen)
+      const minIndex = Math.max(register.acked, register.seen)
       let found = -1
       const replicaRead = randomBelow(this.#random, 2) === 0
       const isDone = await this.#attempt(register.key, async (kv, context) => {
@@ -101,7 +101,7 @@ export class RegisterClient {
       if (isDone) {
         this.readCount++
         if (replicaRead) this.replicaReadCount++
-        if (found < atLeast) throw new Error(`stale read: saw ${found}, expected at least ${atLeast}`)
+        if (found < minIndex) throw new Error(`stale read: saw ${found}, expected at least ${minIndex}`)
         if (found > register.attempted)
           throw new Error(`read saw ${found}, but the last number written was ${register.attempted}`)
         register.seen = Math.max(register.seen, found)

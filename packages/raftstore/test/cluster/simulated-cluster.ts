@@ -2,7 +2,7 @@ import type { Peer, Region, RegionId, SeededRandom, StoreId } from '@stratakv/co
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
-import { DiskSpaceGate, prepareRegions } from '../../src/index.ts'
+import { DiskSpaceGuard, prepareRegions } from '../../src/index.ts'
 import { RaftKv } from '../../src/raft-kv.ts'
 import type { Replica } from '../../src/replica/replica.ts'
 import { RaftStore } from '../../src/store/raft-store.ts'
@@ -88,9 +88,9 @@ export class SimulatedCluster {
     const held: { store?: RaftStore } = {}
     const transport = this.network.attach(id, {
       receive: (message) => held.store?.receive(message),
-      async receiveSnapshot(message, chunks) {
+      async takeSnapshot(message, chunks) {
         if (held.store === undefined) throw new Error('not open yet')
-        await held.store.receiveSnapshot(message, chunks)
+        await held.store.takeSnapshot(message, chunks)
       },
     })
     const { engine, logEngine } = engines
@@ -110,7 +110,7 @@ export class SimulatedCluster {
     })
     store.observe(strictObserver())
     const kv = new RaftKv(
-      { store, diskSpace: new DiskSpaceGate({ reserveBytes: 0 }) },
+      { store, diskSpace: new DiskSpaceGuard({ reserveBytes: 0 }) },
       { raftEntryMaxBytes: 64 * 1024 },
     )
     const running = { id, engines, store, kv }
@@ -125,7 +125,7 @@ export class SimulatedCluster {
     this.#running.delete(id)
     this.network.detach(id)
     this.#stored.set(id, await running.engines.crash())
-    this.#disks.set(id, this.#disks.get(id)!.clonePowerCut())
+    this.#disks.set(id, this.#disks.get(id)!.cloneAfterPowerFailure())
     // The old store is abandoned, but its timers have to stop.
     void running.store.close()
   }

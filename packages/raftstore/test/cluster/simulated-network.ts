@@ -1,11 +1,11 @@
 import { type Clock, randomBelow, randomFraction, type SeededRandom, type StoreId, sleep } from '@stratakv/core'
 import type { PeerMessage, PeerTransport } from '../../src/peer-message.ts'
-import { decodePeerMessage, encodePeerMessage } from '../../src/wire/peer-message-record.ts'
+import { decodePeerMessage, encodePeerMessage } from '../../src/wire/peer-message-codec.ts'
 
 /** The receiving side of a store. */
 export interface NetworkReceiver {
   receive(message: PeerMessage): void
-  receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>
+  takeSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>
 }
 
 /** Carries messages between stores. It can be configured to drop, duplicate or corrupt them. */
@@ -95,6 +95,6 @@ export class SimulatedNetwork {
     await sleep(clock, this.latencyMs)
     const receiver = this.#receivers.get(to)
     if (receiver === undefined || isCut()) throw new Error('store is unreachable')
-    await receiver.receiveSnapshot(decodePeerMessage(encodePeerMessage(message)), delayed())
+    await receiver.takeSnapshot(decodePeerMessage(encodePeerMessage(message)), delayed())
   }
 }

@@ -41,7 +41,7 @@ export async function readToken(records: ClusterRecords, random: Random): Promis
 }
 
 /** Rotates the cluster token. This invalidates the old token and the session cookies issued for it. */
-export async function replaceToken(records: ClusterRecords, random: Random): Promise<string> {
+export async function rotateToken(records: ClusterRecords, random: Random): Promise<string> {
   checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
   checkArgument('random', random, is.random)
   const next = generateToken(random)

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { audienceOf, isMutation } from './path-audience.ts'
 
 /** The parts of a request that authorization depends on. */
-export interface HttpClaims {
+export interface HttpAuthRequest {
   readonly method: string
   readonly path: string
   readonly headers: IncomingHttpHeaders
@@ -19,7 +19,7 @@ export interface HttpClaims {
 export type Credential = 'nothing' | 'token' | 'certificate' | 'other-certificate'
 
 /** The access policy of an HTTP port. */
-export interface PortAccess {
+export interface PortAccessPolicy {
   /** True if callers need no credential, usually because the port listens on loopback only. */
   readonly allowsAnonymous: boolean
   /**
@@ -49,13 +49,13 @@ export interface HttpRejection {
  *
  * @returns `undefined` if the request may be served
  */
-export function checkHttpAccess(claims: HttpClaims, port: PortAccess): HttpRejection | undefined {
-  const { method, path, credential } = claims
+export function checkHttpAccess(authRequest: HttpAuthRequest, port: PortAccessPolicy): HttpRejection | undefined {
+  const { method, path, credential } = authRequest
   const audience = audienceOf(method, path) ?? 'operators'
   if (audience === 'scrapers')
     return port.certificates === 'selected' && credential === 'nothing' ? unauthenticated : undefined
   if (audience === 'anyone' && !isMutation(method)) return undefined
-  const crossSite = crossSiteReason(claims)
+  const crossSite = crossSiteReason(authRequest)
   if (crossSite !== undefined) return { status: 403, reason: crossSite }
   if (audience === 'anyone' || credential === 'token' || credential === 'certificate') return undefined
   if (credential === 'other-certificate') {
@@ -63,8 +63,8 @@ export function checkHttpAccess(claims: HttpClaims, port: PortAccess): HttpRejec
   }
   const isAnonymousMutation = port.certificates === 'none' && isMutation(method)
   if (audience === 'operators' ? !port.allowsAnonymous : isAnonymousMutation) return unauthenticated
-  const { host = '' } = claims.headers
-  if (isOwnHost(host, port.hostNames)) return undefined
+  const { host = '' } = authRequest.headers
+  if (isTrustedHost(host, port.hostNames)) return undefined
   return {
     status: 403,
     reason: `${host || 'an empty host'} is not a known host name of this node: use its IP address, or add the name to dashboard.host-names`,
@@ -86,7 +86,7 @@ const unauthenticated: HttpRejection = {
 const formType = /^(application\/x-www-form-urlencoded|multipart\/form-data|text\/plain)\b/i
 
 /** Returns the rejection reason if the request is, or may be, a cross-site request. */
-function crossSiteReason({ method, path, headers }: HttpClaims): string | undefined {
+function crossSiteReason({ method, path, headers }: HttpAuthRequest): string | undefined {
   const { host = '', origin } = headers
   const site = headers['sec-fetch-site']
   // A cross-site link may open the response as a top-level document, which the linking site cannot read.
@@ -115,7 +115,7 @@ const privateName = /^[^.]+$|\.(localhost|local|internal|svc)$/
 /**
  * Checks the Host header against DNS rebinding. IP addresses are always trusted, because the attack needs a host name.
  */
-function isOwnHost(host: string, hostNames: ReadonlySet<string>): boolean {
+function isTrustedHost(host: string, hostNames: ReadonlySet<string>): boolean {
   if (!URL.canParse(`http://${host}`)) return false
   const { hostname } = new URL(`http://${host}`)
   const isNumeric = /^(\d+\.){3}\d+$/.test(hostname) || hostname.startsWith('[')

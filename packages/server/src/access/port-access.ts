@@ -2,25 +2,25 @@ import type { Clock } from '@stratakv/core'
 import type { ServerSecurity } from '@stratakv/grpc'
 import { isLoopback, parseAddress } from '../config/addresses.ts'
 import type { Config } from '../config/keys.ts'
-import { isSecured } from '../node-security.ts'
+import { isTlsEnabled } from '../node-security.ts'
 import type { ClusterToken } from './cluster-token.ts'
-import type { PortAccess } from './http-authorization.ts'
-import { HttpGate } from './http-gate.ts'
+import type { PortAccessPolicy } from './http-authorization.ts'
+import { HttpAuthorizer } from './http-authorizer.ts'
 
 /** A port that serves HTTP: the store's status port or the PD port. */
 export type HttpPort = 'status' | 'pd'
 
 /** The port's listen and advertise addresses, omitting unset ones. */
 function addressesOf(config: Config, port: HttpPort): readonly string[] {
-  const both =
+  const addresses =
     port === 'status'
       ? [config['server.status-addr'], config['server.advertise-status-addr']]
       : [config['embedded-pd.addr'], config['embedded-pd.advertise-addr']]
-  return both.filter((address) => address !== '')
+  return addresses.filter((address) => address !== '')
 }
 
 /** Derives a port's access policy from the config. */
-function portAccess(config: Config, port: HttpPort): PortAccess {
+function portAccessPolicy(config: Config, port: HttpPort): PortAccessPolicy {
   const addresses = addressesOf(config, port)
   const access = config['dashboard.access']
   const certificates = certificatesOf(config)
@@ -35,20 +35,20 @@ function portAccess(config: Config, port: HttpPort): PortAccess {
   }
 }
 
-function certificatesOf(config: Config): PortAccess['certificates'] {
-  if (!isSecured(config)) return undefined
+function certificatesOf(config: Config): PortAccessPolicy['certificates'] {
+  if (!isTlsEnabled(config)) return undefined
   if (config['security.ca-path'] === '') return 'none'
   return config['security.cert-allowed-cn'].length === 0 ? 'signed' : 'selected'
 }
 
-export interface PortGateDeps {
+export interface PortAuthorizerDeps {
   readonly token: ClusterToken
   readonly clock: Clock
   readonly security: ServerSecurity | undefined
 }
 
-export function portGate(deps: PortGateDeps, config: Config, port: HttpPort): HttpGate {
-  return new HttpGate(deps, portAccess(config, port))
+export function createHttpAuthorizer(deps: PortAuthorizerDeps, config: Config, port: HttpPort): HttpAuthorizer {
+  return new HttpAuthorizer(deps, portAccessPolicy(config, port))
 }
 
 /** Wildcard listen addresses, which remote clients cannot connect to. */
@@ -66,8 +66,8 @@ export function reachableAddress(config: Config, port: HttpPort, bound: string):
   const { host, port: number } = parseAddress(bound)!
   if (!wildcardHosts.has(host)) return bound
   const store = parseAddress(config['server.advertise-addr'] || config['server.addr'])!.host
-  const known = wildcardHosts.has(store) ? '127.0.0.1' : store
-  return `${known.includes(':') ? `[${known}]` : known}:${number}`
+  const reachableHost = wildcardHosts.has(store) ? '127.0.0.1' : store
+  return `${reachableHost.includes(':') ? `[${reachableHost}]` : reachableHost}:${number}`
 }
 
 /**
@@ -82,7 +82,7 @@ export async function dashboardUrl(
   port: HttpPort,
   bound: string,
 ): Promise<string> {
-  const scheme = isSecured(config) ? 'https' : 'http'
+  const scheme = isTlsEnabled(config) ? 'https' : 'http'
   const url = `${scheme}://${reachableAddress(config, port, bound)}/dashboard/`
-  return portAccess(config, port).allowsAnonymous ? url : `${url}?token=${await token.current()}`
+  return portAccessPolicy(config, port).allowsAnonymous ? url : `${url}?token=${await token.current()}`
 }

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto'
 import { constantTimeEqual } from './constant-time.ts'
 
 /** Lifetime of a browser session. */
-const sessionSeconds = 7 * 24 * 60 * 60
+const sessionTtlSeconds = 7 * 24 * 60 * 60
 
 const namePrefix = 'stratakv-session-'
 
@@ -13,10 +13,10 @@ const namePrefix = 'stratakv-session-'
  * @param isEncrypted sets the `Secure` attribute
  */
 export function sessionCookie(token: string, unixMs: number, isEncrypted: boolean): string {
-  const expiresAt = Math.floor(unixMs / 1000) + sessionSeconds
+  const expiresAt = Math.floor(unixMs / 1000) + sessionTtlSeconds
   // Without a Path attribute the cookie is scoped to /dashboard/, even behind a proxy that adds a path prefix.
-  const attributes = `Max-Age=${sessionSeconds}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`
-  return `${nameFor(token)}=${expiresAt}.${signature(token, expiresAt)}; ${attributes}`
+  const attributes = `Max-Age=${sessionTtlSeconds}; HttpOnly; SameSite=Strict${isEncrypted ? '; Secure' : ''}`
+  return `${cookieName(token)}=${expiresAt}.${signature(token, expiresAt)}; ${attributes}`
 }
 
 /** True if the `cookie` header contains a session cookie for any token. */
@@ -25,8 +25,8 @@ export function hasSessionCookie(header: string): boolean {
 }
 
 /** True if the `cookie` header contains an unexpired session cookie for this token. */
-export function isSessionOf(token: string, header: string, unixMs: number): boolean {
-  const name = nameFor(token)
+export function hasValidSession(token: string, header: string, unixMs: number): boolean {
+  const name = cookieName(token)
   const pair = header.split(';').find((each) => each.trim().startsWith(`${name}=`))
   const [, expiresAt, signed] = /=(\d{1,12})\.([\w-]+)\s*$/.exec(pair ?? '') ?? []
   if (expiresAt === undefined || signed === undefined || Number(expiresAt) * 1000 <= unixMs) return false
@@ -34,7 +34,7 @@ export function isSessionOf(token: string, header: string, unixMs: number): bool
 }
 
 /** Each cluster has its own cookie name, because cookies are shared between the ports of a host. */
-function nameFor(token: string): string {
+function cookieName(token: string): string {
   return `${namePrefix}${createHmac('sha256', token).update('name').digest('hex').slice(0, 8)}`
 }
 

@@ -27,7 +27,7 @@ export interface SignInDeps {
  *
  * Other query parameters are preserved, so users arrive at the view they requested.
  */
-export function signInHttp({ token, clock, isEncrypted }: SignInDeps): HttpHandler {
+export function createSignInHandler({ token, clock, isEncrypted }: SignInDeps): HttpHandler {
   const exchange = async (presented: string, query: URLSearchParams): Promise<HttpResponse> => {
     try {
       if ((await token.find((valid) => constantTimeEqual(presented, valid))) === undefined) return signInPage('wrong')

@@ -22,16 +22,16 @@ import {
   toHex,
 } from '@stratakv/core'
 import type { RawRequests } from '@stratakv/storage'
-import { type CopyFenceDeps, fencedCopies } from './copy-fence.ts'
+import { type CopyFenceDeps, createFencedCopyHandler } from './copy-fence.ts'
 import { CopyTracker } from './copy-tracker.ts'
 import { type InternalRequest, internalRequestSource } from './internal-request.ts'
 import { KeyCopier } from './key-copier.ts'
 import type { MigratingStore } from './migration-runner.ts'
-import { RawGate } from './raw-gate.ts'
+import { RawRequestRouter } from './raw-request-router.ts'
 import { RegionTasks } from './region-tasks.ts'
-import { V1Callers } from './v1-callers.ts'
-import { v1WithoutCopies } from './v1-without-copies.ts'
-import { v2OnV1 } from './v2-on-v1.ts'
+import { V1ClientTracker } from './v1-client-tracker.ts'
+import { createV1WithoutCopiesHandler } from './v1-without-copies.ts'
+import { createV2OnV1Handler } from './v2-on-v1.ts'
 
 export interface ApiMigrationDeps extends CopyFenceDeps {
   readonly kv: Kv
@@ -43,9 +43,9 @@ export interface ApiMigrationDeps extends CopyFenceDeps {
   readonly rawV1: RawRequests
   readonly rawV2: RawRequests
   /** Ensures that subsequent API V2 raw writes get timestamps above this one. */
-  readonly startAbove: (timestamp: bigint) => void
+  readonly advanceTimestampFloor: (timestamp: bigint) => void
   readonly regionById: (id: RegionId) => Region | undefined
-  readonly ledRegions: () => readonly Region[]
+  readonly leaderRegions: () => readonly Region[]
   /** Registers an observer of this store's regions. Returns a function that unregisters it. */
   readonly observe: (observer: RegionObserver) => () => void
   readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
@@ -73,11 +73,11 @@ interface CopySession {
 export class ApiMigration implements MigratingStore {
   /** Serves all raw requests of the store. */
   readonly requests: RawRequests
-  readonly callers: V1Callers
+  readonly callers: V1ClientTracker
   readonly #deps: ApiMigrationDeps
-  readonly #gate: RawGate
+  readonly #router: RawRequestRouter
   readonly #tasks: RegionTasks
-  #copying: CopySession | undefined
+  #copySession: CopySession | undefined
   /** Ranges in which the current phase is complete. */
   #finished = new KeyRangeSet()
   /** Hex-encoded sample of the keys that block the migration, found in the `preparing` phase. */
@@ -88,58 +88,58 @@ export class ApiMigration implements MigratingStore {
     const { kv, checksum, rawV1, rawV2, clock, regionById } = deps
     this.#deps = deps
     this.#tasks = new RegionTasks(deps)
-    this.callers = new V1Callers(clock)
-    this.#gate = new RawGate({
+    this.callers = new V1ClientTracker(clock)
+    this.#router = new RawRequestRouter({
       clock,
-      servers: {
+      handlers: {
         v1: rawV1,
-        stored: fencedCopies(deps),
-        v1WithoutCopies: v1WithoutCopies({ v1: rawV1, kv, regionById }),
-        v2OnV1: v2OnV1({ kv, checksum, client: () => this.#forwardingClient() }),
+        stored: createFencedCopyHandler(deps),
+        v1WithoutCopies: createV1WithoutCopiesHandler({ v1: rawV1, kv, regionById }),
+        v2OnV1: createV2OnV1Handler({ kv, checksum, client: () => this.#forwardingClient() }),
         v2: rawV2,
       },
     })
-    this.requests = this.#gate
+    this.requests = this.#router
   }
 
   async enter(state: MigrationState): Promise<void> {
-    const { placementDriver, startAbove } = this.#deps
+    const { placementDriver, advanceTimestampFloor } = this.#deps
     const { phase, move: migrationId } = state
     this.#finished = new KeyRangeSet()
     this.#blockers = []
     this.#step = state.step
     const hasCopies = phase === 'preparing' || phase === 'copying' || phase === 'stopping'
-    if (hasCopies && this.#copying?.migrationId !== migrationId) {
+    if (hasCopies && this.#copySession?.migrationId !== migrationId) {
       const ended = this.#endCopying()
-      this.#copying = this.#beginCopying(migrationId)
+      this.#copySession = this.#beginCopying(migrationId)
       await ended
     }
     // API V2 writes must be newer than all copies, whose timestamps also come from PD.
-    if (phase === 'committed' || phase === 'finished') startAbove(await placementDriver.timestamps(1))
+    if (phase === 'committed' || phase === 'finished') advanceTimestampFloor(await placementDriver.timestamps(1))
     // A newer state may have been entered during any await.
     if (this.#step !== state.step) return
-    await this.#gate.enter(state)
+    await this.#router.enter(state)
     // The router does not track transactions or requests that started before the migration, but the scan for blocking
     // keys must see their writes.
     if (phase === 'preparing') await this.#deps.awaitWritesInFlight()
     if (!hasCopies && this.#step === state.step) await this.#endCopying()
   }
 
-  async work(phase: MigrationPhase): Promise<'worked' | 'idle'> {
-    const { ledRegions, kv } = this.#deps
+  async runBatch(phase: MigrationPhase): Promise<'worked' | 'idle'> {
+    const { leaderRegions, kv } = this.#deps
     if (phase === 'copying' || phase === 'stopping') {
-      const { copier, tracker } = this.#copying!
-      if (await copier.work()) return 'worked'
+      const { copier, tracker } = this.#copySession!
+      if (await copier.copyBatch()) return 'worked'
       if (phase === 'copying') return 'idle'
       // A write may be acknowledged before it is applied, and the tracker sees only applied writes. Taking a snapshot
       // waits for them.
-      for (const { id } of ledRegions()) (await kv.snapshot({ regionId: id })).release()
-      if (tracker.changedCount > 0) return 'worked'
+      for (const { id } of leaderRegions()) (await kv.snapshot({ regionId: id })).release()
+      if (tracker.dirtyCount > 0) return 'worked'
       for (const range of this.#comparedRanges()) this.#finished.add(range)
       return 'idle'
     }
     if (this.#blockers.length > 0) return 'idle'
-    for (const region of ledRegions()) {
+    for (const region of leaderRegions()) {
       const [gap] = this.#finished.gaps({ start: region.startKey, end: region.endKey })
       if (gap === undefined) continue
       const finished = await this.#runTask(phase, region, gap)
@@ -154,13 +154,13 @@ export class ApiMigration implements MigratingStore {
   }
 
   report(): Omit<StoreReport, 'step' | 'done'> {
-    const { tracker, copier } = this.#copying ?? {}
+    const { tracker, copier } = this.#copySession ?? {}
     return {
       v1Callers: this.callers.latest(maxReportedCallers),
       watchedSeconds: this.callers.watchedSeconds,
       comparedCount: copier?.comparedCount ?? 0,
       copiedCount: copier?.copiedCount ?? 0,
-      waitingCount: tracker?.changedCount ?? 0,
+      waitingCount: tracker?.dirtyCount ?? 0,
       obstacles: this.#blockers,
     }
   }
@@ -183,7 +183,7 @@ export class ApiMigration implements MigratingStore {
   }
 
   async #prepare(region: Region, gap: KeyRange): Promise<KeyRange | undefined> {
-    if (await this.#tasks.splitAroundCopies(region)) return undefined
+    if (await this.#tasks.splitAtTargetRange(region)) return undefined
     const { keys, end } = await this.#tasks.findBlockers(region, gap)
     this.#blockers = keys.slice(0, maxReportedBlockers).map((key) => toHex(key))
     return keys.length === 0 ? { start: gap.start, end } : undefined
@@ -191,17 +191,20 @@ export class ApiMigration implements MigratingStore {
 
   /** Ranges whose copies are verified, plus the destination range, which has nothing to copy. */
   #comparedRanges(): readonly KeyRange[] {
-    const { ledRegions } = this.#deps
-    const destinations = ledRegions().map(({ startKey: start, endKey: end }) =>
+    const { leaderRegions } = this.#deps
+    const destinations = leaderRegions().map(({ startKey: start, endKey: end }) =>
       intersection({ start, end }, migrationTargetRange),
     )
-    return [...(this.#copying?.tracker.compared ?? []), ...destinations.filter((destination) => !isEmpty(destination))]
+    return [
+      ...(this.#copySession?.tracker.compared ?? []),
+      ...destinations.filter((destination) => !isEmpty(destination)),
+    ]
   }
 
   /** The client that forwards API V2 requests. @throws ClosedError if the migration has ended */
   #forwardingClient(): RawClient {
-    if (this.#copying === undefined) throw new ClosedError('the migration to API V2')
-    return this.#copying.clients.pass.raw
+    if (this.#copySession === undefined) throw new ClosedError('the migration to API V2')
+    return this.#copySession.clients.pass.raw
   }
 
   #beginCopying(migrationId: number): CopySession {
@@ -216,10 +219,10 @@ export class ApiMigration implements MigratingStore {
   }
 
   async #endCopying(): Promise<void> {
-    const copying = this.#copying
-    this.#copying = undefined
-    copying?.unobserve()
-    if (copying === undefined) return
-    await Promise.all([copying.clients.copy.close(), copying.clients.pass.close()])
+    const copySession = this.#copySession
+    this.#copySession = undefined
+    copySession?.unobserve()
+    if (copySession === undefined) return
+    await Promise.all([copySession.clients.copy.close(), copySession.clients.pass.close()])
   }
 }

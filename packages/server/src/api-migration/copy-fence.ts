@@ -29,20 +29,25 @@ const versions = v2().rawVersions!
  * old value. To prevent this, each region has a fence timestamp below which copies are rejected. The new leader raises
  * the fence by sending a `batchDelete` first.
  */
-export function fencedCopies({ kv, placementDriver, rawStored, awaitWritesInFlight }: CopyFenceDeps): RawRequests {
+export function createFencedCopyHandler({
+  kv,
+  placementDriver,
+  rawStored,
+  awaitWritesInFlight,
+}: CopyFenceDeps): RawRequests {
   const fences = new Map<RegionId, Leadership & { readonly timestamp: Timestamp }>()
   const leadershipOf = async (context: KvContext): Promise<Leadership> => {
     const snapshot = await kv.snapshot(context)
     snapshot.release()
     return { term: snapshot.term, version: snapshot.region.epoch.version }
   }
-  const raise = async (regionId: RegionId, leadership: Leadership) => {
+  const raiseFence = async (regionId: RegionId, leadership: Leadership) => {
     const timestamp = await placementDriver.timestamps(1)
     if (timestamp > (fences.get(regionId)?.timestamp ?? 0n)) fences.set(regionId, { ...leadership, timestamp })
   }
   return {
     async batchDelete(request) {
-      await raise(request.context.kv.regionId, await leadershipOf(request.context.kv))
+      await raiseFence(request.context.kv.regionId, await leadershipOf(request.context.kv))
       await awaitWritesInFlight()
       return rawStored.batchDelete(request)
     },
@@ -51,7 +56,7 @@ export function fencedCopies({ kv, placementDriver, rawStored, awaitWritesInFlig
       const { regionId } = context.kv
       const { term, version } = await leadershipOf(context.kv)
       const known = fences.get(regionId)
-      if (known?.term !== term || known.version !== version) await raise(regionId, { term, version })
+      if (known?.term !== term || known.version !== version) await raiseFence(regionId, { term, version })
       const fence = fences.get(regionId)!.timestamp
       if (pairs.some(({ key }) => versions.splitVersionKey(key).timestamp < fence)) throw new StaleCopyError(regionId)
       return rawStored.batchPut({ ...request, context: { ...context, kv: { ...context.kv, term } } })

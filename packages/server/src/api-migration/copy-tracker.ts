@@ -21,44 +21,44 @@ const maxDirtyKeys = 200_000
  * whole region again. All methods are synchronous.
  */
 export class CopyTracker implements RegionObserver {
-  readonly #led = new Set<RegionId>()
+  readonly #leaderRegionIds = new Set<RegionId>()
   readonly #compared = new KeyRangeSet()
-  readonly #begun = new KeyRangeSet()
+  readonly #started = new KeyRangeSet()
   /** Dirty keys, as Latin-1 strings: keys in compared ranges that were written after the comparison. */
-  readonly #changed = new Set<string>()
+  readonly #dirtyKeys = new Set<string>()
   /** The range being compared. Reset to `undefined` if the store loses leadership of it or has too many dirty keys. */
   #comparing: KeyRange | undefined
 
-  onBecomeLeader(region: Region, _term: Term, isFirst: boolean): void {
-    this.#led.add(region.id)
+  onBecomeLeader(region: Region, _term: Term, isFirstLeader: boolean): void {
+    this.#leaderRegionIds.add(region.id)
     // Another store led the region until now. A newly split region was already reset at the split.
-    if (!isFirst) this.forget(rangeOf(region))
+    if (!isFirstLeader) this.invalidate(rangeOf(region))
   }
 
   onLoseLeadership(region: Region): void {
-    this.#led.delete(region.id)
-    this.forget(rangeOf(region))
+    this.#leaderRegionIds.delete(region.id)
+    this.invalidate(rangeOf(region))
   }
 
   onRegionChange(change: RegionChange): void {
     // Another store may win a new region's first election, and this store would get no `onLoseLeadership` event.
-    if (change.type === 'split') for (const created of change.created) this.forget(rangeOf(created))
-    if (change.type === 'merge') this.forget(rangeOf(change.source))
+    if (change.type === 'split') for (const created of change.created) this.invalidate(rangeOf(created))
+    if (change.type === 'merge') this.invalidate(rangeOf(change.source))
   }
 
   onWrite(region: Region, { changes }: AppliedWrite): void {
-    if (!this.#led.has(region.id)) return
+    if (!this.#leaderRegionIds.has(region.id)) return
     for (const change of changes) {
       if (change.cf !== 'default') continue
-      if (change.type === 'delete-range') this.forget(change)
-      else if (this.#isCompared(change.key)) this.#changed.add(Buffer.from(change.key).toString('latin1'))
+      if (change.type === 'delete-range') this.invalidate(change)
+      else if (this.#isCompared(change.key)) this.#dirtyKeys.add(Buffer.from(change.key).toString('latin1'))
     }
-    if (this.#changed.size > maxDirtyKeys) this.forget(rangeOf(region))
+    if (this.#dirtyKeys.size > maxDirtyKeys) this.invalidate(rangeOf(region))
   }
 
   /** Number of dirty keys waiting to be copied. */
-  get changedCount(): number {
-    return this.#changed.size
+  get dirtyCount(): number {
+    return this.#dirtyKeys.size
   }
 
   /** Ranges whose keys were compared with their copies. Only the copies of dirty keys can differ. */
@@ -67,19 +67,19 @@ export class CopyTracker implements RegionObserver {
   }
 
   /** Removes and returns up to `maxCount` dirty keys. The caller must copy or requeue them. */
-  takeChanged(maxCount: number): readonly Uint8Array[] {
+  takeDirtyKeys(maxCount: number): readonly Uint8Array[] {
     const taken: Uint8Array[] = []
-    for (const text of this.#changed) {
+    for (const latin1Key of this.#dirtyKeys) {
       if (taken.length >= maxCount) break
-      this.#changed.delete(text)
-      taken.push(Buffer.from(text, 'latin1'))
+      this.#dirtyKeys.delete(latin1Key)
+      taken.push(Buffer.from(latin1Key, 'latin1'))
     }
     return taken
   }
 
   /** Marks keys that could not be copied as dirty again. */
   requeue(keys: readonly Uint8Array[]): void {
-    for (const key of keys) if (this.#isCompared(key)) this.#changed.add(Buffer.from(key).toString('latin1'))
+    for (const key of keys) if (this.#isCompared(key)) this.#dirtyKeys.add(Buffer.from(key).toString('latin1'))
   }
 
   /** The region's first range that has not been compared yet, excluding the destination range. */
@@ -93,8 +93,8 @@ export class CopyTracker implements RegionObserver {
    */
   beginComparing(range: KeyRange): 'first' | 'again' {
     this.#comparing = range
-    if (this.#begun.gaps(range).length === 0) return 'again'
-    this.#begun.add(range)
+    if (this.#started.gaps(range).length === 0) return 'again'
+    this.#started.add(range)
     return 'first'
   }
 
@@ -102,10 +102,10 @@ export class CopyTracker implements RegionObserver {
    * Marks `range`, a part of the range being compared, as verified. Returns false if the comparison must be repeated.
    */
   endComparing(range: KeyRange): boolean {
-    const isKnown = this.#comparing !== undefined
+    const isValid = this.#comparing !== undefined
     this.#comparing = undefined
-    if (isKnown) this.#compared.add(range)
-    return isKnown
+    if (isValid) this.#compared.add(range)
+    return isValid
   }
 
   #isCompared(key: Uint8Array): boolean {
@@ -114,12 +114,12 @@ export class CopyTracker implements RegionObserver {
   }
 
   /** Resets the range, so that it is compared again from the start. */
-  forget(range: KeyRange): void {
+  invalidate(range: KeyRange): void {
     this.#compared.remove(range)
-    this.#begun.remove(range)
+    this.#started.remove(range)
     if (this.#comparing !== undefined && !isEmpty(intersection(this.#comparing, range))) this.#comparing = undefined
-    for (const text of this.#changed) {
-      if (!this.#isCompared(Buffer.from(text, 'latin1'))) this.#changed.delete(text)
+    for (const latin1Key of this.#dirtyKeys) {
+      if (!this.#isCompared(Buffer.from(latin1Key, 'latin1'))) this.#dirtyKeys.delete(latin1Key)
     }
   }
 }

@@ -1,6 +1,6 @@
 import { isTidbKey, migrationStateName, parseMigrationState, rangeModeOf, v1, v2 } from '@stratakv/api-v2'
 import type { ApiVersion, ClusterRecords, KeyRange, KvEngine } from '@stratakv/core'
-import { adoptApiVersion } from '@stratakv/raftstore'
+import { setStoreApiVersion } from '@stratakv/raftstore'
 import type { Logger } from '../log/logger.ts'
 import { TxnDuringMigrationError } from './errors.ts'
 
@@ -23,7 +23,7 @@ export interface EffectiveVersion {
  * Returns the API version of this store's data. This is the configured version unless the cluster has since migrated to
  * API V2, in which case a store restarted with its old config would otherwise misread its data.
  */
-export async function effectiveVersion(
+export async function resolveEffectiveVersion(
   { engine, records, logger }: EffectiveVersionDeps,
   configured: ApiVersion,
 ): Promise<EffectiveVersion> {
@@ -32,7 +32,7 @@ export async function effectiveVersion(
   if (phase !== 'committed' && phase !== 'finished') {
     return { apiVersion: configured, canMigrate: records !== undefined && configured.name !== 'V2', hasMigrated: false }
   }
-  await adoptApiVersion(engine, 'V2')
+  await setStoreApiVersion(engine, 'V2')
   if (configured.name !== 'V2') {
     logger.warn('the cluster has migrated to API V2, overriding the configured version: set storage.api-version = 2', {
       configured: configured.name,
@@ -44,9 +44,9 @@ export async function effectiveVersion(
 /**
  * Returns an `ApiVersion` that validates requests against the cluster's current version, switching to V2 when the
  * migration commits. During the migration, it rejects transactional writes that API V2 could not read. Raw commands are
- * routed by `RawGate` instead, because their data encoding changes too.
+ * routed by `RawRequestRouter` instead, because their data encoding changes too.
  */
-export function switchedVersion(
+export function migrationAwareVersion(
   configured: ApiVersion,
   migration: () => { readonly isCommitted: boolean; readonly isMigrating: boolean } | undefined,
 ): ApiVersion {
@@ -80,7 +80,7 @@ export function checkRangeDeletion(range: KeyRange): void {
  * Returns the API version that the cluster migrates from. A store already configured for API V2 needs it only to delete
  * the old data.
  */
-export function formerVersion(configured: ApiVersion): ApiVersion {
+export function sourceApiVersion(configured: ApiVersion): ApiVersion {
   return configured.name === 'V2' ? v1() : configured
 }
 
@@ -94,5 +94,5 @@ export function gcApiVersion(
   migration: { readonly isFinished: boolean } | undefined,
 ): ApiVersion {
   if (migration === undefined) return configured
-  return migration.isFinished ? v2() : formerVersion(configured)
+  return migration.isFinished ? v2() : sourceApiVersion(configured)
 }

@@ -28,7 +28,7 @@ export interface KeyCopierDeps {
   /** Reads and writes copies on any store. */
   readonly client: RawClient
   /** The regions that this store leads. */
-  readonly ledRegions: () => readonly Region[]
+  readonly leaderRegions: () => readonly Region[]
 }
 
 /** Maximum number of dirty keys copied in one batch. */
@@ -59,10 +59,10 @@ export class KeyCopier {
   }
 
   /** Copies one batch of keys. Resolves to false if there was nothing to do. Calls must not overlap. */
-  async work(): Promise<boolean> {
-    const { tracker, ledRegions } = this.#deps
-    const hasCopied = await this.#copyChanged(tracker.takeChanged(dirtyBatchSize))
-    for (const region of ledRegions()) {
+  async copyBatch(): Promise<boolean> {
+    const { tracker, leaderRegions } = this.#deps
+    const hasCopied = await this.#copyDirtyKeys(tracker.takeDirtyKeys(dirtyBatchSize))
+    for (const region of leaderRegions()) {
       const range = tracker.nextToCompare(region)
       if (range === undefined) continue
       await this.#compare(region, range)
@@ -71,14 +71,14 @@ export class KeyCopier {
     return hasCopied
   }
 
-  async #copyChanged(keys: readonly Uint8Array[]): Promise<boolean> {
+  async #copyDirtyKeys(keys: readonly Uint8Array[]): Promise<boolean> {
     if (keys.length === 0) return false
-    const { kv, tracker, placementDriver, ledRegions } = this.#deps
+    const { kv, tracker, placementDriver, leaderRegions } = this.#deps
     let rest = keys
     try {
       const timestamp = await placementDriver.timestamps(1)
       const copies: StoredPair[] = []
-      for (const { id, startKey, endKey } of ledRegions()) {
+      for (const { id, startKey, endKey } of leaderRegions()) {
         const inside = rest.filter((key) => keyInRange(key, startKey, endKey))
         if (inside.length === 0) continue
         const snapshot = await kv.snapshot({ regionId: id })
@@ -111,7 +111,7 @@ export class KeyCopier {
     const { kv, tracker, placementDriver, client } = this.#deps
     if (tracker.beginComparing(range) === 'first') {
       await this.#fenceDelayedCopies(range).catch((error) => {
-        tracker.forget(range)
+        tracker.invalidate(range)
         throw error
       })
     }
@@ -128,29 +128,29 @@ export class KeyCopier {
     for (const { key, value } of page.pairs) {
       if (v1KeyKindOf(key) !== 'raw') continue
       const copy = this.#copyOf(key, value, timestamp)
-      if (copy.value !== versions.tombstone) expected.set(keyText(versions.splitVersionKey(copy.key).key), copy)
+      if (copy.value !== versions.tombstone) expected.set(toLatin1(versions.splitVersionKey(copy.key).key), copy)
     }
     const destination = toV2Range(part)
     const seen = new Set<string>()
     const changes: StoredPair[] = []
     let sum = 0n
     let count = 0
-    for (const { key, value } of await this.#copiesIn(destination)) {
+    for (const { key, value } of await this.#scanCopies(destination)) {
       sum ^= this.#crcOf({ key, value })
       count++
       const { key: copied } = versions.splitVersionKey(key)
-      const text = keyText(copied)
+      const latin1Key = toLatin1(copied)
       // Only the first version, which is the newest, matters.
-      if (seen.has(text)) continue
-      seen.add(text)
-      const copy = expected.get(text)
+      if (seen.has(latin1Key)) continue
+      seen.add(latin1Key)
+      const copy = expected.get(latin1Key)
       if (copy === undefined) {
         if (!equalBytes(value, versions.tombstone)) {
           changes.push({ key: versions.versionKey(copied, timestamp), value: versions.tombstone })
         }
       } else if (!equalBytes(value, copy.value)) changes.push(copy)
     }
-    for (const [text, copy] of expected) if (!seen.has(text)) changes.push(copy)
+    for (const [latin1Key, copy] of expected) if (!seen.has(latin1Key)) changes.push(copy)
     if (changes.length > 0) {
       await this.#write(changes)
       for (const change of changes) sum ^= this.#crcOf(change)
@@ -162,7 +162,7 @@ export class KeyCopier {
   }
 
   /**
-   * Raises the fence of every destination region (see `fencedCopies`). The previous leader may have crashed with writes
+   * Raises the fence of every destination region (see `createFencedCopyHandler`). The previous leader may have crashed with writes
    * in flight, and a write that arrived after the comparison could shadow a verified copy.
    */
   async #fenceDelayedCopies(range: KeyRange): Promise<void> {
@@ -177,7 +177,7 @@ export class KeyCopier {
   }
 
   /** All stored versions of the copies in a range. */
-  async #copiesIn({ start, end }: KeyRange): Promise<readonly KeyValue[]> {
+  async #scanCopies({ start, end }: KeyRange): Promise<readonly KeyValue[]> {
     const found: KeyValue[] = []
     let from = start
     for (;;) {
@@ -207,6 +207,6 @@ export class KeyCopier {
   }
 }
 
-function keyText(key: Uint8Array): string {
+function toLatin1(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 }

@@ -10,8 +10,8 @@ import {
   migrationStateName,
   nextState,
   parseMigrationState,
-  reportingStore,
   type StoreReport,
+  storeIdOfReport,
   storeReportName,
 } from '@stratakv/api-v2'
 import {
@@ -38,7 +38,7 @@ export interface MigratingStore {
    * Does one batch of the phase's work in the regions that the store leads. Resolves to `idle` if there was nothing to
    * do. Calls do not overlap, and start only after all stores have applied the state.
    */
-  work(phase: MigrationPhase): Promise<'worked' | 'idle'>
+  runBatch(phase: MigrationPhase): Promise<'worked' | 'idle'>
   /** Returns the ranges in which the phase's work is complete. */
   done(phase: MigrationPhase): readonly KeyRange[]
   report(): Omit<StoreReport, 'step' | 'done'>
@@ -198,7 +198,7 @@ export class MigrationRunner {
     const text = found.get(migrationStateName)?.text
     const reports = new Map<StoreId, StoreReport>()
     for (const record of found.values()) {
-      const id = reportingStore(record.name)
+      const id = storeIdOfReport(record.name)
       if (id !== undefined) reports.set(id, JSON.parse(record.text))
     }
     return {
@@ -239,17 +239,17 @@ export class MigrationRunner {
   #onAppliedByAll(): void {
     if (this.#isAppliedByAll) return
     this.#isAppliedByAll = true
-    this.#working = this.#work(this.#state)
+    this.#working = this.#runBatch(this.#state)
   }
 
-  async #work(state: MigrationState): Promise<void> {
+  async #runBatch(state: MigrationState): Promise<void> {
     const { clock, store, onError } = this.#deps
     const isCurrent = () => this.#state === state && !this.#isClosed
     while (isCurrent()) {
       const startedAt = clock.now()
       let pauseMs: number
       try {
-        const outcome = await store.work(state.phase)
+        const outcome = await store.runBatch(state.phase)
         // Batches take longer on a busy store, so it also pauses longer.
         pauseMs = outcome === 'idle' ? this.#options.activePollIntervalMs : (clock.now() - startedAt) * pauseFactor
       } catch (error) {

@@ -5,10 +5,10 @@ import type { RaftStore } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
 import type { Logger } from '../log/logger.ts'
 import { ApiMigration, type ApiMigrationDeps } from './api-migration.ts'
-import { formerVersion } from './effective-version.ts'
+import { sourceApiVersion } from './effective-version.ts'
 import { parseInternalRequest } from './internal-request.ts'
 import { MigrationRunner } from './migration-runner.ts'
-import type { RawAccess } from './raw-access.ts'
+import type { RawInterceptor } from './raw-interceptor.ts'
 
 export interface OpenApiMigrationDeps
   extends Pick<ApiMigrationDeps, 'kv' | 'clock' | 'checksum' | 'placementDriver' | 'split'> {
@@ -25,7 +25,7 @@ export interface OpenApiMigrationDeps
 const maxCopyBatchBytes = KiB(256)
 
 /** The interface through which the rest of the node uses the API V1 to V2 migration. */
-export interface ApiMigrationHandle extends RawAccess {
+export interface ApiMigrationHandle extends RawInterceptor {
   /** True once the cluster uses API V2, regardless of the config. */
   readonly isCommitted: boolean
   /** True once the cluster uses API V2 and all API V1 data is deleted. */
@@ -41,7 +41,7 @@ export interface ApiMigrationHandle extends RawAccess {
   close(): Promise<void>
 }
 
-const logLines: Readonly<Record<MigrationState['phase'], string>> = {
+const phaseLogMessages: Readonly<Record<MigrationState['phase'], string>> = {
   none: 'the cluster uses API V1',
   preparing: 'preparing the migration to API V2',
   copying: 'migration to API V2: copying raw keys, serving both API V1 and V2 clients',
@@ -54,18 +54,18 @@ const logLines: Readonly<Record<MigrationState['phase'], string>> = {
 export function openApiMigration(deps: OpenApiMigrationDeps): ApiMigrationHandle {
   const { clock, placementDriver, storage, raftStore, storeId, records, logger } = deps
   const isMigrated = storage.apiVersion.name === 'V2'
-  const v1 = formerVersion(storage.apiVersion)
+  const v1 = sourceApiVersion(storage.apiVersion)
   const migration = new ApiMigration({
     ...deps,
     v1,
-    rawV1: isMigrated ? storage.rawIn(v1) : storage.raw,
+    rawV1: isMigrated ? storage.rawStoreFor(v1) : storage.raw,
     // A copy's key is longer than the original, so the usual limit would reject the longest keys.
-    rawStored: storage.rawIn(plainV1(), Number.POSITIVE_INFINITY),
-    rawV2: isMigrated ? storage.raw : storage.rawIn(v2()),
-    startAbove: (timestamp) => storage.rawWritesInFlight.startAbove(timestamp),
+    rawStored: storage.rawStoreFor(plainV1(), Number.POSITIVE_INFINITY),
+    rawV2: isMigrated ? storage.raw : storage.rawStoreFor(v2()),
+    advanceTimestampFloor: (timestamp) => storage.rawWritesInFlight.advanceMinTs(timestamp),
     awaitWritesInFlight: () => storage.awaitWritesInFlight(),
     regionById: (id) => raftStore.view(id)?.region,
-    ledRegions: () =>
+    leaderRegions: () =>
       raftStore
         .views()
         .filter(({ isLeader }) => isLeader)
@@ -84,7 +84,7 @@ export function openApiMigration(deps: OpenApiMigrationDeps): ApiMigrationHandle
     storeId,
     store: migration,
     onState({ phase, step, note }) {
-      logger.info(logLines[phase], { step, ...(note && { note }) })
+      logger.info(phaseLogMessages[phase], { step, ...(note && { note }) })
     },
     onError(error) {
       // Retries repeat the same error, so it is logged once.

@@ -21,7 +21,7 @@ export class RegionTasks {
    * Splits the region at the boundaries of the destination range, because API V2 clients cannot decode other boundaries
    * there. Returns false if no split was needed.
    */
-  async splitAroundCopies(region: Region): Promise<boolean> {
+  async splitAtTargetRange(region: Region): Promise<boolean> {
     const { startKey, endKey } = region
     const boundaries = [migrationTargetRange.start, migrationTargetRange.end].filter(
       (key) => compareBytes(startKey, key) < 0 && (endKey.length === 0 || compareBytes(key, endKey) < 0),

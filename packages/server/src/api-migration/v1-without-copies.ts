@@ -15,20 +15,20 @@ export interface V1WithoutCopiesDeps {
  * keys. Clients can neither see nor modify the copies. They also cannot write data that could not be migrated: keys
  * with a prefix reserved for API V2 or TiDB, and column families other than `default`.
  */
-export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
+export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
   /**
    * Runs `serve` on the subranges of `range` that are within the region and contain no copies. Nearly all regions have
    * no copies, and use `serveNormally`.
    */
-  const inParts = <T>(
+  const forSubranges = <T>(
     { kv: context }: RequestContext,
     range: KeyRange,
     serveNormally: () => MaybePromise<T>,
     serve: (parts: readonly KeyRange[]) => MaybePromise<T>,
   ): MaybePromise<T> => {
-    const known = regionById(context.regionId)
+    const localRegion = regionById(context.regionId)
     // If this store's view of the region is stale, `serveNormally` fails with a region error.
-    if (known === undefined || !hasCopies(known)) return serveNormally()
+    if (localRegion === undefined || !hasCopies(localRegion)) return serveNormally()
     return chain(kv.snapshot(context), (snapshot) => {
       const { startKey: start, endKey: end } = snapshot.region
       snapshot.release()
@@ -40,7 +40,7 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
   const scan = (request: RawScanRequest): MaybePromise<readonly RawPair[]> => {
     const { startKey, endKey, reverse = false, limit, context } = request
     const range = reverse ? { start: endKey, end: startKey } : { start: startKey, end: endKey }
-    return inParts(
+    return forSubranges(
       context,
       range,
       () => v1.scan(request),
@@ -63,33 +63,33 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
     scan,
 
     async put(request) {
-      checkWritten([request.key], request.cf)
+      checkWritable([request.key], request.cf)
       return v1.put(request)
     },
     async batchPut(request) {
-      checkWritten(
+      checkWritable(
         request.pairs.map(({ key }) => key),
         request.cf,
       )
       return v1.batchPut(request)
     },
     async delete(request) {
-      checkWritten([request.key], request.cf)
+      checkWritable([request.key], request.cf)
       return v1.delete(request)
     },
     async batchDelete(request) {
-      checkWritten(request.keys, request.cf)
+      checkWritable(request.keys, request.cf)
       return v1.batchDelete(request)
     },
     async compareAndSwap(request) {
-      checkWritten([request.key], request.cf)
+      checkWritable([request.key], request.cf)
       return v1.compareAndSwap(request)
     },
 
     async batchScan(request) {
       const { ranges, reverse = false, eachLimit: limit, ...rest } = request
-      const known = regionById(request.context.kv.regionId)
-      if (known === undefined || !hasCopies(known)) return v1.batchScan(request)
+      const localRegion = regionById(request.context.kv.regionId)
+      if (localRegion === undefined || !hasCopies(localRegion)) return v1.batchScan(request)
       const found: RawPair[] = []
       for (const [index, { start, end }] of ranges.entries()) {
         // A range without an end key extends to the start of the next range.
@@ -100,9 +100,9 @@ export function v1WithoutCopies({ v1, kv, regionById }: V1WithoutCopiesDeps): Ra
     },
 
     async deleteRange(request) {
-      checkWritten([], request.cf)
+      checkWritable([], request.cf)
       const { context, startKey: start, endKey: end } = request
-      await inParts<void>(
+      await forSubranges<void>(
         context,
         { start, end },
         () => v1.deleteRange(request),
@@ -125,7 +125,7 @@ function hasCopies({ startKey: start, endKey: end }: Region): boolean {
 }
 
 /** @throws ReservedKeyError, UnsupportedColumnFamilyError */
-function checkWritten(keys: readonly Uint8Array[], columnFamily = ''): void {
+function checkWritable(keys: readonly Uint8Array[], columnFamily = ''): void {
   if (columnFamily !== '' && columnFamily !== 'default') throw new UnsupportedColumnFamilyError(columnFamily)
   const reserved = keys.find((key) => v1KeyKindOf(key) !== 'raw')
   if (reserved !== undefined) throw new ReservedKeyError(reserved)

@@ -35,9 +35,9 @@ const kind: CommandKind = 'raw'
  * in different regions, so every request is forwarded. Only keyspace `DEFAULT` exists. A TTL is rejected unless the
  * source version supports it.
  */
-export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
+export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRequests {
   /** Validates the request as API V2 does, and returns its keys in API V1 form. */
-  const keysOf = (
+  const toV1Keys = (
     command: string,
     { context, cf = '' }: { readonly context: RequestContext; readonly cf?: string },
     keys: readonly Uint8Array[],
@@ -48,7 +48,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
   }
 
   /** The part of an API V2 range within the request's region, as API V1 keys; `undefined` if it is empty. */
-  const inRegion = async (
+  const clampToRegion = async (
     command: string,
     { kv: context, apiVersion = 0 }: RequestContext,
     range: KeyRange,
@@ -60,14 +60,14 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
     const part = toV1Range({ start, end })
     const requested = toV1Range({ start: version.encodeRawKey(range.start), end: version.encodeRawKey(range.end) })
     if (part === undefined || requested === undefined) return undefined
-    const both = intersection(part, requested)
-    return isEmpty(both) ? undefined : both
+    const overlap = intersection(part, requested)
+    return isEmpty(overlap) ? undefined : overlap
   }
 
   const scan = async (command: string, request: Omit<RawScanRequest, 'cf'>): Promise<readonly RawPair[]> => {
     const { context, startKey, endKey, limit, keyOnly = false, reverse = false } = request
     const range = reverse ? { start: endKey, end: startKey } : { start: startKey, end: endKey }
-    const part = await inRegion(command, context, range)
+    const part = await clampToRegion(command, context, range)
     if (part === undefined || limit <= 0) return []
     const options = { keyOnly, pageSize: Math.min(limit, maxPageSize) }
     const found: RawPair[] = []
@@ -82,12 +82,12 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
 
   return {
     get: (request) => {
-      const [key] = keysOf('raw_get', request, [request.key])
+      const [key] = toV1Keys('raw_get', request, [request.key])
       return withStorageErrors(request.context, () => client().get(key!))
     },
 
     batchGet: (request) => {
-      const keys = keysOf('raw_batch_get', request, request.keys)
+      const keys = toV1Keys('raw_batch_get', request, request.keys)
       return withStorageErrors(request.context, async () => {
         const values = await client().batchGet(keys)
         return request.keys.flatMap((key, index) => {
@@ -98,14 +98,14 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
     },
 
     async put(request) {
-      const [key] = keysOf('raw_put', request, [request.key])
+      const [key] = toV1Keys('raw_put', request, [request.key])
       const { ttlSeconds, forCas: atomic } = request
       await withStorageErrors(request.context, () => client().put(key!, request.value, { ttlSeconds, atomic }))
     },
 
     async batchPut(request) {
       const { pairs, ttlsSeconds = [], forCas: atomic } = request
-      const keys = keysOf(
+      const keys = toV1Keys(
         'raw_batch_put',
         request,
         pairs.map(({ key }) => key),
@@ -119,12 +119,12 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
     },
 
     async delete(request) {
-      const [key] = keysOf('raw_delete', request, [request.key])
+      const [key] = toV1Keys('raw_delete', request, [request.key])
       await withStorageErrors(request.context, () => client().delete(key!, { atomic: request.forCas }))
     },
 
     async batchDelete(request) {
-      const keys = keysOf('raw_batch_delete', request, request.keys)
+      const keys = toV1Keys('raw_batch_delete', request, request.keys)
       await withStorageErrors(request.context, () => client().batchDelete(keys, { atomic: request.forCas }))
     },
 
@@ -151,7 +151,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
       version.rawColumnFamily(request.cf ?? '')
       const { context, startKey: start, endKey: end } = request
       await withStorageErrors(context, async () => {
-        const part = await inRegion('raw_delete_range', context, { start, end })
+        const part = await clampToRegion('raw_delete_range', context, { start, end })
         if (part === undefined) return
         // Keys are deleted individually, because TiDB data may be interleaved with them.
         let keys: Uint8Array[] = []
@@ -169,7 +169,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
       if (request.deletes) {
         throw new UnsupportedFieldError('delete', 'send it with API V1 until the migration to API V2 is committed')
       }
-      const [key] = keysOf('raw_compare_and_swap', request, [request.key])
+      const [key] = toV1Keys('raw_compare_and_swap', request, [request.key])
       const { value, previousValue: previous, ttlSeconds } = request
       const outcome = await withStorageErrors(request.context, () =>
         client().compareAndSwap(key!, { previous, value }, { ttlSeconds }),
@@ -178,7 +178,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
     },
 
     getKeyTtl: (request) => {
-      const [key] = keysOf('raw_get_key_ttl', request, [request.key])
+      const [key] = toV1Keys('raw_get_key_ttl', request, [request.key])
       return withStorageErrors(request.context, () => client().getKeyTtl(key!))
     },
 
@@ -188,7 +188,7 @@ export function v2OnV1({ kv, checksum, client }: V2OnV1Deps): RawRequests {
         let totalKvCount = 0
         let totalBytes = 0
         for (const range of ranges) {
-          const part = await inRegion('raw_checksum', context, range)
+          const part = await clampToRegion('raw_checksum', context, range)
           if (part === undefined) continue
           for await (const pair of rawPairsOnly(client().scan(part))) {
             const key = toV2Key(pair.key)

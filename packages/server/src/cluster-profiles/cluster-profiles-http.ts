@@ -6,22 +6,22 @@ import {
   jsonResponse,
   textResponse,
 } from '@stratakv/core'
-import { type NodeClusterAccess, textOf } from '../cluster-access.ts'
+import { bodyText, type NodeClusterAccess } from '../cluster-access.ts'
 import { parseAddress } from '../config/addresses.ts'
-import { clusterStores, listedStores, type SecondsRange, targetData } from './cluster-profiles.ts'
+import { fetchProfileData, fetchProfileLists, listClusterStores, type SecondsRange } from './cluster-profiles.ts'
 import {
   groupDetailReport,
   groupReports,
+  listTargetProfiles,
   type TargetKind,
   type TargetProfile,
   targetKinds,
-  targetProfiles,
 } from './profile-groups.ts'
-import { changeProfiling, profilingReport } from './profiling-settings.ts'
+import { getProfilingSettings, updateProfilingSettings } from './profiling-settings.ts'
 
 /** Maximum time range of a query, as in NgMonitoring. */
-const maxSeconds = 2 * 3600
-const daySeconds = 24 * 3600
+const maxRangeSeconds = 2 * 3600
+const secondsPerDay = 24 * 3600
 
 type Handler = (cluster: NodeClusterAccess, request: HttpRequest, clock: Clock) => Promise<HttpResponse>
 
@@ -39,7 +39,7 @@ const handlers: Readonly<Record<string, Handler>> = {
  * Serves the profiles of all stores under `/continuous_profiling/` with NgMonitoring's API, so that TiDB tools work
  * without a separate process. Each store keeps its own profiles, which are fetched on demand.
  */
-export function clusterProfilesHttp(cluster: NodeClusterAccess, clock: Clock): HttpHandler {
+export function createClusterProfilesHandler(cluster: NodeClusterAccess, clock: Clock): HttpHandler {
   return (request) => {
     const [, name = ''] = /^\/continuous_profiling(\/.*)$/.exec(request.path) ?? []
     const response = Object.hasOwn(handlers, name) ? handlers[name] : undefined
@@ -57,13 +57,13 @@ export function clusterProfilesHttp(cluster: NodeClusterAccess, clock: Clock): H
 async function handleGroups(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
   const range = rangeParams(query)
   const limit = query.has('limit') ? integerParam(query, 'limit') : undefined
-  const targets = targetProfiles(await listedStores(cluster, range, signal))
+  const targets = listTargetProfiles(await fetchProfileLists(cluster, range, signal))
   return jsonResponse(200, groupReports(targets).slice(0, limit))
 }
 
 async function handleDetail(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
   const ts = integerParam(query, 'ts')
-  const targets = targetProfiles(await listedStores(cluster, { begin: ts, end: ts }, signal))
+  const targets = listTargetProfiles(await fetchProfileLists(cluster, { begin: ts, end: ts }, signal))
   return jsonResponse(200, groupDetailReport(ts, targets))
 }
 
@@ -74,17 +74,17 @@ async function handleView(cluster: NodeClusterAccess, { query, signal }: HttpReq
   const { kind, address } = targetParams(query)
   const format = dataFormats.find((known) => known === (query.get('data_format') ?? 'svg'))
   if (format === undefined) throw new Error(`data_format must be one of ${dataFormats.join(', ')}`)
-  const store = (await clusterStores(cluster, signal)).find((known) => known.address === address)
+  const store = (await listClusterStores(cluster, signal)).find((known) => known.address === address)
   if (store === undefined) throw new Error(`there is no store at ${address}`)
-  const response = await targetData(cluster, { kind, ts, store }, signal)
-  if (response.status !== 200) throw new Error(textOf(response).trim())
+  const response = await fetchProfileData(cluster, { kind, ts, store }, signal)
+  if (response.status !== 200) throw new Error(bodyText(response).trim())
   if (kind === 'goroutine' || format === 'protobuf') return response
-  const { collapsedStacks, decodeProfile, flameImage, stackTree } = await import('@stratakv/profiler/stacks')
+  const { collapsedStacks, decodeProfile, renderFlameGraphSvg, stackTree } = await import('@stratakv/profiler/stacks')
   const profile = await decodeProfile(response.body as Uint8Array)
   const tree = stackTree(profile, kind === 'heap' ? 'inuse_space' : 'cpu')
   if (format === 'text') return textResponse(200, collapsedStacks(tree))
   const title = `${kind} of ${address}, ${new Date(ts * 1000).toISOString()}`
-  return { status: 200, contentType: 'image/svg+xml', body: flameImage(tree, title) }
+  return { status: 200, contentType: 'image/svg+xml', body: renderFlameGraphSvg(tree, title) }
 }
 
 async function handleDownload(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
@@ -92,28 +92,28 @@ async function handleDownload(cluster: NodeClusterAccess, { query, signal }: Htt
     ? rangeParams(query)
     : { begin: integerParam(query, 'ts'), end: integerParam(query, 'ts') }
   const filter = query.has('address') ? targetParams(query) : undefined
-  const targets = targetProfiles(await listedStores(cluster, range, signal)).filter(
+  const targets = listTargetProfiles(await fetchProfileLists(cluster, range, signal)).filter(
     ({ kind, store, error }) =>
       error === '' && (filter === undefined || (kind === filter.kind && store.address === filter.address)),
   )
   if (targets.length === 0)
     throw new Error('no profiles are stored for this time: group_profiles lists the available times')
-  const { profileArchive } = await import('./profile-archive.ts')
-  const body = await profileArchive(dataOf(cluster, targets, signal))
+  const { createProfileArchive } = await import('./profile-archive.ts')
+  const body = await createProfileArchive(fetchProfiles(cluster, targets, signal))
   const headers = { 'content-disposition': `attachment; filename="profiles-${range.begin}.zip"` }
   return { status: 200, contentType: 'application/zip', body, headers }
 }
 
 /** Fetches each target's profile, skipping profiles that were deleted after they were listed. */
-async function* dataOf(cluster: NodeClusterAccess, targets: readonly TargetProfile[], signal?: AbortSignal) {
+async function* fetchProfiles(cluster: NodeClusterAccess, targets: readonly TargetProfile[], signal?: AbortSignal) {
   for (const target of targets) {
-    const { status, body } = await targetData(cluster, target, signal)
+    const { status, body } = await fetchProfileData(cluster, target, signal)
     if (status === 200) yield { target, data: body as Uint8Array }
   }
 }
 
 async function handleComponents(cluster: NodeClusterAccess, { signal }: HttpRequest): Promise<HttpResponse> {
-  const components = (await clusterStores(cluster, signal)).map(({ address, status_address = '' }) => {
+  const components = (await listClusterStores(cluster, signal)).map(({ address, status_address = '' }) => {
     const { host, port } = parseAddress(address)!
     return { name: 'tikv', ip: host, port, status_port: parseAddress(status_address)?.port ?? 0 }
   })
@@ -127,7 +127,7 @@ async function handleEstimateSize(
   clock: Clock,
 ): Promise<HttpResponse> {
   const now = Math.floor(clock.unixMs() / 1000)
-  const stores = await listedStores(cluster, { begin: now - 3600, end: now }, signal)
+  const stores = await fetchProfileLists(cluster, { begin: now - 3600, end: now }, signal)
   let bytesPerDay = 0
   for (const { profiles } of stores) {
     const recent = profiles.filter(({ durationMs }) => durationMs < 3_600_000)
@@ -135,20 +135,20 @@ async function handleEstimateSize(
       return kind === 'cpu' && thread === 'main' ? sum + durationMs / 1000 : sum
     }, 0)
     const byteCount = recent.reduce((sum, each) => sum + each.byteCount, 0)
-    if (seconds > 0) bytesPerDay += (byteCount / seconds) * daySeconds
+    if (seconds > 0) bytesPerDay += (byteCount / seconds) * secondsPerDay
   }
   return jsonResponse(200, { instance_count: stores.length, profile_size: Math.round(bytesPerDay) })
 }
 
 async function handleConfig(cluster: NodeClusterAccess, { method, body, signal }: HttpRequest): Promise<HttpResponse> {
-  if (method !== 'POST') return jsonResponse(200, await profilingReport(cluster, signal))
-  await changeProfiling(cluster, body, signal)
+  if (method !== 'POST') return jsonResponse(200, await getProfilingSettings(cluster, signal))
+  await updateProfilingSettings(cluster, body, signal)
   return jsonResponse(200, { status: 'ok' })
 }
 
 function rangeParams(query: URLSearchParams): SecondsRange {
   const range = { begin: integerParam(query, 'begin_time'), end: integerParam(query, 'end_time') }
-  if (range.end - range.begin > maxSeconds) throw new Error('the time range is too large: the maximum is 2 hours')
+  if (range.end - range.begin > maxRangeSeconds) throw new Error('the time range is too large: the maximum is 2 hours')
   return range
 }
 

@@ -1,9 +1,9 @@
 import type { HttpResponse } from '@stratakv/core'
 import type { ClusterAccess } from '@stratakv/dashboard'
-import { textOf } from '../cluster-access.ts'
+import { bodyText } from '../cluster-access.ts'
 import type { PdStore, PdStores } from '../pd-http/pd-responses.ts'
 import type { ProfilesReport } from '../profiles-http.ts'
-import { type ListedStore, type TargetProfile, targetKinds } from './profile-groups.ts'
+import { type StoreProfileList, type TargetProfile, targetKinds } from './profile-groups.ts'
 
 /** A time range in Unix seconds, including its end. */
 export interface SecondsRange {
@@ -12,27 +12,27 @@ export interface SecondsRange {
 }
 
 /** Returns all stores that are not tombstones. @throws if PD is unreachable */
-export async function clusterStores(cluster: ClusterAccess, signal?: AbortSignal): Promise<PdStore['store'][]> {
+export async function listClusterStores(cluster: ClusterAccess, signal?: AbortSignal): Promise<PdStore['store'][]> {
   const response = await cluster.requestPlacementDriver('/pd/api/v1/stores', signal)
-  if (response.status !== 200) throw new Error(`failed to list stores from PD: ${textOf(response).trim()}`)
-  const { stores } = JSON.parse(textOf(response)) as PdStores
+  if (response.status !== 200) throw new Error(`failed to list stores from PD: ${bodyText(response).trim()}`)
+  const { stores } = JSON.parse(bodyText(response)) as PdStores
   return (stores ?? []).map(({ store }) => store).filter((store) => store.state_name !== 'Tombstone')
 }
 
 /** Fetches the profile list of every store, omitting stores that do not store profiles (HTTP 501). */
-export async function listedStores(
+export async function fetchProfileLists(
   cluster: ClusterAccess,
   { begin, end }: SecondsRange,
   signal?: AbortSignal,
-): Promise<ListedStore[]> {
+): Promise<StoreProfileList[]> {
   const path = `/profiles?from=${begin * 1000}&to=${end * 1000 + 1}`
   const listed = await Promise.all(
-    (await clusterStores(cluster, signal)).map(async ({ id, address }): Promise<ListedStore | undefined> => {
+    (await listClusterStores(cluster, signal)).map(async ({ id, address }): Promise<StoreProfileList | undefined> => {
       try {
         const response = await cluster.requestStore(id, path, signal)
         if (response.status === 501) return undefined
-        if (response.status !== 200) return { id, address, profiles: [], failure: textOf(response).trim() }
-        return { id, address, ...(JSON.parse(textOf(response)) as ProfilesReport) }
+        if (response.status !== 200) return { id, address, profiles: [], failure: bodyText(response).trim() }
+        return { id, address, ...(JSON.parse(bodyText(response)) as ProfilesReport) }
       } catch (error) {
         signal?.throwIfAborted()
         return { id, address, profiles: [], failure: error instanceof Error ? error.message : String(error) }
@@ -43,7 +43,7 @@ export async function listedStores(
 }
 
 /** Fetches a profile from its store: a gzipped pprof message (profile.proto), or plain text for `goroutine`. */
-export function targetData(
+export function fetchProfileData(
   cluster: ClusterAccess,
   { kind, ts, store }: Pick<TargetProfile, 'kind' | 'ts' | 'store'>,
   signal?: AbortSignal,

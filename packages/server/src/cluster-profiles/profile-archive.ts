@@ -13,7 +13,7 @@ speedscope and Pyroscope read them, too. Files that end with .txt are text.
  * Writes profiles to a zip archive with NgMonitoring's file names. Profiles are added one at a time, so the event loop
  * is not blocked.
  */
-export async function profileArchive(
+export async function createProfileArchive(
   profiles: AsyncIterable<{ readonly target: TargetProfile; readonly data: Uint8Array }>,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = []

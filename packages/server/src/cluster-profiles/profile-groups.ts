@@ -9,7 +9,7 @@ export const targetKinds = { profile: 'cpu', heap: 'heap', goroutine: 'activity'
 export type TargetKind = keyof typeof targetKinds
 
 /** The profiles of one store in a time range. */
-export interface ListedStore {
+export interface StoreProfileList {
   readonly id: number
   /** The store's client address. */
   readonly address: string
@@ -24,7 +24,7 @@ export interface TargetProfile {
   readonly ts: number
   readonly seconds: number
   readonly kind: TargetKind
-  readonly store: Pick<ListedStore, 'id' | 'address'>
+  readonly store: Pick<StoreProfileList, 'id' | 'address'>
   /** The reason why the profile has no data; empty on success. */
   readonly error: string
 }
@@ -37,12 +37,12 @@ const hourMs = 3_600_000
  *
  * @returns profiles sorted newest first, then by store address
  */
-export function targetProfiles(stores: readonly ListedStore[]): TargetProfile[] {
+export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetProfile[] {
   const found = stores.flatMap((store) =>
-    Object.entries(targetKinds).flatMap(([kind, own]) => {
-      const entries = withoutRepeatedHours(store.profiles.filter((entry) => entry.kind === own))
+    Object.entries(targetKinds).flatMap(([kind, profileKind]) => {
+      const entries = dropRedundantRollups(store.profiles.filter((entry) => entry.kind === profileKind))
       return Array.from(
-        groupedBy(entries, ({ unixMs }) => unixMs),
+        groupBy(entries, ({ unixMs }) => unixMs),
         ([unixMs, threads]): TargetProfile => {
           const hasData = threads.some(({ state }) => state === 'finished')
           const seconds = Math.round(Math.max(...threads.map(({ durationMs }) => durationMs)) / 1000)
@@ -65,7 +65,7 @@ export function targetProfiles(stores: readonly ListedStore[]): TargetProfile[] 
 }
 
 /** Omits an hourly rollup while the profiles that it was merged from still exist. */
-function withoutRepeatedHours(entries: readonly ProfileEntry[]): readonly ProfileEntry[] {
+function dropRedundantRollups(entries: readonly ProfileEntry[]): readonly ProfileEntry[] {
   const hourOf = ({ unixMs }: ProfileEntry) => Math.floor(unixMs / hourMs)
   const hours = new Set(entries.filter(({ durationMs }) => durationMs !== hourMs).map(hourOf))
   return entries.filter((entry) => entry.durationMs !== hourMs || !hours.has(hourOf(entry)))
@@ -91,10 +91,10 @@ export interface GroupReport {
 
 export function groupReports(targets: readonly TargetProfile[]): GroupReport[] {
   return Array.from(
-    groupedBy(targets, ({ ts }) => ts),
+    groupBy(targets, ({ ts }) => ts),
     ([ts, group]) => ({
       ts,
-      profile_duration_secs: secondsOf(group),
+      profile_duration_secs: maxDurationSeconds(group),
       state: groupState(group),
       component_num: { tidb: 0, pd: 0, tikv: new Set(group.map(({ store }) => store.id)).size, tiflash: 0, ticdc: 0 },
     }),
@@ -117,7 +117,7 @@ export interface GroupDetailReport {
 export function groupDetailReport(ts: number, targets: readonly TargetProfile[]): GroupDetailReport {
   return {
     ts,
-    profile_duration_secs: secondsOf(targets),
+    profile_duration_secs: maxDurationSeconds(targets),
     state: groupState(targets),
     target_profiles: targets.map((target) => ({
       state: groupState([target]),
@@ -128,11 +128,11 @@ export function groupDetailReport(ts: number, targets: readonly TargetProfile[])
   }
 }
 
-function secondsOf(targets: readonly TargetProfile[]): number {
+function maxDurationSeconds(targets: readonly TargetProfile[]): number {
   return Math.max(0, ...targets.map(({ seconds }) => seconds))
 }
 
-function groupedBy<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
   const groups = new Map<number, T[]>()
   for (const item of items) {
     const group = groups.get(keyOf(item))

@@ -1,9 +1,9 @@
-import { type NodeClusterAccess, textOf } from '../cluster-access.ts'
+import { bodyText, type NodeClusterAccess } from '../cluster-access.ts'
 import { formatDuration, parseDuration } from '../config/quantities.ts'
-import { clusterStores } from './cluster-profiles.ts'
+import { listClusterStores } from './cluster-profiles.ts'
 
 /** The subset of NgMonitoring's settings that applies here. */
-export interface ProfilingReport {
+export interface ProfilingSettings {
   readonly continuous_profiling: {
     readonly enable: boolean
     /** Equal to `interval_seconds`, because CPU profiling runs continuously. */
@@ -24,14 +24,17 @@ interface StoreConfig {
 
 /**
  * Returns the settings of the first store that responds. They are the same on all stores if set with
- * {@link changeProfiling}.
+ * {@link updateProfilingSettings}.
  */
-export async function profilingReport(cluster: NodeClusterAccess, signal?: AbortSignal): Promise<ProfilingReport> {
+export async function getProfilingSettings(
+  cluster: NodeClusterAccess,
+  signal?: AbortSignal,
+): Promise<ProfilingSettings> {
   let failure = new Error('the cluster has no store')
-  for (const { id } of await clusterStores(cluster, signal)) {
+  for (const { id } of await listClusterStores(cluster, signal)) {
     try {
       const response = await cluster.requestStore(id, '/config', signal)
-      const { enable, interval, retention } = (JSON.parse(textOf(response)) as StoreConfig)['continuous-profiling']
+      const { enable, interval, retention } = (JSON.parse(bodyText(response)) as StoreConfig)['continuous-profiling']
       const secondsOf = (text: string) => (parseDuration(text) ?? 0) / 1000
       return {
         continuous_profiling: {
@@ -56,14 +59,18 @@ export async function profilingReport(cluster: NodeClusterAccess, signal?: Abort
  * @param body JSON such as `{"continuous_profiling": {"enable": false}}`; settings that do not apply here are ignored
  * @throws if the body is invalid or a store rejects the change; other stores may have applied it
  */
-export async function changeProfiling(cluster: NodeClusterAccess, body: string, signal?: AbortSignal): Promise<void> {
-  const changes = changesIn(body)
-  const stores = await clusterStores(cluster, signal)
+export async function updateProfilingSettings(
+  cluster: NodeClusterAccess,
+  body: string,
+  signal?: AbortSignal,
+): Promise<void> {
+  const changes = parseConfigChanges(body)
+  const stores = await listClusterStores(cluster, signal)
   const failures = await Promise.all(
     stores.map(async ({ id }) => {
       try {
         const response = await cluster.postToStore(id, '/config', changes, signal)
-        return response.status === 200 ? [] : [`store ${id}: ${textOf(response).trim()}`]
+        return response.status === 200 ? [] : [`store ${id}: ${bodyText(response).trim()}`]
       } catch (error) {
         return [`store ${id}: ${error instanceof Error ? error.message : String(error)}`]
       }
@@ -73,7 +80,7 @@ export async function changeProfiling(cluster: NodeClusterAccess, body: string, 
 }
 
 /** Translates a request body into config changes. */
-function changesIn(body: string): Record<string, unknown> {
+function parseConfigChanges(body: string): Record<string, unknown> {
   const requested: unknown = JSON.parse(body)
   const { continuous_profiling: settings, ...others } = (requested ?? {}) as Record<string, unknown>
   const [unknown] = Object.keys(others)

@@ -6,10 +6,10 @@ import { ConfigFileError } from './errors.ts'
 import type { ConfigChanges, LoadConfig, SaveConfig } from './live-config.ts'
 
 /** Returns a function that atomically writes changes to a TOML file, preserving comments, order and all other keys. */
-export function configFileSaver(path: string): SaveConfig {
+export function createConfigFileSaver(path: string): SaveConfig {
   return async (changes) => {
     try {
-      await replaceFile(path, changedToml(path, await readFile(path, 'utf8'), changes))
+      await replaceFile(path, applyTomlChanges(path, await readFile(path, 'utf8'), changes))
     } catch (cause) {
       if (cause instanceof ConfigFileError) throw cause
       throw new ConfigFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
@@ -18,7 +18,7 @@ export function configFileSaver(path: string): SaveConfig {
 }
 
 /** Returns a function that reads the configuration in a TOML file. */
-export function configFileLoader(path: string): LoadConfig {
+export function createConfigFileLoader(path: string): LoadConfig {
   return async () => {
     const source = await readFile(path, 'utf8').catch((cause: Error) => {
       throw new ConfigFileError(path, cause.message, { cause })
@@ -28,7 +28,7 @@ export function configFileLoader(path: string): LoadConfig {
 }
 
 /** Returns the TOML source with the changes applied. @throws ConfigFileError if `source` is not valid TOML */
-export function changedToml(path: string, source: string, changes: ConfigChanges): string {
+export function applyTomlChanges(path: string, source: string, changes: ConfigChanges): string {
   const values = new Map([...readToml(path, source), ...changes])
   const root: Record<string, unknown> = {}
   for (const [key, value] of values) {
@@ -45,16 +45,16 @@ export function changedToml(path: string, source: string, changes: ConfigChanges
 }
 
 async function replaceFile(path: string, text: string): Promise<void> {
-  const partial = `${path}.new`
+  const tempPath = `${path}.new`
   const { mode } = await stat(path)
-  const file = await open(partial, 'w', mode)
+  const file = await open(tempPath, 'w', mode)
   try {
     await file.writeFile(text)
     await file.sync()
   } finally {
     await file.close()
   }
-  await rename(partial, path)
+  await rename(tempPath, path)
   const directory = await open(dirname(path))
   try {
     await directory.sync()

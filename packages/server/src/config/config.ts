@@ -4,7 +4,7 @@ import { parse as parseToml, stringify as stringifyToml, TomlError } from 'smol-
 import { ConfigFileError, ConfigValueError, ConfigValuesError } from './errors.ts'
 import type { ConfigKey } from './key-types.ts'
 import { type Config, type ConfigKeyName, configKeys } from './keys.ts'
-import { checkRelatedKeys, relatedDefaults } from './related-keys.ts'
+import { checkRelatedKeys, dependentDefaults } from './related-keys.ts'
 
 /** An unrecognized key in the config file. */
 export interface UnknownKey {
@@ -24,7 +24,7 @@ const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
 /** Maximum edit distance between an unknown key and the suggested one. */
 const maxNearestDistance = 6
 
-function keyOf(name: ConfigKeyName): ConfigKey<unknown> {
+function keyDefinition(name: ConfigKeyName): ConfigKey<unknown> {
   return configKeys[name] as ConfigKey<unknown>
 }
 
@@ -34,7 +34,7 @@ function isKnown(key: string): key is ConfigKeyName {
 }
 
 export function defaultConfig(): Config {
-  return Object.fromEntries(names.map((name) => [name, keyOf(name).default])) as unknown as Config
+  return Object.fromEntries(names.map((name) => [name, keyDefinition(name).default])) as unknown as Config
 }
 
 /**
@@ -49,12 +49,12 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
   const errors: ConfigValueError[] = []
   for (const [key, value] of values) {
     if (!isKnown(key)) {
-      if (securityKey.test(key) && !isSwitchedOff(key, value)) errors.push(unsupportedSecurity(key))
+      if (securityKey.test(key) && !isDisabled(key, value)) errors.push(unsupportedSecurityError(key))
       else if (!legacyKeys.has(key)) unknownKeys.push({ key, nearest: nearestKey(key) })
       continue
     }
     try {
-      config[key] = keyOf(key).parse(key, value)
+      config[key] = keyDefinition(key).parse(key, value)
     } catch (error) {
       if (!(error instanceof ConfigValueError)) throw error
       errors.push(error)
@@ -71,16 +71,16 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
  *
  * @throws ConfigValueError for the first invalid value or unknown key
  */
-export function completeConfig(given: Partial<Config>): Config {
-  checkArgument('config', given, is.record)
+export function completeConfig(overrides: Partial<Config>): Config {
+  checkArgument('config', overrides, is.record)
   const config: Record<string, unknown> = { ...defaultConfig() }
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(overrides)) {
     checkValue(name, value)
     // Lists and tables are copied, so that the caller cannot change them after the check.
     if (typeof value === 'object') config[name] = Array.isArray(value) ? [...value] : { ...value }
     else if (value !== undefined) config[name] = value
   }
-  return resolveDependentKeys(config as unknown as Config, (key) => given[key] !== undefined)
+  return resolveDependentKeys(config as unknown as Config, (key) => overrides[key] !== undefined)
 }
 
 /** Also matches security settings in the wrong section, which would otherwise leave TLS off with only a warning. */
@@ -95,12 +95,12 @@ const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
   ['security.encryption.data-encryption-method', ['plaintext']],
 ])
 
-function isSwitchedOff(key: string, value: unknown): boolean {
+function isDisabled(key: string, value: unknown): boolean {
   return securityOffValues.get(key)?.includes(value) ?? false
 }
 
 /** The value is left out of the message because it may be a credential. */
-function unsupportedSecurity(key: string): ConfigValueError {
+function unsupportedSecurityError(key: string): ConfigValueError {
   const intended = `security.${key.split('.').at(-1)!.replace('cacert', 'ca')}`
   const nearest = isKnown(intended) ? intended : nearestKey(key)
   const advice = nearest === undefined ? 'remove it to run without that protection' : `did you mean ${nearest}?`
@@ -116,7 +116,8 @@ function unsupportedSecurity(key: string): ConfigValueError {
 export function checkConfigArgument(config: Config): void {
   checkArgument('config', config, is.record)
   for (const [name, value] of Object.entries(config)) {
-    const isQuantity = isKnown(name) && typeof keyOf(name).default === 'number' && name !== 'storage.api-version'
+    const isQuantity =
+      isKnown(name) && typeof keyDefinition(name).default === 'number' && name !== 'storage.api-version'
     if (!(isQuantity && typeof value === 'number' && value >= 0)) checkValue(name, value)
   }
   const missing = names.find((name) => config[name] === undefined)
@@ -125,10 +126,10 @@ export function checkConfigArgument(config: Config): void {
 }
 
 function checkValue(name: string, value: unknown): void {
-  if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurity(name)
+  if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurityError(name)
   if (!isKnown(name)) throw new ConfigValueError(name, value, `no value (unknown key${suggestion(nearestKey(name))})`)
   if (value === undefined) return
-  const key = keyOf(name)
+  const key = keyDefinition(name)
   // A duration is a number in `Config` and a string in the file. `parse` validates the string form.
   const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
   if (parsed !== value)
@@ -136,8 +137,8 @@ function checkValue(name: string, value: unknown): void {
 }
 
 /** Sets and checks the keys that depend on others. @throws ConfigValueError */
-function resolveDependentKeys(config: Config, isGiven: (key: ConfigKeyName) => boolean): Config {
-  const resolved = { ...config, ...relatedDefaults(config, isGiven) }
+function resolveDependentKeys(config: Config, isSet: (key: ConfigKeyName) => boolean): Config {
+  const resolved = { ...config, ...dependentDefaults(config, isSet) }
   checkRelatedKeys(resolved)
   return resolved
 }
@@ -192,10 +193,10 @@ function nearestKey(key: string): ConfigKeyName | undefined {
  */
 export function showConfig(config: Config): Record<string, unknown> {
   checkConfigArgument(config)
-  return nested(config)
+  return toNestedTables(config)
 }
 
-function nested(config: Config): Record<string, unknown> {
+function toNestedTables(config: Config): Record<string, unknown> {
   const root: Record<string, unknown> = {}
   for (const name of names) {
     const path = name.split('.')
@@ -205,19 +206,19 @@ function nested(config: Config): Record<string, unknown> {
       table[part] ??= {}
       table = table[part] as Record<string, unknown>
     }
-    table[leaf] = keyOf(name).show(config[name])
+    table[leaf] = keyDefinition(name).show(config[name])
   }
   return root
 }
 
 /** Like {@link showConfig}, but with secrets redacted. */
-export function publicConfig(config: Config): Record<string, unknown> {
-  const secrets = names.filter((name) => keyOf(name).isSecret && config[name] !== keyOf(name).default)
-  return nested({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })
+export function redactedConfig(config: Config): Record<string, unknown> {
+  const secrets = names.filter((name) => keyDefinition(name).isSecret && config[name] !== keyDefinition(name).default)
+  return toNestedTables({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })
 }
 
 /** Formats the config as TOML, including secrets. */
-export function configToml(config: Config): string {
+export function formatConfigToml(config: Config): string {
   return stringifyToml(showConfig(config))
 }
 
@@ -225,7 +226,7 @@ export function configToml(config: Config): string {
 export function describeKeys(): readonly { readonly key: string; readonly default: string; readonly doc: string }[] {
   return names.map((name) => ({
     key: name,
-    default: JSON.stringify(keyOf(name).show(keyOf(name).default)),
-    doc: keyOf(name).doc,
+    default: JSON.stringify(keyDefinition(name).show(keyDefinition(name).default)),
+    doc: keyDefinition(name).doc,
   }))
 }

@@ -1,5 +1,5 @@
 import { StrataError } from '@stratakv/core'
-import { showValue } from '../show-value.ts'
+import { formatValueForError } from '../format-value.ts'
 
 /** A config value is invalid. The node does not start. */
 export class ConfigValueError extends StrataError {
@@ -11,7 +11,7 @@ export class ConfigValueError extends StrataError {
   /** Description of the values that the key allows. */
   readonly expected: string
   constructor(key: string, got: unknown, expected: string) {
-    const shown = showValue(got)
+    const shown = formatValueForError(got)
     super(`invalid value ${shown} for configuration key ${key}: expected ${expected}`)
     this.key = key
     this.got = shown

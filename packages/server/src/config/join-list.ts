@@ -27,10 +27,10 @@ export class JoinAddressError extends StrataError {
   }
 }
 
-/** Builds a node's config with `completeConfig` and, if `embedded-pd.join` is set, {@link joinedConfig}. */
-export async function nodeConfig(given: Partial<Config>): Promise<Config> {
+/** Builds a node's config with `completeConfig` and, if `embedded-pd.join` is set, {@link applyJoinList}. */
+export async function resolveNodeConfig(given: Partial<Config>): Promise<Config> {
   const config = completeConfig(given)
-  return config['embedded-pd.join'].length === 0 ? config : joinedConfig(config, thisMachine())
+  return config['embedded-pd.join'].length === 0 ? config : applyJoinList(config, localMachineAddresses())
 }
 
 /**
@@ -43,7 +43,7 @@ export async function nodeConfig(given: Partial<Config>): Promise<Config> {
  *
  * @throws JoinAddressError, ConfigValueError
  */
-export async function joinedConfig(config: Config, machine: MachineAddresses): Promise<Config> {
+export async function applyJoinList(config: Config, machine: MachineAddresses): Promise<Config> {
   const ownAddress = await findOwnAddress(config, machine)
   const { host, port } = parseAddress(ownAddress)!
   const listed = { ...config, 'embedded-pd.advertise-addr': ownAddress }
@@ -116,7 +116,7 @@ function withHost(host: string, port: number): string {
 }
 
 /** Reads this machine's addresses from the operating system. */
-function thisMachine(): MachineAddresses {
+function localMachineAddresses(): MachineAddresses {
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   return {
     own: new Set(interfaces.map(({ address }) => address)),

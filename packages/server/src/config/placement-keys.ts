@@ -14,24 +14,24 @@ const limit = placementOptions.leaderScheduleLimit
 const leaderScheduleLimit: ConfigKey<number | 'auto'> = {
   default: 'auto',
   doc: `${limit.doc} "auto" = as many as the stores can handle, or ${limit.default} with leader-balance = "tikv-6.1".`,
-  parse: (key, value) => (value === 'auto' ? value : keyOf(limit).parse(key, value)),
+  parse: (key, value) => (value === 'auto' ? value : toConfigKey(limit).parse(key, value)),
   show: (value) => value,
 }
 
 /** Config keys of the embedded PD. Names, sections and defaults match PD's config file. */
 export const placementKeys = {
   ...(Object.fromEntries(
-    Object.values(placementOptions).map((option) => [option.key, keyOf(option as PlacementOption<unknown>)]),
+    Object.values(placementOptions).map((option) => [option.key, toConfigKey(option as PlacementOption<unknown>)]),
   ) as unknown as { readonly [Name in keyof Options as Options[Name]['key']]: ConfigKey<PlacementConfig[Name]> }),
   [limit.key]: leaderScheduleLimit,
 }
 
-function keyOf<T>(option: PlacementOption<T>): ConfigKey<T> {
+function toConfigKey<T>(option: PlacementOption<T>): ConfigKey<T> {
   return {
     default: option.default,
     doc: option.isIgnored ? `Accepted for compatibility with PD; has no effect. ${option.doc}` : option.doc,
     parse(key, value) {
-      const read = option.read(value)
+      const read = option.parse(value)
       if (read === undefined) throw new ConfigValueError(key, value, option.expected)
       return read
     },

@@ -11,8 +11,8 @@ const minBatch = 'causal-ts.renew-batch-min-size'
 const maxBatch = 'causal-ts.renew-batch-max-size'
 
 /** Returns the defaults that depend on other keys, for keys that were not set explicitly. */
-export function relatedDefaults(config: Config, isGiven: (key: ConfigKeyName) => boolean): Partial<Config> {
-  return config[apiVersion] === 2 && !isGiven(ttl) ? { [ttl]: true } : {}
+export function dependentDefaults(config: Config, isSet: (key: ConfigKeyName) => boolean): Partial<Config> {
+  return config[apiVersion] === 2 && !isSet(ttl) ? { [ttl]: true } : {}
 }
 
 /** Checks keys whose values depend on each other. @throws ConfigValueError */

@@ -10,7 +10,7 @@ import { readPlacementDriverRecords } from '@stratakv/pd-scheduler'
 import type { Config } from '../config/keys.ts'
 import type { Logger } from '../log/logger.ts'
 import {
-  DataDirectoryClusterError,
+  DataDirectoryClusterMismatchError,
   DataDirectoryIncompleteError,
   DataDirectoryInUseError,
   DataDirectoryTooNewError,
@@ -22,10 +22,10 @@ import {
   encodeMarker,
   formatVersion,
   type Marker,
-  type MarkerReading,
+  type MarkerReadResult,
   markerName,
-  newMarkerName,
   readMarker,
+  tempMarkerName,
   writeMarker,
 } from './marker.ts'
 import { upgradeDirectory } from './upgrade.ts'
@@ -96,12 +96,12 @@ export interface DataDirectory {
   /** Names of the subdirectories that must exist, according to the marker. */
   readonly parts: readonly string[]
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
-  setParts(parts: readonly string[]): Promise<void>
+  setRequiredDirectories(parts: readonly string[]): Promise<void>
   /**
    * Durably records the cluster id, the required subdirectories and the software version in the marker. Call it once
    * the node is fully open.
    */
-  claim(clusterId: ClusterId, parts: readonly string[]): Promise<void>
+  bindToCluster(clusterId: ClusterId, parts: readonly string[]): Promise<void>
   release(): Promise<void>
 }
 
@@ -111,14 +111,14 @@ export interface DataDirectory {
  * directory and its marker are durable on return. A rejected directory is left unchanged.
  *
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
- * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterError, MetadataCorruptionError, FileIoError
+ * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, MetadataCorruptionError, FileIoError
  */
 export async function openDataDirectory(
   deps: DataDirectoryDeps,
   options: DataDirectoryOptions,
 ): Promise<DataDirectory> {
   const { fs } = deps
-  const path = directoryPath(options.path)
+  const path = normalizeDirectoryPath(options.path)
   if ((await fs.stat(path))?.kind === 'file') throw new ForeignDataDirectoryError(path, 'it is a file')
   const missing = await missingDirectories(fs, path)
   await fs.createDirectory(path)
@@ -150,8 +150,8 @@ export async function openDataDirectory(
     get parts() {
       return marker.parts
     },
-    setParts: (parts) => write({ ...marker, parts }),
-    claim(clusterId, parts) {
+    setRequiredDirectories: (parts) => write({ ...marker, parts }),
+    bindToCluster(clusterId, parts) {
       assert(marker.clusterId === undefined || marker.clusterId === clusterId, 'the cluster id was validated earlier')
       return write({ ...marker, clusterId, parts, lastOpenedBy: options.version })
     },
@@ -164,7 +164,7 @@ function raftEnginePath(path: string, options: DataDirectoryOptions): string {
 }
 
 /** Strips trailing slashes. */
-export function directoryPath(path: string): string {
+export function normalizeDirectoryPath(path: string): string {
   return path.replace(/(?<=.)\/+$/, '')
 }
 
@@ -190,21 +190,22 @@ async function loadOrCreateMarker(
 ): Promise<Marker> {
   const { fs } = deps
   const { engine, version } = options
-  const reading = await readMarker(fs, path)
-  if (reading === undefined) {
-    const others = (await fs.list(path)).filter((entry) => ![lockName, newMarkerName].includes(entry.name))
+  const readResult = await readMarker(fs, path)
+  if (readResult === undefined) {
+    const others = (await fs.list(path)).filter((entry) => ![lockName, tempMarkerName].includes(entry.name))
     if (others.length > 0)
       throw new ForeignDataDirectoryError(path, `it contains ${others[0]!.name} but no ${markerName} file`)
-    const marker = freshMarker(engine, version)
+    const marker = createMarker(engine, version)
     await writeMarker(fs, path, marker)
     // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
     // an earlier start may have created it and crashed before this point.
     for (const directory of new Set([...created, path])) await fs.syncDirectory(parentDirectory(directory))
     return marker
   }
-  const marker = acceptMarker(path, reading, freshMarker(engine, version))
+  const marker = validateMarker(path, readResult, createMarker(engine, version))
   if (marker.engine !== engine) throw new EngineMismatchError(path, marker.engine, engine)
-  if (marker.clusterId !== undefined) await checkParts(fs, path, options, { ...marker, clusterId: marker.clusterId })
+  if (marker.clusterId !== undefined)
+    await checkRequiredDirectories(fs, path, options, { ...marker, clusterId: marker.clusterId })
   return upgradeDirectory(deps, path, marker)
 }
 
@@ -212,9 +213,9 @@ async function loadOrCreateMarker(
  * Checks that all directories listed in the marker exist and that `pd/` belongs to the same cluster. This must run
  * before any of them is opened, because opening would recreate missing ones.
  *
- * @throws DataDirectoryIncompleteError, DataDirectoryClusterError, or an error from reading PD's metadata file
+ * @throws DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, or an error from reading PD's metadata file
  */
-async function checkParts(
+async function checkRequiredDirectories(
   fs: FileSystem,
   path: string,
   options: DataDirectoryOptions,
@@ -235,7 +236,7 @@ async function checkParts(
   // The directory exists, but PD's metadata file is missing.
   if (records === undefined)
     throw new DataDirectoryIncompleteError(path, `${path}/${placementDriverDirectory}`, clusterId)
-  if (records.clusterId !== clusterId) throw new DataDirectoryClusterError(path, clusterId, records.clusterId)
+  if (records.clusterId !== clusterId) throw new DataDirectoryClusterMismatchError(path, clusterId, records.clusterId)
 }
 
 /**
@@ -244,20 +245,20 @@ async function checkParts(
  * @param replacement suggested in the error for a corrupted marker
  * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError
  */
-export function acceptMarker(path: string, reading: MarkerReading, replacement: Marker): Marker {
-  switch (reading.kind) {
+export function validateMarker(path: string, readResult: MarkerReadResult, replacement: Marker): Marker {
+  switch (readResult.kind) {
     case 'marker':
-      return reading.marker
+      return readResult.marker
     case 'too-new':
-      throw new DataDirectoryTooNewError(path, reading.format, formatVersion, reading.lastOpenedBy)
+      throw new DataDirectoryTooNewError(path, readResult.format, formatVersion, readResult.lastOpenedBy)
     case 'foreign':
       throw new ForeignDataDirectoryError(path, `its ${markerName} file was not written by StrataKV`)
     case 'corrupted':
-      throw new MarkerCorruptionError(`${path}/${markerName}`, reading.reason, encodeMarker(replacement).trimEnd())
+      throw new MarkerCorruptionError(`${path}/${markerName}`, readResult.reason, encodeMarker(replacement).trimEnd())
   }
 }
 
-export function freshMarker(engine: string, version: string): Marker {
+export function createMarker(engine: string, version: string): Marker {
   return {
     format: formatVersion,
     engine,

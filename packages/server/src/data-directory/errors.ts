@@ -94,7 +94,7 @@ export class DataDirectoryIncompleteError extends StrataError {
 }
 
 /** `pd/` belongs to a different cluster than the one in the marker. */
-export class DataDirectoryClusterError extends StrataError {
+export class DataDirectoryClusterMismatchError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_CLUSTER'
   readonly directory: string
   /** Cluster id in the marker. */

@@ -7,14 +7,14 @@ import type { ClusterId, FileSystem } from '@stratakv/core'
  */
 export const markerName = 'STRATAKV'
 /** A new marker is written to this file, which is then renamed. */
-export const newMarkerName = `${markerName}.new`
+export const tempMarkerName = `${markerName}.new`
 const product = 'stratakv'
 /**
  * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
  */
 export const formatVersion = 3
 /** First format version whose marker ends with a checksum. Future formats must keep the checksum. */
-const checksummedSince = 2
+const firstChecksummedFormat = 2
 /** Maximum size of a marker that any version may write. Only this much of the file is read. */
 const maxMarkerBytes = 4096
 
@@ -33,7 +33,7 @@ export interface Marker {
   readonly lastOpenedBy: string | undefined
 }
 
-export type MarkerReading =
+export type MarkerReadResult =
   | { readonly kind: 'marker'; readonly marker: Marker }
   /** A valid marker of a newer format. */
   | { readonly kind: 'too-new'; readonly format: number; readonly lastOpenedBy: string | undefined }
@@ -42,7 +42,7 @@ export type MarkerReading =
   | { readonly kind: 'corrupted'; readonly reason: string }
 
 /** Required subdirectories implied by formats 1 and 2, whose markers do not list them. */
-const partsBefore3 = ['kv', 'pd'] as const
+const legacyRequiredDirectories = ['kv', 'pd'] as const
 
 /** Encodes a marker of format 2 or later as one line, including the newline. */
 export function encodeMarker(marker: Marker): string {
@@ -62,7 +62,7 @@ export function encodeMarker(marker: Marker): string {
 const checksumPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
 
 /** Decodes a marker. Pure. From format 2 on, every single flipped bit is detected. */
-export function decodeMarker(bytes: Uint8Array): MarkerReading {
+export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   const text = new TextDecoder().decode(bytes)
   const trailer = checksumPattern.exec(text)
   // The checksum trailer is ASCII, so its length in bytes is its length in characters.
@@ -80,20 +80,21 @@ export function decodeMarker(bytes: Uint8Array): MarkerReading {
   if (typeof format !== 'number' || !Number.isSafeInteger(format) || format < 1) {
     return { kind: 'corrupted', reason: 'its format version is missing or invalid' }
   }
-  if (format >= checksummedSince && trailer === null) return { kind: 'corrupted', reason: 'its checksum is missing' }
+  if (format >= firstChecksummedFormat && trailer === null)
+    return { kind: 'corrupted', reason: 'its checksum is missing' }
   const writer = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
   if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: writer }
   if (typeof engine !== 'string') return { kind: 'corrupted', reason: 'its engine is missing' }
   const isId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
   if (format >= 2 && clusterId !== null && !isId) return { kind: 'corrupted', reason: 'its cluster id is not a number' }
-  if (format >= 3 && !isNames(parts)) return { kind: 'corrupted', reason: 'its list of parts is invalid' }
+  if (format >= 3 && !isStringArray(parts)) return { kind: 'corrupted', reason: 'its list of parts is invalid' }
   return {
     kind: 'marker',
     marker: {
       format,
       engine,
       clusterId: isId ? BigInt(clusterId) : undefined,
-      parts: isNames(parts) ? parts : isId ? partsBefore3 : [],
+      parts: isStringArray(parts) ? parts : isId ? legacyRequiredDirectories : [],
       createdBy: typeof createdBy === 'string' ? createdBy : undefined,
       lastOpenedBy: writer,
     },
@@ -101,7 +102,7 @@ export function decodeMarker(bytes: Uint8Array): MarkerReading {
 }
 
 /** Reads the marker of a directory. `undefined` when there is none. */
-export async function readMarker(fs: FileSystem, directory: string): Promise<MarkerReading | undefined> {
+export async function readMarker(fs: FileSystem, directory: string): Promise<MarkerReadResult | undefined> {
   const path = `${directory}/${markerName}`
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')
@@ -116,7 +117,7 @@ export async function readMarker(fs: FileSystem, directory: string): Promise<Mar
 
 /** Atomically and durably replaces the marker. */
 export async function writeMarker(fs: FileSystem, directory: string, marker: Marker): Promise<void> {
-  const temporary = `${directory}/${newMarkerName}`
+  const temporary = `${directory}/${tempMarkerName}`
   const file = await fs.open(temporary, 'create')
   try {
     await file.truncate(0)
@@ -129,7 +130,7 @@ export async function writeMarker(fs: FileSystem, directory: string, marker: Mar
   await fs.syncDirectory(directory)
 }
 
-function isNames(value: unknown): value is readonly string[] {
+function isStringArray(value: unknown): value is readonly string[] {
   return Array.isArray(value) && value.every((name) => typeof name === 'string')
 }
 

@@ -10,10 +10,10 @@ import {
   StrataError,
   textResponse,
 } from '@stratakv/core'
-import type { ComposedNode, EmbeddedCalls } from '../composed-node.ts'
-import { type DataRequest, dataRequestOf, keyOf, listRequestOf } from './data-request.ts'
+import type { ComposedNode, EmbeddedClientApi } from '../composed-node.ts'
+import { type DataRequest, parseDataRequest, parseKey, parseListRequest } from './data-request.ts'
 import { DataRequestError } from './errors.ts'
-import { changeKey, describeKey, listKeys, readValue } from './stored-data.ts'
+import { describeKey, listKeys, readValue, writeKey } from './stored-data.ts'
 
 /** Node properties that every data API response includes. */
 interface DataCapabilities {
@@ -23,7 +23,7 @@ interface DataCapabilities {
   readonly can_change: boolean
 }
 
-const root = '/dashboard/api/data/'
+const pathPrefix = '/dashboard/api/data/'
 
 /** Timeout of a Data page request, so that a request to a leaderless region does not hang. */
 const requestTimeoutMs = 10_000
@@ -38,27 +38,27 @@ const requestTimeoutMs = 10_000
  * - `PUT key` with the JSON body `{"value": "00ff"}`, and `DELETE key`, modify a key if `dashboard.data-changes` is
  *   enabled.
  */
-export function dataHttp(node: ComposedNode): HttpHandler {
-  return (request) => (request.path.startsWith(root) ? handleData(node, request) : undefined)
+export function createDataHandler(node: ComposedNode): HttpHandler {
+  return (request) => (request.path.startsWith(pathPrefix) ? handleData(node, request) : undefined)
 }
 
 async function handleData(node: ComposedNode, request: HttpRequest): Promise<HttpResponse | undefined> {
-  const name = request.path.slice(root.length)
+  const name = request.path.slice(pathPrefix.length)
   if (!['keys', 'key', 'value'].includes(name)) return undefined
   const deadline = createDeadline(node.clock, request.signal)
   try {
-    const target = dataRequestOf(request.query)
-    const calls = target.keyspace === undefined ? node : await node.keyspace(target.keyspace)
+    const target = parseDataRequest(request.query)
+    const client = target.keyspace === undefined ? node : await node.keyspace(target.keyspace)
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       return name === 'key'
-        ? await change(node, calls, target, request, deadline.signal)
+        ? await handleWrite(node, client, target, request, deadline.signal)
         : textResponse(405, 'method not allowed: use GET\n')
     }
-    if (name === 'value') return await download(calls, target, request, deadline.signal)
+    if (name === 'value') return await handleDownload(client, target, request, deadline.signal)
     const found =
       name === 'keys'
-        ? await listKeys(calls, listRequestOf(request.query), deadline.signal)
-        : await describeKey(calls, target, keyOf(request.query), deadline.signal)
+        ? await listKeys(client, parseListRequest(request.query), deadline.signal)
+        : await describeKey(client, target, parseKey(request.query), deadline.signal)
     return jsonResponse(200, { ...capabilitiesOf(node), ...found })
   } catch (error) {
     if (deadline.signal.aborted)
@@ -77,22 +77,22 @@ function capabilitiesOf({ storage, liveConfig }: ComposedNode): DataCapabilities
   return { api_version: storage.apiVersion.name, can_change: liveConfig.current['dashboard.data-changes'] }
 }
 
-async function download(
-  calls: EmbeddedCalls,
+async function handleDownload(
+  client: EmbeddedClientApi,
   target: DataRequest,
   { query }: HttpRequest,
   signal: AbortSignal,
 ): Promise<HttpResponse> {
-  const value = await readValue(calls, target, keyOf(query), signal)
+  const value = await readValue(client, target, parseKey(query), signal)
   if (value === undefined) return textResponse(404, 'the key has no value\n')
   // Always a download, because the value could be HTML with scripts.
   const headers = { 'content-disposition': 'attachment; filename="value.bin"' }
   return { status: 200, contentType: 'application/octet-stream', body: value, headers }
 }
 
-async function change(
+async function handleWrite(
   node: ComposedNode,
-  calls: EmbeddedCalls,
+  client: EmbeddedClientApi,
   target: DataRequest,
   { method, query, body }: HttpRequest,
   signal: AbortSignal,
@@ -101,11 +101,11 @@ async function change(
   if (!capabilitiesOf(node).can_change) {
     return textResponse(403, 'the dashboard is read-only: set dashboard.data-changes = true to modify data\n')
   }
-  await changeKey(calls, target, keyOf(query), method === 'DELETE' ? undefined : newValue(body), signal)
+  await writeKey(client, target, parseKey(query), method === 'DELETE' ? undefined : parseValue(body), signal)
   return jsonResponse(200, {})
 }
 
-function newValue(body: string): Uint8Array {
+function parseValue(body: string): Uint8Array {
   try {
     return fromHex((JSON.parse(body) as { readonly value: string }).value)
   } catch (cause) {

@@ -23,29 +23,29 @@ const maxListLimit = 500
 const defaultListLimit = 50
 
 /** @throws DataRequestError */
-export function dataRequestOf(query: URLSearchParams): DataRequest {
+export function parseDataRequest(query: URLSearchParams): DataRequest {
   const mode = query.get('mode') ?? 'raw'
   if (mode !== 'raw' && mode !== 'txn') throw new DataRequestError(`mode must be raw or txn, got ${mode}`)
   return { mode, keyspace: query.get('keyspace') || undefined }
 }
 
 /** @throws DataRequestError */
-export function listRequestOf(query: URLSearchParams): ListRequest {
+export function parseListRequest(query: URLSearchParams): ListRequest {
   const limit = Number(query.get('limit') ?? defaultListLimit)
   if (!Number.isInteger(limit) || limit < 1 || limit > maxListLimit) {
     throw new DataRequestError(`limit must be an integer from 1 to ${maxListLimit}`)
   }
-  return { ...dataRequestOf(query), start: bytesOf(query, 'start'), end: bytesOf(query, 'end'), limit }
+  return { ...parseDataRequest(query), start: parseHexParam(query, 'start'), end: parseHexParam(query, 'end'), limit }
 }
 
 /** Parses the `key` parameter. @throws DataRequestError */
-export function keyOf(query: URLSearchParams): Uint8Array {
-  const key = bytesOf(query, 'key')
+export function parseKey(query: URLSearchParams): Uint8Array {
+  const key = parseHexParam(query, 'key')
   if (key.length === 0) throw new DataRequestError('key must be a non-empty hex string')
   return key
 }
 
-function bytesOf(query: URLSearchParams, name: string): Uint8Array {
+function parseHexParam(query: URLSearchParams, name: string): Uint8Array {
   try {
     return fromHex(query.get(name) ?? '')
   } catch (error) {

@@ -1,6 +1,6 @@
 import { type KeyVersion, type KeyVersions, maxScanPageSize } from '@stratakv/client'
 import { assert, toHex } from '@stratakv/core'
-import type { EmbeddedCalls } from '../composed-node.ts'
+import type { EmbeddedClientApi } from '../composed-node.ts'
 import type { DataRequest, ListRequest } from './data-request.ts'
 
 /** A value, possibly truncated. */
@@ -46,9 +46,9 @@ export interface KeyReport {
 }
 
 /** Maximum size of a value preview in a list. */
-const maxListedBytes = 256
+const maxPreviewBytes = 256
 /** Maximum size of a value in the detail view. The full value can be downloaded. */
-const maxShownBytes = 64 * 1024
+const maxDetailBytes = 64 * 1024
 /** Maximum total size of the values read for one list. Further values are skipped. */
 const maxReadBytes = 32 * 1024 * 1024
 const maxVersionCount = 100
@@ -57,9 +57,9 @@ const maxVersionCount = 100
  * Lists keys with value previews. Values are read one at a time to bound memory use. Locks are ignored, so that
  * browsing never waits for a transaction.
  */
-export async function listKeys(calls: EmbeddedCalls, request: ListRequest, signal: AbortSignal): Promise<KeyList> {
+export async function listKeys(client: EmbeddedClientApi, request: ListRequest, signal: AbortSignal): Promise<KeyList> {
   const { mode, start, end, limit } = request
-  const reader = mode === 'raw' ? calls.raw : await calls.snapshot({ isolation: 'rc', signal })
+  const reader = mode === 'raw' ? client.raw : await client.snapshot({ isolation: 'rc', signal })
   const pageSize = limit + 1
   assert(pageSize <= maxScanPageSize, 'a key list must fit in one scan page')
   const range = { start, ...(end.length === 0 ? {} : { end }) }
@@ -75,31 +75,31 @@ export async function listKeys(calls: EmbeddedCalls, request: ListRequest, signa
     const value = readBytes < maxReadBytes ? await reader.get(key, { signal }) : undefined
     readBytes += value?.length ?? 0
     // A key that was deleted after it was found stays in the list, without a value.
-    keys.push({ key: toHex(key), value: reportOf(value, maxListedBytes) })
+    keys.push({ key: toHex(key), value: toValueReport(value, maxPreviewBytes) })
   }
   return { keys, next: next === undefined ? null : toHex(next) }
 }
 
 /** Returns a key's value, lock and versions. */
 export async function describeKey(
-  calls: EmbeddedCalls,
+  client: EmbeddedClientApi,
   { mode }: DataRequest,
   key: Uint8Array,
   signal: AbortSignal,
 ): Promise<KeyReport> {
   if (mode === 'raw') {
-    const value = reportOf(await calls.raw.get(key, { signal }), maxShownBytes)
+    const value = toValueReport(await client.raw.get(key, { signal }), maxDetailBytes)
     return { value, lock: null, versions: [], version_count: 0 }
   }
-  const { lock, versions } = await calls.versions(key, { signal })
+  const { lock, versions } = await client.versions(key, { signal })
   return {
-    value: reportOf(currentValue({ versions }), maxShownBytes),
+    value: toValueReport(currentValue({ versions }), maxDetailBytes),
     lock: lock === undefined ? null : { kind: lock.kind, start_ts: String(lock.startTs), primary: toHex(lock.primary) },
     versions: versions.slice(0, maxVersionCount).map(({ kind, startTs, commitTs, value }) => ({
       kind,
       start_ts: String(startTs),
       commit_ts: String(commitTs),
-      value: reportOf(value, maxListedBytes),
+      value: toValueReport(value, maxPreviewBytes),
     })),
     version_count: versions.length,
   }
@@ -107,27 +107,27 @@ export async function describeKey(
 
 /** Returns a key's full value, or `undefined` if it has none. */
 export async function readValue(
-  calls: EmbeddedCalls,
+  client: EmbeddedClientApi,
   { mode }: DataRequest,
   key: Uint8Array,
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
-  if (mode === 'raw') return calls.raw.get(key, { signal })
-  return (await calls.snapshot({ isolation: 'rc', signal })).get(key, { signal })
+  if (mode === 'raw') return client.raw.get(key, { signal })
+  return (await client.snapshot({ isolation: 'rc', signal })).get(key, { signal })
 }
 
 /** Puts a value, or deletes the key when `value` is `undefined`. */
-export async function changeKey(
-  calls: EmbeddedCalls,
+export async function writeKey(
+  client: EmbeddedClientApi,
   { mode }: DataRequest,
   key: Uint8Array,
   value: Uint8Array | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   if (mode === 'txn') {
-    await calls.txn((txn) => (value === undefined ? txn.delete(key) : txn.put(key, value)), { signal })
-  } else if (value === undefined) await calls.raw.delete(key, { signal })
-  else await calls.raw.put(key, value, { signal })
+    await client.txn((txn) => (value === undefined ? txn.delete(key) : txn.put(key, value)), { signal })
+  } else if (value === undefined) await client.raw.delete(key, { signal })
+  else await client.raw.put(key, value, { signal })
 }
 
 /** Returns the value of the newest put or delete, skipping lock and rollback records. */
@@ -135,6 +135,6 @@ function currentValue({ versions }: Pick<KeyVersions, 'versions'>): Uint8Array |
   return versions.find(({ kind }) => kind === 'put' || kind === 'delete')?.value
 }
 
-function reportOf(value: Uint8Array | undefined, maxBytes: number): ValueReport | null {
+function toValueReport(value: Uint8Array | undefined, maxBytes: number): ValueReport | null {
   return value === undefined ? null : { start: toHex(value.subarray(0, maxBytes)), byte_count: value.length }
 }

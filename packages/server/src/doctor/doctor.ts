@@ -1,18 +1,23 @@
 import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
 import {
-  acceptMarker,
-  directoryPath,
+  createMarker,
   engineDirectory,
-  freshMarker,
   lockDirectory,
+  normalizeDirectoryPath,
   placementDriverDirectory,
+  validateMarker,
 } from '../data-directory/data-directory.ts'
 import { ForeignDataDirectoryError } from '../data-directory/errors.ts'
 import { markerName, readMarker } from '../data-directory/marker.ts'
-import { type DoctorDeps, type DoctorReport, Examination, type ExaminationOptions } from './examination.ts'
+import {
+  DirectoryInspection,
+  type DoctorDeps,
+  type DoctorReport,
+  type InspectionOptions,
+} from './directory-inspection.ts'
 import { repairDirectory } from './repair.ts'
 
-export interface DoctorOptions extends ExaminationOptions {
+export interface DoctorOptions extends InspectionOptions {
   readonly directory: string
   /** Backs up the affected files, applies the available repairs, and then inspects the directory again. */
   readonly repair: boolean
@@ -27,7 +32,7 @@ const validDeps = is.having<DoctorDeps>({
 const validOptions = is.object<DoctorOptions>({
   directory: is.nonEmptyString,
   repair: is.boolean,
-  scratchParent: is.optional(is.nonEmptyString),
+  tempDirectory: is.optional(is.nonEmptyString),
   version: is.string,
 })
 
@@ -38,17 +43,17 @@ const validOptions = is.object<DoctorOptions>({
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, DataDirectoryNotFoundError,
  * FileIoError
  */
-export async function examineDirectory(deps: DoctorDeps, options: DoctorOptions): Promise<DoctorReport> {
+export async function inspectDataDirectory(deps: DoctorDeps, options: DoctorOptions): Promise<DoctorReport> {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
-  const path = directoryPath(options.directory)
+  const path = normalizeDirectoryPath(options.directory)
   await checkIsDataDirectory(deps.fs, path)
   const lock = await lockDirectory(deps.fs, path)
   try {
-    const first = await new Examination(deps, path, options).run()
+    const first = await new DirectoryInspection(deps, path, options).run()
     if (!options.repair || !first.findings.some(({ repair }) => repair !== undefined)) return first
     const repairs = await repairDirectory(deps, path, first, options.version)
-    return { ...(await new Examination(deps, path, options).run()), repairs }
+    return { ...(await new DirectoryInspection(deps, path, options).run()), repairs }
   } finally {
     await lock.release()
   }
@@ -72,9 +77,10 @@ async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void>
   const status = await fs.stat(path)
   if (status === undefined) throw new DataDirectoryNotFoundError(path)
   if (status.kind !== 'directory') throw new ForeignDataDirectoryError(path, 'it is a file')
-  const reading = await readMarker(fs, path)
-  if (reading?.kind === 'too-new' || reading?.kind === 'foreign') acceptMarker(path, reading, freshMarker('level', ''))
-  if (reading !== undefined) return
+  const readResult = await readMarker(fs, path)
+  if (readResult?.kind === 'too-new' || readResult?.kind === 'foreign')
+    validateMarker(path, readResult, createMarker('level', ''))
+  if (readResult !== undefined) return
   const names = (await fs.list(path)).map(({ name }) => name)
   if (names.includes(engineDirectory) && names.includes(placementDriverDirectory)) return
   throw new ForeignDataDirectoryError(path, `it contains neither a ${markerName} file nor kv/ and pd/`)

@@ -38,16 +38,16 @@ export async function checkLostLogs(
   deps: LostLogDeps,
   directory: string,
   engine: KvEngine,
-  scratch: string,
+  tempPath: string,
   findings: FindingList,
 ): Promise<void> {
-  const logDirectory = await logDirectoryIn(deps.fs, directory)
+  const logDirectory = await findLogDirectory(deps.fs, directory)
   if (logDirectory === undefined) return
   const location = `${directory}/${logDirectory}`
-  await copyDirectory(location, scratch)
+  await copyDirectory(location, tempPath)
   let logEngine: RaftLogEngine | undefined
   try {
-    logEngine = await openLog(deps, scratch, logDirectory)
+    logEngine = await openLog(deps, tempPath, logDirectory)
     for (const { regionId, appliedIndex, canReset } of await findLostLogs({ engine, logEngine })) {
       findings.add({
         severity: 'error',
@@ -61,7 +61,7 @@ export async function checkLostLogs(
   } catch (error) {
     if (!(error instanceof StrataError)) throw error
     // Errors mention the temporary copy, but the operator needs the original path.
-    const detail = `the node cannot start with this log: ${error.message.replaceAll(scratch, location)}`
+    const detail = `the node cannot start with this log: ${error.message.replaceAll(tempPath, location)}`
     findings.add({ severity: 'error', code: 'RAFT_LOG', location, detail, advice: restoreLogAdvice })
   } finally {
     await logEngine?.close()
@@ -76,26 +76,26 @@ const skipLostLogAdvice =
  * data and the log are first backed up to directories whose names end in `stamp`. Returns one line for each action.
  */
 export async function skipLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
-  const logDirectory = await logDirectoryIn(deps.fs, directory)
+  const logDirectory = await findLogDirectory(deps.fs, directory)
   if (logDirectory === undefined) return []
   const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${logDirectory}`]
-  const [keptData, keptLog] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
+  const [dataBackup, logBackup] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
   // If this repair also rebuilt the engine, a backup copy already exists.
-  if ((await deps.fs.stat(keptData)) === undefined) await backUpLevelDatabase(data, keptData)
-  await copyDirectory(log, keptLog)
+  if ((await deps.fs.stat(dataBackup)) === undefined) await backUpLevelDatabase(data, dataBackup)
+  await copyDirectory(log, logBackup)
   const engine = await openLevelEngine({ path: data })
   try {
     const logEngine = await openLog(deps, log, logDirectory)
     try {
-      const done: string[] = []
+      const actions: string[] = []
       for (const lost of await findLostLogs({ engine, logEngine })) {
         if (!lost.canReset) continue
         await resetLostLog({ engine, logEngine }, lost)
-        done.push(
+        actions.push(
           `region ${lost.regionId} resumes after entry ${lost.appliedIndex}, the last one that its data contains`,
         )
       }
-      return [...done, `the old files are in ${keptData} and ${keptLog}`]
+      return [...actions, `the old files are in ${dataBackup} and ${logBackup}`]
     } finally {
       await logEngine.close()
     }
@@ -107,7 +107,7 @@ export async function skipLostLogs(deps: LostLogDeps, directory: string, stamp: 
 /**
  * Finds the Raft log's subdirectory. Returns `undefined` if there is none, as when `raft-engine.dir` points elsewhere.
  */
-async function logDirectoryIn(fs: FileSystem, directory: string): Promise<RaftLogDirectory | undefined> {
+async function findLogDirectory(fs: FileSystem, directory: string): Promise<RaftLogDirectory | undefined> {
   for (const logDirectory of [raftEngineDirectory, levelLogDirectory] as const) {
     const location = `${directory}/${logDirectory}`
     if ((await fs.stat(location)) !== undefined && (await fs.list(location)).length > 0) return logDirectory

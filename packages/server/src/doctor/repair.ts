@@ -6,7 +6,7 @@ import {
   raftEngineDirectory,
 } from '../data-directory/data-directory.ts'
 import { formatVersion, type Marker, markerName, readMarker, writeMarker } from '../data-directory/marker.ts'
-import type { DoctorDeps, DoctorReport } from './examination.ts'
+import type { DoctorDeps, DoctorReport } from './directory-inspection.ts'
 import { skipLostLogs } from './lost-log-check.ts'
 
 /**
@@ -21,33 +21,35 @@ export async function repairDirectory(
 ): Promise<readonly string[]> {
   const kinds = new Set(report.findings.map(({ repair }) => repair))
   const stamp = new Date(deps.clock.unixMs()).toISOString().replaceAll(':', '-')
-  const done: string[] = []
+  const actions: string[] = []
   if (kinds.has('rebuild-engine')) {
-    const [engine, keep] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${stamp}`]
-    await repairLevelDatabase({ checksum: deps.checksum }, engine, keep)
-    done.push(`${engine} was rebuilt from its readable parts; the old files are in ${keep}`)
+    const [engine, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${stamp}`]
+    await repairLevelDatabase({ checksum: deps.checksum }, engine, backupPath)
+    actions.push(`${engine} was rebuilt from its readable parts; the old files are in ${backupPath}`)
   }
-  if (kinds.has('skip-lost-log')) done.push(...(await skipLostLogs(deps, path, stamp)))
+  if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, stamp)))
   if (kinds.has('rewrite-marker')) {
-    const kept = await backUpMarker(deps, path, stamp)
-    await writeMarker(deps.fs, path, await markerFor(deps, path, report, version))
-    done.push(`${path}/${markerName} was rewritten${kept === undefined ? '' : `; the old file is ${kept}`}`)
+    const backupPath = await backUpMarker(deps, path, stamp)
+    await writeMarker(deps.fs, path, await rebuildMarker(deps, path, report, version))
+    actions.push(
+      `${path}/${markerName} was rewritten${backupPath === undefined ? '' : `; the old file is ${backupPath}`}`,
+    )
   }
-  return done
+  return actions
 }
 
 /**
  * Builds a marker from the contents of the directory. The engine is LevelDB, and the cluster id is the one on which
  * `kv/` and `pd/` agree.
  */
-async function markerFor(deps: DoctorDeps, path: string, report: DoctorReport, version: string): Promise<Marker> {
+async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorReport, version: string): Promise<Marker> {
   const { pd, kv } = report.facts.clusterIds
   const clusterId = pd === kv ? pd : undefined
-  const reading = await readMarker(deps.fs, path)
+  const readResult = await readMarker(deps.fs, path)
   // A lost marker is recreated with the newest format. This is correct as long as upgrades change only the marker and
   // the Raft log is detected by its directory. An upgrade that changes more must let this function detect older
   // directories.
-  if (reading?.kind === 'marker') return { ...reading.marker, format: formatVersion, clusterId }
+  if (readResult?.kind === 'marker') return { ...readResult.marker, format: formatVersion, clusterId }
   const parts: string[] = []
   for (const directory of [engineDirectory, placementDriverDirectory, raftEngineDirectory, levelLogDirectory]) {
     const at = `${path}/${directory}`
@@ -59,13 +61,13 @@ async function markerFor(deps: DoctorDeps, path: string, report: DoctorReport, v
 /** Copies the marker and returns the path of the copy. `undefined` when there is no marker. */
 async function backUpMarker({ fs }: DoctorDeps, path: string, stamp: string): Promise<string | undefined> {
   if ((await fs.stat(`${path}/${markerName}`)) === undefined) return undefined
-  const kept = `${path}/${markerName}.before-${stamp}`
+  const backupPath = `${path}/${markerName}.before-${stamp}`
   // The marker is copied and not renamed, so that the directory is never without one.
   const from = await fs.open(`${path}/${markerName}`, 'read')
   try {
     const bytes = new Uint8Array(await from.sizeBytes())
     await from.readAt(bytes, 0)
-    const to = await fs.open(kept, 'create-new')
+    const to = await fs.open(backupPath, 'create-new')
     try {
       await to.append([bytes])
       await to.sync('all')
@@ -75,5 +77,5 @@ async function backUpMarker({ fs }: DoctorDeps, path: string, stamp: string): Pr
   } finally {
     await from.close()
   }
-  return kept
+  return backupPath
 }

@@ -23,7 +23,7 @@ const restoreAdvice =
 
 /** Reads the store's identity and region states, and reports corrupted records as findings. */
 export async function checkStoreRecords(engine: KvEngine, findings: FindingList): Promise<StoreRecords> {
-  const unreadable = (location: string, error: unknown) => {
+  const reportCorruption = (location: string, error: unknown) => {
     if (!(error instanceof StrataError)) throw error
     const { message: detail } = error
     findings.add({ severity: 'error', code: 'STORE_RECORD_CORRUPTED', location, detail, advice: restoreAdvice })
@@ -38,12 +38,12 @@ export async function checkStoreRecords(engine: KvEngine, findings: FindingList)
       apiVersion = decodeStoreApiVersion(storeIdentKey, record)
     }
   } catch (error) {
-    unreadable('store ident', error)
+    reportCorruption('store ident', error)
   }
   try {
     regions = await loadRegions(engine)
   } catch (error) {
-    unreadable('region states', error)
+    reportCorruption('region states', error)
   }
   return { identity, apiVersion, regions }
 }
@@ -75,7 +75,7 @@ export function compareStoreWithPd(
       advice: 'no action needed: the node reports its regions when it starts',
     })
   }
-  for (const [left, right] of overlaps(regions)) {
+  for (const [left, right] of findOverlaps(regions)) {
     findings.add({
       severity: 'error',
       code: 'REGION_OVERLAP',
@@ -87,7 +87,7 @@ export function compareStoreWithPd(
 }
 
 /** Returns the pairs of overlapping regions that are adjacent in start key order. */
-function overlaps(regions: readonly Region[]): [Region, Region][] {
+function findOverlaps(regions: readonly Region[]): [Region, Region][] {
   const sorted = [...regions].sort((left, right) => compareBytes(left.startKey, right.startKey))
   const found: [Region, Region][] = []
   for (const [index, right] of sorted.entries()) {

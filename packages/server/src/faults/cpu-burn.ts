@@ -1,7 +1,7 @@
 import type { Clock } from '@stratakv/core'
 
 /** Number of iterations between clock checks. One such round takes less than a millisecond. */
-const stepCount = 20_000
+const iterationsPerRound = 20_000
 
 /**
  * Upper bound on rounds per millisecond, higher than any CPU achieves. It ends the loop under a simulated clock, which
@@ -14,7 +14,7 @@ export function burnCpu(clock: Clock, burnMs: number): number {
   const end = clock.now() + burnMs
   let value = 1
   for (let round = 0; round < burnMs * maxRoundsPerMs && clock.now() < end; round++) {
-    for (let step = 0; step < stepCount; step++) value = (Math.imul(value, 1_103_515_245) + 12_345) >>> 0
+    for (let step = 0; step < iterationsPerRound; step++) value = (Math.imul(value, 1_103_515_245) + 12_345) >>> 0
   }
   return value
 }

@@ -1,5 +1,5 @@
 import { StrataError } from '@stratakv/core'
-import { showValue } from '../show-value.ts'
+import { formatValueForError } from '../format-value.ts'
 
 /** A fault rule is not valid. No rule was added. */
 export class FaultRuleError extends StrataError {
@@ -11,7 +11,7 @@ export class FaultRuleError extends StrataError {
   /** Description of the values that the field allows. */
   readonly expected: string
   constructor(field: string, got: unknown, expected: string) {
-    const shown = showValue(got)
+    const shown = formatValueForError(got)
     super(`invalid fault rule: ${field} is ${shown}, expected ${expected}`)
     this.field = field
     this.got = shown

@@ -31,7 +31,7 @@ export interface FaultTrigger {
 }
 
 /** The calls that a rule applies to. */
-export interface FaultedCalls {
+export interface CallFilter {
   /**
    * The name of a method, such as `KvGet` or `Tso`, or a pattern such as `Raw*`. With a slash it must match the full
    * name, as in `pdpb.PD/*`. Default: all methods. Commands inside BatchCommands are matched by their own names, and
@@ -50,7 +50,7 @@ export type DelayFault = (typeof delayFaults)[number]
  * Delays calls before they are executed. `delay` waits asynchronously. `burn` busy-loops, which blocks all other calls
  * in the process, like an unexpectedly slow command.
  */
-export interface DelayRule extends FaultTrigger, FaultedCalls {
+export interface DelayRule extends FaultTrigger, CallFilter {
   readonly fault: DelayFault
   /** Delay in milliseconds, or a range from which each call's delay is drawn at random. */
   readonly delayMs: number | readonly [from: number, to: number]
@@ -67,7 +67,7 @@ export interface DelayRule extends FaultTrigger, FaultedCalls {
  *   undetermined outcome.
  * - a region error: the call is not executed and returns this error.
  */
-export interface CallFaultRule extends FaultTrigger, FaultedCalls {
+export interface CallFaultRule extends FaultTrigger, CallFilter {
   readonly fault: (typeof callFaults)[number] | RegionFault
 }
 
@@ -108,8 +108,8 @@ export function checkFaultRule(value: unknown): FaultRule {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new FaultRuleError('rule', value, 'an object with at least the field fault')
   }
-  const given = value as Readonly<Record<string, unknown>>
-  const { fault } = given
+  const input = value as Readonly<Record<string, unknown>>
+  const { fault } = input
   if (typeof fault !== 'string' || !names.includes(fault)) throw new FaultRuleError('fault', fault, names.join(', '))
   const isDisk = (diskFaults as readonly string[]).includes(fault)
   const fields = [
@@ -118,7 +118,7 @@ export function checkFaultRule(value: unknown): FaultRule {
     ...(isDelayFault(fault) ? ['delayMs'] : []),
     ...['probability', 'after', 'times'],
   ]
-  for (const [field, got] of Object.entries(given)) {
+  for (const [field, got] of Object.entries(input)) {
     if (!fields.includes(field))
       throw new FaultRuleError(field, got, `no value, because the fields of a ${fault} rule are ${fields.join(', ')}`)
   }
@@ -130,13 +130,13 @@ export function checkFaultRule(value: unknown): FaultRule {
     times: (got) => (isIntegerAtLeast(got, 1) ? undefined : 'an integer of at least 1'),
   }
   for (const [field, check] of Object.entries(checks)) {
-    const expected = given[field] === undefined ? undefined : check(given[field])
-    if (expected !== undefined) throw new FaultRuleError(field, given[field], expected)
+    const expected = input[field] === undefined ? undefined : check(input[field])
+    if (expected !== undefined) throw new FaultRuleError(field, input[field], expected)
   }
-  if (isDelayFault(fault)) checkDelay(fault, given.delayMs)
-  if (isDisk) checkDisk(fault, given.on)
+  if (isDelayFault(fault)) checkDelay(fault, input.delayMs)
+  if (isDisk) checkDisk(fault, input.on)
   // A copy, because the caller may change its object later.
-  return { ...given } as unknown as FaultRule
+  return { ...input } as unknown as FaultRule
 }
 
 function checkDelay(fault: DelayFault, delayMs: unknown): void {

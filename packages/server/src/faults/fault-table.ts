@@ -84,13 +84,13 @@ export class FaultTable {
   }
 
   /** @throws FaultRuleError if the rule is invalid */
-  add(given: FaultRule | string): ActiveFault {
-    return this.addAll([given])[0]!
+  add(input: FaultRule | string): ActiveFault {
+    return this.addAll([input])[0]!
   }
 
   /** Adds all rules in order, or none. @throws FaultRuleError */
-  addAll(given: readonly (FaultRule | string)[]): readonly ActiveFault[] {
-    const checked = Array.from(given, (each) => {
+  addAll(input: readonly (FaultRule | string)[]): readonly ActiveFault[] {
+    const checked = Array.from(input, (each) => {
       const rule = typeof each === 'string' ? parseFaultRule(each) : checkFaultRule(each)
       return isDiskRule(rule) ? { rule } : { rule, paths: this.#pathsOf(rule) }
     })
@@ -104,14 +104,14 @@ export class FaultTable {
       return state as CallRuleState | DiskRuleState
     })
     this.#states.push(...added)
-    return added.map(report)
+    return added.map(toActiveFault)
   }
 
   /** Removes a rule. Returns false when there is none with this id. */
   remove(id: number): boolean {
-    const left = this.#states.filter((state) => state.id !== id)
-    const isFound = left.length < this.#states.length
-    this.#states = left
+    const remaining = this.#states.filter((state) => state.id !== id)
+    const isFound = remaining.length < this.#states.length
+    this.#states = remaining
     return isFound
   }
 
@@ -123,7 +123,7 @@ export class FaultTable {
 
   /** All rules, in evaluation order. */
   list(): readonly ActiveFault[] {
-    return this.#states.map(report)
+    return this.#states.map(toActiveFault)
   }
 
   get hasDiskRules(): boolean {
@@ -135,11 +135,11 @@ export class FaultTable {
    * @param path as in {@link FaultableMethod}
    * @param region the call's region id, if any
    */
-  decideCall(path: string, region: number | undefined): CallAction | undefined {
+  pickCallFault(path: string, region: number | undefined): CallAction | undefined {
     for (const state of this.#states) {
       if (!('paths' in state)) continue
       const { rule, paths, id, random } = state
-      if (!paths.has(path) || (rule.region !== undefined && rule.region !== region) || !fires(state)) continue
+      if (!paths.has(path) || (rule.region !== undefined && rule.region !== region) || !shouldFire(state)) continue
       if ('delayMs' in rule) return { ruleId: id, fault: rule.fault, delayMs: drawDelay(rule, random) }
       if (rule.fault === 'undetermined')
         return { ruleId: id, fault: 'undetermined', isExecuted: randomFraction(random) < 0.5 }
@@ -148,9 +148,9 @@ export class FaultTable {
     return undefined
   }
 
-  decideDisk(operation: DiskFaultRule['on']): DiskFault | undefined {
+  pickDiskFault(operation: DiskFaultRule['on']): DiskFault | undefined {
     for (const state of this.#states) {
-      if (!('paths' in state) && state.rule.on === operation && fires(state)) return state.rule.fault
+      if (!('paths' in state) && state.rule.on === operation && shouldFire(state)) return state.rule.fault
     }
     return undefined
   }
@@ -189,7 +189,7 @@ function matches(pattern: string, path: string): boolean {
 }
 
 /** Counts a matching call and decides whether the rule fires. Draws a random number only when the probability is below 1. */
-function fires(state: CallRuleState | DiskRuleState): boolean {
+function shouldFire(state: CallRuleState | DiskRuleState): boolean {
   const { after = 0, times = Number.POSITIVE_INFINITY, probability = 1 } = state.rule
   state.matchedCount++
   if (state.matchedCount <= after || state.firedCount >= times) return false
@@ -204,6 +204,6 @@ function drawDelay({ delayMs }: DelayRule, random: SeededRandom): number {
   return from + randomFraction(random) * (to - from)
 }
 
-function report({ id, rule, text, matchedCount, firedCount }: CallRuleState | DiskRuleState): ActiveFault {
+function toActiveFault({ id, rule, text, matchedCount, firedCount }: CallRuleState | DiskRuleState): ActiveFault {
   return { id, rule, text, matchedCount, firedCount }
 }

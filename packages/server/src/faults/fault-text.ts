@@ -1,7 +1,7 @@
 import { FaultRuleError } from './errors.ts'
 import { checkFaultRule, type FaultRule, isDelayFault, isDiskRule } from './fault-rule.ts'
 
-const form =
+const expectedSyntax =
   'a string such as "KvPrewrite: ServerIsBusy 10%", "Raw*: delay 50..200ms times 3" or "disk write: EIO after 5"'
 
 /**
@@ -15,18 +15,18 @@ const form =
  */
 export function parseFaultRule(text: string): FaultRule {
   const [, target, rest] = /^\s*([^:]+?)\s*:\s*(.*?)\s*$/s.exec(text) ?? []
-  if (target === undefined || rest === undefined) throw new FaultRuleError('rule', text, form)
+  if (target === undefined || rest === undefined) throw new FaultRuleError('rule', text, expectedSyntax)
   const [fault, ...words] = rest.split(/\s+/)
   const rule: Record<string, unknown> = { fault }
   const [, on] = /^disk\s+(\S+)$/.exec(target) ?? []
   if (on !== undefined) rule.on = on
   else if (target !== '*') rule.method = target
-  if (isDelayFault(fault)) rule.delayMs = delayOf(words.shift() ?? '')
+  if (isDelayFault(fault)) rule.delayMs = parseDelay(words.shift() ?? '')
   while (words.length > 0) {
     const word = words.shift()!
     if (/^[\d.]+%$/.test(word)) rule.probability = roundPercentage(Number(word.slice(0, -1)) / 100)
-    else if (word === 'after' || word === 'times' || word === 'region') rule[word] = numberOf(word, words.shift())
-    else throw new FaultRuleError('rule', text, form)
+    else if (word === 'after' || word === 'times' || word === 'region') rule[word] = parseInteger(word, words.shift())
+    else throw new FaultRuleError('rule', text, expectedSyntax)
   }
   return checkFaultRule(rule)
 }
@@ -51,13 +51,13 @@ function roundPercentage(value: number): number {
   return Number(value.toPrecision(12))
 }
 
-function delayOf(word: string): number | [number, number] {
+function parseDelay(word: string): number | [number, number] {
   const [, from, to] = /^(\d+(?:\.\d+)?)(?:\.\.(\d+(?:\.\d+)?))?ms$/.exec(word) ?? []
   if (from === undefined) throw new FaultRuleError('delayMs', word, 'a duration such as 200ms, or 50..200ms')
   return to === undefined ? Number(from) : [Number(from), Number(to)]
 }
 
-function numberOf(field: string, word: string | undefined): number {
+function parseInteger(field: string, word: string | undefined): number {
   if (word === undefined || !/^\d+$/.test(word)) throw new FaultRuleError(field, word, 'an integer')
   return Number(word)
 }

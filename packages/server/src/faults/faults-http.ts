@@ -13,7 +13,7 @@ import type { Faults, FrozenPart } from './node-faults.ts'
  * - `POST /faults/freeze` and `POST /faults/thaw` freeze and thaw the node, or one component with `?part=store` or
  *   `?part=pd`.
  */
-export function faultsHttp(faults: Faults): HttpHandler {
+export function createFaultsHandler(faults: Faults): HttpHandler {
   return ({ method, path, query, body }) => {
     const [, root, name, ...more] = path.split('/')
     if (root !== 'faults' || more.length > 0) return undefined
@@ -48,14 +48,14 @@ function handleRules(faults: Faults, method: string, body: string): HttpResponse
 }
 
 function addRules(faults: Faults, body: string): HttpResponse {
-  let given: unknown
+  let input: unknown
   try {
-    given = JSON.parse(body)
+    input = JSON.parse(body)
   } catch {
     return errorResponse(400, 'rule', body, 'JSON')
   }
   try {
-    return jsonResponse(200, { rules: faults.addAll((Array.isArray(given) ? given : [given]) as readonly FaultRule[]) })
+    return jsonResponse(200, { rules: faults.addAll((Array.isArray(input) ? input : [input]) as readonly FaultRule[]) })
   } catch (error) {
     if (!(error instanceof FaultRuleError)) throw error
     return jsonResponse(400, {

@@ -1,9 +1,9 @@
 import { type Counter, checkArgument, is, type Kv, type StoreId, type Telemetry } from '@stratakv/core'
 import type { Logger } from '../log/logger.ts'
+import { FaultInjectingKv } from './fault-injecting-kv.ts'
 import type { FaultRule } from './fault-rule.ts'
 import { type ActiveFault, type CallAction, type FaultableMethod, FaultTable } from './fault-table.ts'
-import { FaultyKv } from './faulty-kv.ts'
-import { FrozenGate } from './frozen-gate.ts'
+import { FreezeGate } from './freeze-gate.ts'
 
 /** Fault injection options of a node. */
 export interface FaultOptions {
@@ -57,11 +57,11 @@ export interface NodeFaultsOptions {
 /** A node's {@link Faults}, plus the hooks through which its services and engine inject them. */
 export class NodeFaults implements Faults {
   readonly seed: number
-  readonly gates: Readonly<Record<'store' | 'pd', FrozenGate>> = { store: new FrozenGate(), pd: new FrozenGate() }
+  readonly gates: Readonly<Record<'store' | 'pd', FreezeGate>> = { store: new FreezeGate(), pd: new FreezeGate() }
   readonly #table: FaultTable
   readonly #logger: Logger
   readonly #injected: Counter
-  #kv: FaultyKv | undefined
+  #kv: FaultInjectingKv | undefined
   #isClosed = false
 
   constructor(deps: NodeFaultsDeps, options: NodeFaultsOptions) {
@@ -115,8 +115,8 @@ export class NodeFaults implements Faults {
 
   /** Wraps the Kv of the node, so that disk rules apply to it. Call it once. */
   wrapKv(kv: Kv, storeId: StoreId): Kv {
-    this.#kv = new FaultyKv(kv, storeId, (operation) => {
-      const fault = this.#isClosed ? undefined : this.#table.decideDisk(operation)
+    this.#kv = new FaultInjectingKv(kv, storeId, (operation) => {
+      const fault = this.#isClosed ? undefined : this.#table.pickDiskFault(operation)
       if (fault !== undefined) this.#record(fault, `disk ${operation}`)
       return fault
     })
@@ -128,8 +128,8 @@ export class NodeFaults implements Faults {
    * @param path such as `tikvpb.Tikv/KvGet`
    * @param region the call's region id, if any
    */
-  decideCall(path: string, region: number | undefined): CallAction | undefined {
-    const action = this.#isClosed ? undefined : this.#table.decideCall(path, region)
+  pickCallFault(path: string, region: number | undefined): CallAction | undefined {
+    const action = this.#isClosed ? undefined : this.#table.pickCallFault(path, region)
     if (action !== undefined) this.#record(action.fault, path.slice(path.indexOf('/') + 1))
     return action
   }

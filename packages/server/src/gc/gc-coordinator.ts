@@ -51,18 +51,18 @@ export interface GcCoordinatorOptions {
 }
 
 /** Result of one GC run. `safePoint` is the safe point after the run. */
-export type GcRun =
-  | { readonly type: 'moved'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
+export type GcRunResult =
+  | { readonly type: 'advanced'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
   /** The safe point cannot advance yet. `blockedBy` names the setting, transaction or service that blocks it. */
-  | { readonly type: 'held'; readonly safePoint: Timestamp; readonly heldBy: string }
+  | { readonly type: 'blocked'; readonly safePoint: Timestamp; readonly blockedBy: string }
   /** Another process, such as TiDB, manages the safe point. This run did not change it. */
-  | { readonly type: 'elsewhere'; readonly safePoint: Timestamp }
+  | { readonly type: 'external'; readonly safePoint: Timestamp }
 
 /**
  * How long clients cache the safe point (client-go's `GcSafePointCacheInterval`). A new safe point is published to
  * stores this long after it is published to clients.
  */
-export const clientCacheMs = 100_000
+export const safePointCacheIntervalMs = 100_000
 /** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
 const recheckIntervalMs = 60_000
 
@@ -80,7 +80,7 @@ export class GcCoordinator {
   readonly #options: GcCoordinatorOptions
   readonly #runs: Counter
   readonly #stages: Histogram
-  readonly #stop = new AbortController()
+  readonly #abort = new AbortController()
   /** The GC safe point that this coordinator last read or set. */
   #lastSafePoint: Timestamp | undefined
   #timer: Timer | undefined
@@ -102,7 +102,7 @@ export class GcCoordinator {
 
   /** Schedules the first run after one minute or `gc.run-interval`, whichever is shorter. */
   start(): void {
-    this.#runIn(Math.min(recheckIntervalMs, this.#options.runIntervalMs))
+    this.#scheduleRun(Math.min(recheckIntervalMs, this.#options.runIntervalMs))
   }
 
   /**
@@ -110,45 +110,46 @@ export class GcCoordinator {
    * Idempotent.
    */
   close(): void {
-    this.#stop.abort()
+    this.#abort.abort()
     this.#timer?.cancel()
   }
 
   /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
-  async run(): Promise<GcRun> {
+  async run(): Promise<GcRunResult> {
     const { placementDriver } = this.#deps
     const current = await placementDriver.gcSafePoint()
     // Upstream PD does not record external GC, so a safe point that has advanced is the only sign of it.
     const isAdvancedExternally = this.#lastSafePoint !== undefined && current > this.#lastSafePoint
     this.#lastSafePoint = current
-    if (isAdvancedExternally || (await this.#isExternal())) return { type: 'elsewhere', safePoint: current }
+    if (isAdvancedExternally || (await this.#isExternal())) return { type: 'external', safePoint: current }
     const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
-    if (target <= current) return { type: 'held', safePoint: current, heldBy: 'gc.life-time' }
+    if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
     const { removedCount, oldestAliveStartTs } = await this.#resolve(target)
-    const isKept = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
-    const candidate = isKept ? oldestAliveStartTs - 1n : target
-    if (candidate <= current) return { type: 'held', safePoint: current, heldBy: `transaction ${oldestAliveStartTs}` }
+    const isBlockedByTxn = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
+    const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
+    if (candidate <= current)
+      return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
     // Resolving locks can take long, and the next steps cannot be undone.
-    if (await this.#isExternal()) return { type: 'elsewhere', safePoint: current }
+    if (await this.#isExternal()) return { type: 'external', safePoint: current }
     // `gc_worker` is the service id that TiDB uses. After this call, PD ignores service safe points below it.
     const lowest = await placementDriver.updateServiceSafePoint('gc_worker', candidate, Number.POSITIVE_INFINITY)
     const safePoint = lowest.safePoint < candidate ? lowest.safePoint : candidate
-    if (safePoint <= current) return { type: 'held', safePoint: current, heldBy: `service ${lowest.serviceId}` }
+    if (safePoint <= current) return { type: 'blocked', safePoint: current, blockedBy: `service ${lowest.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
-    await this.#pause(clientCacheMs)
+    await this.#pause(safePointCacheIntervalMs)
     this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
-    if (this.#lastSafePoint < safePoint) return { type: 'elsewhere', safePoint: this.#lastSafePoint }
-    return { type: 'moved', safePoint, resolvedLockCount: removedCount }
+    if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
+    return { type: 'advanced', safePoint, resolvedLockCount: removedCount }
   }
 
   async #isExternal(): Promise<boolean> {
     return ((await this.#deps.records?.read(externalGcRecord)) ?? []).length > 0
   }
 
-  #runIn(delayMs: number): void {
-    if (this.#stop.signal.aborted) return
+  #scheduleRun(delayMs: number): void {
+    if (this.#abort.signal.aborted) return
     this.#timer = this.#deps.clock.after(delayMs, () => {
-      void this.#attempt().then((nextMs) => this.#runIn(nextMs))
+      void this.#attempt().then((nextMs) => this.#scheduleRun(nextMs))
     })
   }
 
@@ -170,44 +171,44 @@ export class GcCoordinator {
       this.#logOutcome(outcome)
       return runIntervalMs
     } catch (error) {
-      if (this.#stop.signal.aborted) return runIntervalMs
+      if (this.#abort.signal.aborted) return runIntervalMs
       const nextMs = Math.min(recheckIntervalMs, runIntervalMs)
       this.#runs.add(1, 'failed')
-      logger.warn('failed to advance the GC safe point', { error: String(error), nextTryMs: nextMs })
+      logger.warn('failed to advance the GC safe point', { error: String(error), retryInMs: nextMs })
       return nextMs
     }
   }
 
-  #logOutcome(outcome: GcRun): void {
+  #logOutcome(outcome: GcRunResult): void {
     const { logger } = this.#deps
     const safePointTime = new Date(physicalMs(outcome.safePoint)).toISOString()
     const safePoint = { safePoint: outcome.safePoint, safePointTime }
-    if (outcome.type === 'moved') {
+    if (outcome.type === 'advanced') {
       logger.info('advanced the GC safe point', {
         ...safePoint,
         resolvedLocks: outcome.resolvedLockCount,
       })
-    } else if (outcome.type === 'elsewhere') {
+    } else if (outcome.type === 'external') {
       logger.info(
         'an application manages the GC safe point: DELETE /pd/api/v1/gc/external resumes built-in GC',
         safePoint,
       )
-    } else if (outcome.heldBy !== 'gc.life-time') {
-      logger.warn('GC safe point is blocked', { ...safePoint, blockedBy: outcome.heldBy })
+    } else if (outcome.blockedBy !== 'gc.life-time') {
+      logger.warn('GC safe point is blocked', { ...safePoint, blockedBy: outcome.blockedBy })
     }
   }
 
   async #resolve(target: Timestamp): Promise<ResolvedLocks> {
     const { clock, resolveLocksBefore } = this.#deps
     const startedAt = clock.now()
-    const resolved = await resolveLocksBefore(target, { signal: this.#stop.signal })
+    const resolved = await resolveLocksBefore(target, { signal: this.#abort.signal })
     this.#stages.observe((clock.now() - startedAt) / 1000, 'resolve_locks')
     return resolved
   }
 
   /** Sleeps. @throws the abort reason if the coordinator is closed meanwhile */
   async #pause(delayMs: number): Promise<void> {
-    const { signal } = this.#stop
+    const { signal } = this.#abort
     signal.throwIfAborted()
     await new Promise<void>((resolve) => {
       const timer = this.#deps.clock.after(delayMs, done)

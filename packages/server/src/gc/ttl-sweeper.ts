@@ -1,15 +1,15 @@
-import { TtlSweeper, type TtlSweeperDeps } from '@stratakv/storage'
+import { TtlChecker, type TtlCheckerDeps } from '@stratakv/storage'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { Logger } from '../log/logger.ts'
 
 /** Creates the TTL sweeper. Returns `undefined` if the API version has no TTL, or if GC deletes expired values. */
 export function openTtlSweeper(
-  deps: Omit<TtlSweeperDeps, 'onEvent'>,
+  deps: Omit<TtlCheckerDeps, 'onEvent'>,
   { logger, config }: { readonly logger: Logger; readonly config: LiveConfig },
-): TtlSweeper | undefined {
+): TtlChecker | undefined {
   const { hasTtl, rawVersions } = deps.apiVersion
   if (!hasTtl || rawVersions !== undefined) return undefined
-  const sweeper = new TtlSweeper(
+  const sweeper = new TtlChecker(
     {
       ...deps,
       onEvent(event) {

@@ -18,8 +18,8 @@ export function commandMetrics(before: CommandCounts, after: CommandCounts, seco
   const metrics = new Map<string, number>()
   for (const [kind, { bounds, counts }] of after.durations) {
     if (!isCommand(kind)) continue
-    const known = before.durations.get(kind)?.counts
-    const added = counts.map((count, bucket) => count - (known?.[bucket] ?? 0))
+    const previous = before.durations.get(kind)?.counts
+    const added = counts.map((count, bucket) => count - (previous?.[bucket] ?? 0))
     const count = added.reduce((sum, each) => sum + each, 0)
     metrics.set(`rate:${kind}`, count / seconds)
     if (count > 0) metrics.set(`p99_ms:${kind}`, quantile(0.99, bounds, added) * 1000)
@@ -35,15 +35,15 @@ export function commandMetrics(before: CommandCounts, after: CommandCounts, seco
  *
  * @param counts has one more element than `bounds`: the overflow bucket, whose observations count as the highest bound
  */
-export function quantile(part: number, bounds: readonly number[], counts: ArrayLike<number>): number {
-  let left = 0
-  for (let bucket = 0; bucket < counts.length; bucket++) left += counts[bucket]!
-  left *= part
+export function quantile(q: number, bounds: readonly number[], counts: ArrayLike<number>): number {
+  let remaining = 0
+  for (let bucket = 0; bucket < counts.length; bucket++) remaining += counts[bucket]!
+  remaining *= q
   for (const [bucket, bound] of bounds.entries()) {
     const count = counts[bucket]!
     const lower = bucket === 0 ? 0 : bounds[bucket - 1]!
-    if (left <= count && count > 0) return lower + (bound - lower) * (left / count)
-    left -= count
+    if (remaining <= count && count > 0) return lower + (bound - lower) * (remaining / count)
+    remaining -= count
   }
   return bounds.at(-1) ?? 0
 }

@@ -9,7 +9,7 @@ const hourMs = 3_600_000
  * Serves the node's metric history at `GET /history`. `from` and `to` are Unix milliseconds; the default is the last
  * hour.
  */
-export function historyHttp(clock: Clock, history: NodeHistory): HttpHandler {
+export function createHistoryHandler(clock: Clock, history: NodeHistory): HttpHandler {
   return ({ method, path, query }) => {
     if (path !== '/history') return undefined
     if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
@@ -23,13 +23,13 @@ export function historyHttp(clock: Clock, history: NodeHistory): HttpHandler {
       version: productVersion,
       from: range.from,
       interval_ms: range.intervalMs,
-      metrics: Object.fromEntries([...range.metrics].map(([name, values]) => [name, values.map(shortNumber)])),
+      metrics: Object.fromEntries([...range.metrics].map(([name, values]) => [name, values.map(roundForChart)])),
     }
     return jsonResponse(200, report)
   }
 }
 
 /** Four significant digits are enough for a chart, and shrink the response to a third. */
-function shortNumber(value: number | undefined): number | null {
+function roundForChart(value: number | undefined): number | null {
   return value === undefined ? null : Number(value.toPrecision(4))
 }

@@ -8,7 +8,7 @@ const longCount = 864
 const maxSeries = 96
 
 /** True for metrics that are downsampled to their maximum, so that latency spikes stay visible. Others are averaged. */
-const isPeak = (name: string) => name.includes('p99')
+const isAggregatedByMax = (name: string) => name.includes('p99')
 
 /** The complete state of a history. It is persisted, so its property names must not change. */
 export interface HistoryContent {
@@ -53,5 +53,5 @@ export class MetricHistory {
 /** Downsamples the 10-second values of one 5-minute interval into a single value. */
 function aggregate(name: string, values: readonly (number | undefined)[]): number {
   const known = values.filter((value) => value !== undefined)
-  return isPeak(name) ? Math.max(...known) : known.reduce((sum, value) => sum + value, 0) / known.length
+  return isAggregatedByMax(name) ? Math.max(...known) : known.reduce((sum, value) => sum + value, 0) / known.length
 }

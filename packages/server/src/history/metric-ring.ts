@@ -88,8 +88,8 @@ export class MetricRing {
 
   /** Restores saved contents and takes ownership of the arrays. Contents of a different size are ignored. */
   restore({ intervals, columns }: RingContent): void {
-    const isOfThisSize = [intervals, ...columns.values()].every(({ length }) => length === this.#intervalCount)
-    if (!isOfThisSize) return
+    const hasSameSize = [intervals, ...columns.values()].every(({ length }) => length === this.#intervalCount)
+    if (!hasSameSize) return
     this.#intervals = intervals
     // Empty series are left over from an older version and would count against the limit.
     this.#columns = new Map([...columns].filter(([, values]) => values.some((value) => !Number.isNaN(value))))

@@ -36,7 +36,7 @@ export interface NodeHistoryDeps {
 /** Samples a node's key metrics into a history every 10 seconds. */
 export class NodeHistory {
   readonly #deps: NodeHistoryDeps
-  #before: Reading
+  #before: CounterSample
   #timer: Timer | undefined
 
   constructor(deps: NodeHistoryDeps) {
@@ -68,7 +68,7 @@ export class NodeHistory {
     })
   }
 
-  #read(): Reading {
+  #read(): CounterSample {
     const { clock, telemetry, processUsage } = this.#deps
     return {
       at: clock.now(),
@@ -80,7 +80,7 @@ export class NodeHistory {
     }
   }
 
-  #metricsSince(before: Reading, after: Reading): MetricValues {
+  #metricsSince(before: CounterSample, after: CounterSample): MetricValues {
     const { store, loopDelay } = this.#deps
     const { regionCount, leaderCount, diskSpace, isThrottled } = store()
     // Two samples can coincide only if the machine was suspended.
@@ -100,7 +100,7 @@ export class NodeHistory {
   }
 }
 
-interface Reading {
+interface CounterSample {
   readonly at: number
   readonly commands: CommandCounts
   readonly process: ProcessUsage

@@ -2,13 +2,13 @@ import type { FileSystem, HttpHandler } from '@stratakv/core'
 import type { ComposedNode } from '../composed-node.ts'
 import { systemLoopDelay } from '../loop-delay.ts'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
-import { historyHttp } from './history-http.ts'
+import { createHistoryHandler } from './history-http.ts'
 import { HistoryPersister } from './history-persister.ts'
 import { MetricHistory } from './metric-history.ts'
 import { NodeHistory, type ProcessUsage } from './node-history.ts'
 
 /** The history of a node, served over HTTP. */
-export interface ServedHistory {
+export interface HistoryService {
   readonly http: HttpHandler
   close(): Promise<void>
 }
@@ -28,7 +28,7 @@ export async function openHistory(
   node: ComposedNode,
   telemetry: PrometheusTelemetry,
   location: HistoryLocation | undefined,
-): Promise<ServedHistory> {
+): Promise<HistoryService> {
   const { clock, logger } = node
   const metrics = new MetricHistory()
   const persister =
@@ -47,7 +47,7 @@ export async function openHistory(
     }),
   })
   return {
-    http: historyHttp(clock, history),
+    http: createHistoryHandler(clock, history),
     async close() {
       history.close()
       await persister?.close()
@@ -55,11 +55,11 @@ export async function openHistory(
   }
 }
 
-const microsecondsInSecond = 1e6
+const microsecondsPerSecond = 1e6
 
 function processUsage(): ProcessUsage {
   const { user, system } = process.cpuUsage()
-  return { cpuSeconds: (user + system) / microsecondsInSecond, memoryBytes: process.memoryUsage.rss() }
+  return { cpuSeconds: (user + system) / microsecondsPerSecond, memoryBytes: process.memoryUsage.rss() }
 }
 
 function isThrottled({ flowControl }: ComposedNode): boolean {

@@ -35,7 +35,7 @@ export interface LogOutput {
  * Maximum number of buffered characters. After a failed write, lines are buffered and retried with the next line;
  * beyond this limit they are dropped.
  */
-const maxUnwritten = 64 * 1024
+const maxBufferedChars = 64 * 1024
 const dayMs = 86_400_000
 
 type Destination = ReturnType<typeof pino.destination>
@@ -44,13 +44,13 @@ type Destination = ReturnType<typeof pino.destination>
 function openDestination(
   target: { readonly fd: number } | { readonly dest: string; readonly mkdir: true },
 ): Destination {
-  const destination = pino.destination({ ...target, sync: true, maxLength: maxUnwritten })
+  const destination = pino.destination({ ...target, sync: true, maxLength: maxBufferedChars })
   destination.on('error', () => {})
   return destination
 }
 
 /** Writes to an open file descriptor, such as that of standard error. */
-export function descriptorOutput(fd: number): LogOutput {
+export function createFdOutput(fd: number): LogOutput {
   return openDestination({ fd })
 }
 
@@ -61,7 +61,7 @@ export function descriptorOutput(fd: number): LogOutput {
  *
  * @throws LogFileError
  */
-export function rotatingOutput({ clock }: { readonly clock: Clock }, options: LogFileOptions): LogOutput {
+export function createRotatingOutput({ clock }: { readonly clock: Clock }, options: LogFileOptions): LogOutput {
   const { path, maxSizeBytes } = options
   let destination: Destination
   let sizeBytes: number
@@ -101,11 +101,11 @@ export function rotatingOutput({ clock }: { readonly clock: Clock }, options: Lo
 }
 
 /** Formats a time as `2026-11-25T22-28-14.123`, like TiKV. It has no colons, which some file systems do not allow in names. */
-function stampOf(unixMs: number): string {
+function formatFileTimestamp(unixMs: number): string {
   return new Date(unixMs).toISOString().slice(0, -1).replaceAll(':', '-')
 }
 
-function timeOfStamp(stamp: string): number {
+function parseFileTimestamp(stamp: string): number {
   return Date.parse(`${stamp.slice(0, 11)}${stamp.slice(11).replaceAll('-', ':')}Z`)
 }
 
@@ -113,7 +113,7 @@ const stampPattern = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/
 
 function backupPath(path: string, unixMs: number): string {
   const extension = extname(path)
-  return join(dirname(path), `${basename(path, extension)}-${stampOf(unixMs)}${extension}`)
+  return join(dirname(path), `${basename(path, extension)}-${formatFileTimestamp(unixMs)}${extension}`)
 }
 
 /** Returns the rotated files to delete: those older than `maxDays`, and the oldest beyond `maxBackupCount`. */
@@ -132,7 +132,8 @@ export function expiredBackups(
   return backups
     .filter(
       ({ stamp }, age) =>
-        (maxBackupCount > 0 && age >= maxBackupCount) || (maxDays > 0 && timeOfStamp(stamp) < unixMs - maxDays * dayMs),
+        (maxBackupCount > 0 && age >= maxBackupCount) ||
+        (maxDays > 0 && parseFileTimestamp(stamp) < unixMs - maxDays * dayMs),
     )
     .map(({ name }) => name)
 }

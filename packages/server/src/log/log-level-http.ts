@@ -5,14 +5,14 @@ import { type Logger, type LogLevel, logLevels } from './logger.ts'
  * Lets `pd-ctl log debug` and `pd-ctl config set log.level debug` change this process's log level until it restarts.
  * These requests are not forwarded to the leader. All others go to `next`.
  */
-export function logLevelHttp(logger: Logger, next: HttpHandler): HttpHandler {
+export function withPdLogLevelHandler(logger: Logger, next: HttpHandler): HttpHandler {
   return (request) => {
     const { method, path, body } = request
     const isLog = path === '/pd/api/v1/admin/log'
-    const requested = method === 'POST' && path === '/pd/api/v1/config' ? logLevelOption(jsonIn(body)) : undefined
+    const requested = method === 'POST' && path === '/pd/api/v1/config' ? logLevelOption(tryParseJson(body)) : undefined
     if (!isLog && requested === undefined) return next(request)
     if (method !== 'POST') return jsonResponse(405, `method ${method} is not allowed here`)
-    const level = logLevels.find((each) => each === (isLog ? jsonIn(body) : requested))
+    const level = logLevels.find((each) => each === (isLog ? tryParseJson(body) : requested))
     if (level === undefined) return jsonResponse(400, `log level must be one of ${logLevels.join(', ')}`)
     if (logger.setLevel === undefined)
       return jsonResponse(501, 'the log level is controlled by the embedding application')
@@ -27,11 +27,11 @@ const tikvLevels: Readonly<Record<string, LogLevel>> = { trace: 'debug', warning
 /**
  * Changes the log level until restart, via `PUT /log-level` with `{"log-level": "debug"}`, as on TiKV's status port.
  */
-export function storeLogLevelHttp(logger: Logger): HttpHandler {
+export function createStoreLogLevelHandler(logger: Logger): HttpHandler {
   return ({ method, path, body }) => {
     if (path !== '/log-level') return undefined
     if (method !== 'PUT') return textResponse(405, 'method not allowed: use PUT\n')
-    const requested = (jsonIn(body) as Record<string, unknown> | null | undefined)?.['log-level']
+    const requested = (tryParseJson(body) as Record<string, unknown> | null | undefined)?.['log-level']
     const level =
       logLevels.find((each) => each === requested) ??
       (Object.hasOwn(tikvLevels, String(requested)) ? tikvLevels[String(requested)] : undefined)
@@ -54,7 +54,7 @@ function logLevelOption(value: unknown): unknown {
   return option?.[0] === 'log.level' && others.length === 0 ? option[1] : undefined
 }
 
-function jsonIn(body: string): unknown {
+function tryParseJson(body: string): unknown {
   try {
     return JSON.parse(body)
   } catch {

@@ -9,20 +9,21 @@
  */
 
 /** Formats one log line, with its newline. `fields` appear in insertion order. */
-export function textLine(
+export function formatTextLine(
   time: string,
   level: string,
   component: string,
   message: string,
   fields: Readonly<Record<string, unknown>>,
 ): string {
-  let line = `[${time}] [${level}] [${quoted(component)}] [${quoted(message)}]`
-  for (const [name, value] of Object.entries(fields)) line += ` [${quoted(name)}=${quoted(textOf(value))}]`
+  let line = `[${time}] [${level}] [${quoteIfNeeded(component)}] [${quoteIfNeeded(message)}]`
+  for (const [name, value] of Object.entries(fields))
+    line += ` [${quoteIfNeeded(name)}=${quoteIfNeeded(formatValue(value))}]`
   return `${line}\n`
 }
 
 /** Formats Unix milliseconds as `2026/11/25 22:28:14.123 +00:00`, in the local time zone. */
-export function logTime(unixMs: number): string {
+export function formatLogTime(unixMs: number): string {
   const date = new Date(unixMs)
   const offset = -date.getTimezoneOffset()
   // Shifting by the offset makes the UTC string show local time.
@@ -35,11 +36,11 @@ function twoDigits(count: number): string {
   return String(count).padStart(2, '0')
 }
 
-function textOf(value: unknown): string {
+function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : (JSON.stringify(value) ?? String(value))
 }
 
-function quoted(text: string): string {
+function quoteIfNeeded(text: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters must be quoted in a log line
   return text === '' || /[\u0000-\u0020"=[\]\u007f\u2028\u2029]/.test(text) ? JSON.stringify(text) : text
 }

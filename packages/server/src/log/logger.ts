@@ -1,7 +1,7 @@
 import { type Clock, checkArgument, is } from '@stratakv/core'
 import pino from 'pino'
-import { descriptorOutput, type LogFileOptions, type LogOutput, rotatingOutput } from './log-file.ts'
-import { logTime, textLine } from './log-line.ts'
+import { createFdOutput, createRotatingOutput, type LogFileOptions, type LogOutput } from './log-file.ts'
+import { formatLogTime, formatTextLine } from './log-line.ts'
 
 /** Fields that are logged with a message. The names `time`, `level` and `message` are reserved for the line itself. */
 export type LogFields = Readonly<Record<string, unknown>> & {
@@ -57,9 +57,9 @@ export function silentLogger(): Logger {
 
 /** Returns a logger that adds `component` to each message that has none. */
 export function withComponent(logger: Logger, component: string): Logger {
-  const at = (level: Exclude<LogLevel, 'fatal'>) => (message: string, fields?: LogFields) =>
+  const logAt = (level: Exclude<LogLevel, 'fatal'>) => (message: string, fields?: LogFields) =>
     logger[level](message, { component, ...fields })
-  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+  return { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
 }
 
 /**
@@ -73,24 +73,24 @@ export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions)
   checkArgument('deps', deps, is.having({ clock: is.clock }))
   checkArgument('options', options, validOptions)
   const { clock } = deps
-  const output = 'fd' in options.output ? descriptorOutput(options.output.fd) : rotatingOutput(deps, options.output)
+  const output = 'fd' in options.output ? createFdOutput(options.output.fd) : createRotatingOutput(deps, options.output)
   const log = pino(
     {
       level: options.level,
       base: null,
       messageKey: 'message',
       formatters: { level: (label) => ({ level: label.toUpperCase() }) },
-      timestamp: () => `,"time":"${logTime(clock.unixMs())}"`,
+      timestamp: () => `,"time":"${formatLogTime(clock.unixMs())}"`,
     },
     options.format === 'json' ? output : textOutput(output),
   )
-  const at = (level: LogLevel) => (message: string, fields?: LogFields) =>
-    log[level](showBigints({ component: 'server', ...fields }), message)
+  const logAt = (level: LogLevel) => (message: string, fields?: LogFields) =>
+    log[level](stringifyBigints({ component: 'server', ...fields }), message)
   return {
-    debug: at('debug'),
-    info: at('info'),
-    warn: at('warn'),
-    error: at('error'),
+    debug: logAt('debug'),
+    info: logAt('info'),
+    warn: logAt('warn'),
+    error: logAt('error'),
     setLevel: (level) => {
       checkArgument('level', level, validLevel)
       log.level = level
@@ -99,7 +99,7 @@ export function pinoLogger(deps: { readonly clock: Clock }, options: LogOptions)
 }
 
 /** Converts bigints, such as timestamps and cluster ids, to decimal strings, because JSON parsers would round them. */
-function showBigints(fields: LogFields): LogFields {
+function stringifyBigints(fields: LogFields): LogFields {
   return Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, typeof value === 'bigint' ? value.toString() : value]),
   )
@@ -109,7 +109,7 @@ function textOutput(output: LogOutput): LogOutput {
   return {
     write(line) {
       const { level, time, component, message, ...fields } = JSON.parse(line)
-      output.write(textLine(time, level, component, message, fields))
+      output.write(formatTextLine(time, level, component, message, fields))
     },
   }
 }

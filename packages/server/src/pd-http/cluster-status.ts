@@ -1,8 +1,8 @@
 import { checkArgument, is } from '@stratakv/core'
 import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/dashboard'
-import { type PdHttp, PdHttpStatusError, validPdHttp } from './pd-http.ts'
+import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
 import type { PdRegions, PdStore, PdStores } from './pd-responses.ts'
-import { drainOf } from './store-drains.ts'
+import { getStoreDrain } from './store-drain-client.ts'
 
 /** The slow score at which evict-slow-store-scheduler, if enabled, evicts a store's leaders. */
 const minSlowScore = 80
@@ -13,11 +13,11 @@ const rateWindowSeconds = 30
  * Queries PD for the cluster status. Fields that an older PD does not provide are omitted.
  * @param unixSeconds the current time
  */
-export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<ClusterStatus> {
+export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number): Promise<ClusterStatus> {
   checkArgument('pd', pd, validPdHttp)
   checkArgument('unixSeconds', unixSeconds, is.number(0))
   const regionCount = async (check: string) => (await pd.get<PdRegions>(`/regions/check/${check}`)).count
-  const [members, stores, stats, missing, pending, down, names, running, ended] = await Promise.all([
+  const [members, stores, stats, missing, pending, down, names, running, finished] = await Promise.all([
     pd.get<MembersResponse>('/members'),
     pd.get<PdStores>('/stores'),
     pd.get<{ readonly count: number }>('/stats/region'),
@@ -29,14 +29,14 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
     // PD returns an error if no operator has finished.
     undefinedIfRejected(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - rateWindowSeconds}`)),
   ])
-  const moves = countByReason(running ?? [])
+  const operatorCounts = countByReason(running ?? [])
   const schedulers = (names ?? []).map(async (name): Promise<SchedulerStatus> => {
     // PD has had this endpoint since 6.3, and only for some schedulers.
     const diagnosis = await undefinedIfRejected(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
     const reason = name.replace(/-scheduler$/, '')
     // Some schedulers include running operators in their waiting count.
-    const remainingCount = Math.max(diagnosis?.waiting_moves ?? 0, moves.get(reason) ?? 0)
-    const seconds = secondsLeft(remainingCount, finishTimes(ended ?? [], reason))
+    const remainingCount = Math.max(diagnosis?.waiting_moves ?? 0, operatorCounts.get(reason) ?? 0)
+    const seconds = estimateRemainingSeconds(remainingCount, finishTimes(finished ?? [], reason))
     return {
       name,
       ...(diagnosis === undefined ? {} : { status: diagnosis.status }),
@@ -55,7 +55,7 @@ export async function clusterStatus(pd: PdHttp, unixSeconds: number): Promise<Cl
       down_peer_count: down,
     },
     schedulers: (await Promise.all(schedulers)).sort((left, right) => (left.name < right.name ? -1 : 1)),
-    operators: [...moves].map(([reason, count]) => ({ reason, count })),
+    operators: [...operatorCounts].map(([reason, count]) => ({ reason, count })),
   }
 }
 
@@ -82,7 +82,7 @@ async function undefinedIfRejected<T>(response: Promise<T>): Promise<T | undefin
 
 function storeStatus(response: PdStore): StoreStatus {
   const { store, status } = response
-  const drain = drainOf(response)
+  const drain = getStoreDrain(response)
   const notes = [
     ...(drain === undefined ? [] : ['drained']),
     ...(status.is_busy ? ['busy'] : []),
@@ -101,7 +101,7 @@ function storeStatus(response: PdStore): StoreStatus {
     version: store.version ?? '',
     // The drain label is internal, so it is hidden.
     labels: Object.fromEntries(
-      (store.labels ?? []).filter(({ value }) => value !== drain?.text).map(({ key, value }) => [key, value]),
+      (store.labels ?? []).filter(({ value }) => value !== drain?.labelValue).map(({ key, value }) => [key, value]),
     ),
   }
 }
@@ -120,8 +120,8 @@ function countByReason(operators: readonly string[]): Map<string, number> {
 }
 
 /** Finish times of the successful operators with this reason, in Unix milliseconds. */
-function finishTimes(ended: readonly string[], reason: string): number[] {
-  return ended
+function finishTimes(finished: readonly string[], reason: string): number[] {
+  return finished
     .filter((operator) => operator.startsWith(`${reason} `) && operator.includes(') finished'))
     .flatMap((operator) => {
       // As in RFC 3339, or as Go prints a time: `2026-12-23 13:06:02.825898336 +0000 UTC m=+0.5`.
@@ -131,8 +131,8 @@ function finishTimes(ended: readonly string[], reason: string): number[] {
 }
 
 /** Estimates how long `remainingCount` operators will take at the rate of the finished ones; `undefined` if unknown. */
-export function secondsLeft(remainingCount: number, endedUnixMs: readonly number[]): number | undefined {
-  if (remainingCount === 0 || endedUnixMs.length < 2) return undefined
-  const spanMs = Math.max(...endedUnixMs) - Math.min(...endedUnixMs)
-  return Math.ceil((remainingCount * spanMs) / (endedUnixMs.length - 1) / 1000)
+export function estimateRemainingSeconds(remainingCount: number, finishTimesMs: readonly number[]): number | undefined {
+  if (remainingCount === 0 || finishTimesMs.length < 2) return undefined
+  const spanMs = Math.max(...finishTimesMs) - Math.min(...finishTimesMs)
+  return Math.ceil((remainingCount * spanMs) / (finishTimesMs.length - 1) / 1000)
 }

@@ -1,6 +1,6 @@
 import { checkArgument, is, StrataError } from '@stratakv/core'
 import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
-import { callHttp, type HttpCall, type HttpReply } from './http-call.ts'
+import { type HttpReply, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
 
 /** No PD endpoint responds over HTTP. */
 export class PdHttpUnreachableError extends StrataError {
@@ -34,24 +34,24 @@ export interface PdHttpOptions {
 }
 
 const validOptions = is.object<PdHttpOptions>({ endpoints: is.arrayOf(is.string), security: validChannelSecurity })
-export const validPdHttp = is.implementing('PdHttp', 'get', 'change')
+export const validPdHttp = is.implementing('PdHttpClient', 'get', 'change')
 
 const requestTimeoutMs = 10_000
 const apiV1Prefix = '/pd/api/v1'
 
 /** Sends one HTTP request. */
-export type HttpTransport = (call: HttpCall) => Promise<Pick<HttpReply, 'status' | 'text'>>
+export type HttpTransport = (call: HttpRequestOptions) => Promise<Pick<HttpReply, 'status' | 'text'>>
 
 /**
  * A client for the HTTP API of StrataKV's or upstream PD. Any member accepts a request and forwards it to the leader.
  */
-export class PdHttp {
+export class PdHttpClient {
   readonly #addresses: readonly string[]
   readonly #security: ChannelSecurityOptions | undefined
   readonly #send: HttpTransport
 
   /** @param send the transport; default: the network */
-  constructor(options: PdHttpOptions, send: HttpTransport = callHttp) {
+  constructor(options: PdHttpOptions, send: HttpTransport = sendHttpRequest) {
     checkArgument('options', options, validOptions)
     checkArgument('send', send, is.function)
     const { endpoints, security } = options
@@ -95,7 +95,7 @@ export class PdHttp {
     return this.#sendToAnyMember({ method: 'GET', path, signal, security: this.#security, timeoutMs: requestTimeoutMs })
   }
 
-  async #call(call: Pick<HttpCall, 'method' | 'path' | 'body' | 'signal'>): Promise<string> {
+  async #call(call: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'signal'>): Promise<string> {
     const { status, text } = await this.#sendToAnyMember({
       ...call,
       security: this.#security,
@@ -106,7 +106,7 @@ export class PdHttp {
   }
 
   /** Tries the members in order and returns the first response. */
-  async #sendToAnyMember(call: Omit<HttpCall, 'address'>): ReturnType<HttpTransport> {
+  async #sendToAnyMember(call: Omit<HttpRequestOptions, 'address'>): ReturnType<HttpTransport> {
     checkArgument('path', call.path, is.string)
     checkArgument('signal', call.signal, is.optional(is.abortSignal))
     let cause: unknown

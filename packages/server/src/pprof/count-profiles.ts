@@ -16,7 +16,7 @@ const contentions: SampleType = { type: 'contentions', unit: 'count' }
  *
  * @param unixMs the current time
  */
-export function waitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'>, unixMs: number): Profile {
+export function buildWaitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'>, unixMs: number): Profile {
   const builder = new ProfileBuilder([contentions, { type: 'delay', unit: 'nanoseconds' }])
   for (const [metric, cause] of waits) {
     for (const [command, { counts, sum }] of telemetry.distributions(metric)) {
@@ -31,7 +31,7 @@ export function waitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'
       builder.add(stack, [count, sum * 1e9])
     }
   }
-  return builder.build({ unixMs, durationMs: 0 }, { of: contentions, amount: 1 })
+  return builder.build({ unixMs, durationMs: 0 }, { sampleType: contentions, amount: 1 })
 }
 
 /**
@@ -40,9 +40,9 @@ export function waitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'
  * @param resources their names, from `process.getActiveResourcesInfo`
  * @param unixMs the current time
  */
-export function resourceProfile(resources: readonly string[], unixMs: number): Profile {
-  const meaning: SampleType = { type: 'resources', unit: 'count' }
-  const builder = new ProfileBuilder([meaning])
+export function buildResourceProfile(resources: readonly string[], unixMs: number): Profile {
+  const sampleType: SampleType = { type: 'resources', unit: 'count' }
+  const builder = new ProfileBuilder([sampleType])
   for (const name of resources) builder.add(builder.stack(0, builder.frame({ name, file: '', line: 0 })), [1])
-  return builder.build({ unixMs, durationMs: 0 }, { of: meaning, amount: 1 })
+  return builder.build({ unixMs, durationMs: 0 }, { sampleType, amount: 1 })
 }

@@ -30,23 +30,23 @@ export interface PprofHttpOptions {
 }
 
 /** The inputs of a profile handler. */
-interface PprofCall extends PprofHttpDeps {
-  readonly running: ContinuousProfiler
+interface PprofContext extends PprofHttpDeps {
+  readonly activeProfiler: ContinuousProfiler
   readonly request: HttpRequest
   readonly defaultFormat: ProfileFormat
 }
 
-interface PprofPath {
+interface PprofRoute {
   /** Shown on the index page. */
   readonly description: string
-  readonly handle: (call: PprofCall) => MaybePromise<HttpResponse>
+  readonly handle: (call: PprofContext) => MaybePromise<HttpResponse>
 }
 
 const defaultSeconds = 10
 /** Captures are capped at this duration, because clients and proxies time out idle connections. */
 const maxSeconds = 60
 
-const paths: Readonly<Record<string, PprofPath>> = {
+const paths: Readonly<Record<string, PprofRoute>> = {
   profile: { description: `CPU profile, default ?seconds=${defaultSeconds}`, handle: handleCpu },
   heap: { description: 'allocation sites of live objects', handle: handleHeap },
   allocs: { description: 'the same as heap', handle: handleHeap },
@@ -67,7 +67,7 @@ const paths: Readonly<Record<string, PprofPath>> = {
  * NgMonitoring and browsers. Each request has its own capture: captures can run concurrently, and one is aborted when
  * its client disconnects.
  */
-export function pprofHttp(deps: PprofHttpDeps, { defaultFormat }: PprofHttpOptions): HttpHandler {
+export function createPprofHandler(deps: PprofHttpDeps, { defaultFormat }: PprofHttpOptions): HttpHandler {
   return (request) => {
     // The index page's relative links need the trailing slash.
     if (request.path === '/debug/pprof') {
@@ -84,7 +84,8 @@ export function pprofHttp(deps: PprofHttpDeps, { defaultFormat }: PprofHttpOptio
         'profiling is not enabled on this node; another node in the process or the embedding application may provide it',
       )
     }
-    const handle = async () => paths[name]!.handle({ ...deps, running: await profiler.get(), request, defaultFormat })
+    const handle = async () =>
+      paths[name]!.handle({ ...deps, activeProfiler: await profiler.get(), request, defaultFormat })
     return handle().catch((error) => {
       if (error instanceof StrataError) return pprofError(503, error.message)
       throw error
@@ -105,7 +106,7 @@ function indexResponse(): HttpResponse {
   return { status: 200, contentType: 'text/html; charset=utf-8', body }
 }
 
-async function handleCpu({ request, running, defaultFormat }: PprofCall): Promise<HttpResponse> {
+async function handleCpu({ request, activeProfiler, defaultFormat }: PprofContext): Promise<HttpResponse> {
   const { query, signal, headers } = request
   for (const name of ['seconds', 'frequency']) {
     const text = query.get(name) ?? '1'
@@ -116,25 +117,26 @@ async function handleCpu({ request, running, defaultFormat }: PprofCall): Promis
     )
   }
   const seconds = Math.min(maxSeconds, Number(query.get('seconds') ?? defaultSeconds))
-  const data = await running.capture('cpu', seconds * 1000, signal)
+  const data = await activeProfiler.capture('cpu', seconds * 1000, signal)
   const description = { name: 'cpu_profile', type: 'cpu', title: `CPU time over ${seconds} s` }
   return profileResponse(data, negotiateProfileFormat(headers, defaultFormat), description)
 }
 
-async function handleHeap({ request, running }: PprofCall): Promise<HttpResponse> {
+async function handleHeap({ request, activeProfiler }: PprofContext): Promise<HttpResponse> {
   const { query, headers, signal } = request
   const name = query.get('name')
   const [, unixMs] = /^heap-(\d{1,15})$/.exec(name ?? '') ?? []
   const stored = { kind: 'heap', thread: 'main', unixMs: Number(unixMs), durationMs: 0 } as const
-  const data = name === null ? await running.capture('heap', 0, signal) : await running.profiles.read(stored)
+  const data =
+    name === null ? await activeProfiler.capture('heap', 0, signal) : await activeProfiler.profiles.read(stored)
   if (data === undefined) return pprofError(400, `heap profile ${name} not found: heap_list lists the available ones`)
   const description = { name: 'heap', type: 'inuse_space', title: 'Heap in use' }
   return profileResponse(data, negotiateProfileFormat(headers, 'pprof'), description)
 }
 
 /** Uses TiKV's format: one line per profile, newest first. */
-function handleHeapList({ running }: PprofCall): HttpResponse {
-  const stored = running.profiles.list({ kind: 'heap' }).filter(({ state }) => state === 'finished')
+function handleHeapList({ activeProfiler }: PprofContext): HttpResponse {
+  const stored = activeProfiler.profiles.list({ kind: 'heap' }).filter(({ state }) => state === 'finished')
   return textResponse(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
 }
 
@@ -143,21 +145,21 @@ function handleHeapToggle(): HttpResponse {
   return textResponse(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
 }
 
-async function handleActivity({ request, running, clock }: PprofCall): Promise<HttpResponse> {
+async function handleActivity({ request, activeProfiler, clock }: PprofContext): Promise<HttpResponse> {
   if ((request.query.get('debug') ?? '0') !== '0') {
-    return textResponse(200, new TextDecoder().decode(await running.capture('activity', 0)))
+    return textResponse(200, new TextDecoder().decode(await activeProfiler.capture('activity', 0)))
   }
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
-  const { resourceProfile } = await import('./count-profiles.ts')
-  const data = await encodeProfile(resourceProfile(process.getActiveResourcesInfo(), clock.unixMs()))
+  const { buildResourceProfile } = await import('./count-profiles.ts')
+  const data = await encodeProfile(buildResourceProfile(process.getActiveResourcesInfo(), clock.unixMs()))
   const description = { name: 'goroutine', type: 'resources', title: 'Active resources' }
   return profileResponse(data, negotiateProfileFormat(request.headers, 'pprof'), description)
 }
 
-async function handleWaits({ request, telemetry, clock }: PprofCall): Promise<HttpResponse> {
+async function handleWaits({ request, telemetry, clock }: PprofContext): Promise<HttpResponse> {
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
-  const { waitProfile } = await import('./count-profiles.ts')
-  const data = await encodeProfile(waitProfile(telemetry, clock.unixMs()))
+  const { buildWaitProfile } = await import('./count-profiles.ts')
+  const data = await encodeProfile(buildWaitProfile(telemetry, clock.unixMs()))
   const description = { name: 'mutex', type: 'delay', title: 'Command wait time since startup' }
   return profileResponse(data, negotiateProfileFormat(request.headers, 'pprof'), description)
 }
@@ -177,8 +179,8 @@ async function profileResponse(
   { name, type, title }: ProfileDescription,
 ): Promise<HttpResponse> {
   if (format === 'image') {
-    const { decodeProfile, flameImage, stackTree } = await import('@stratakv/profiler/stacks')
-    const body = flameImage(stackTree(await decodeProfile(data), type), title)
+    const { decodeProfile, renderFlameGraphSvg, stackTree } = await import('@stratakv/profiler/stacks')
+    const body = renderFlameGraphSvg(stackTree(await decodeProfile(data), type), title)
     return { status: 200, contentType: 'image/svg+xml', body }
   }
   const body = format === 'unzipped' ? await promisify(gunzip)(data) : data

@@ -17,12 +17,12 @@ import {
   BatchCommandsResponse,
   type BatchCommandsResponse_Response,
 } from '@stratakv/proto/tikvpb'
-import type { CommandMeter } from './command-meter.ts'
 import type { BatchedCommands } from './commands.ts'
+import type { GrpcMetrics } from './grpc-metrics.ts'
 
 export interface BatchCommandsDeps {
   readonly commands: BatchedCommands
-  readonly meter: CommandMeter
+  readonly metrics: GrpcMetrics
   readonly clock: Clock
   readonly requestBatchSize: Histogram
   readonly responseBatchSize: Histogram
@@ -41,7 +41,7 @@ const maxResponsesPerMessage = 128
  * Handles tikvpb.Tikv/BatchCommands, a stream with many commands per message. Responses are sent in any order, tagged
  * with the client's request ids. Responses that are ready together, such as those of one group commit, share a message.
  */
-export function batchCommands(
+export function createBatchCommandsHandler(
   deps: BatchCommandsDeps,
   options: BatchCommandsOptions,
 ): StreamHandler<BatchCommandsRequest, BatchCommandsResponse> {
@@ -49,7 +49,7 @@ export function batchCommands(
     const session = new BatchSession(deps, options, stream)
     stream.onMessage((message) => session.receive(message))
     stream.onHalfClose(() => session.halfClose())
-    stream.onDrain(() => session.drained())
+    stream.onDrain(() => session.onDrain())
   }
 }
 
@@ -68,19 +68,19 @@ const maxCommandsPerMessage = 16_384
  */
 class RetainedMessage {
   readonly #release: (() => void) | undefined
-  #userCount = 1
+  #refCount = 1
 
   constructor(release: (() => void) | undefined) {
     this.#release = release
   }
 
   retain(): this {
-    this.#userCount++
+    this.#refCount++
     return this
   }
 
   release(): void {
-    if (--this.#userCount === 0) this.#release?.()
+    if (--this.#refCount === 0) this.#release?.()
   }
 }
 
@@ -88,7 +88,7 @@ class RetainedMessage {
 interface QueuedCommand {
   readonly request: BatchCommandsRequest_Request
   readonly requestId: number
-  readonly since: Instant
+  readonly receivedAt: Instant
   readonly retained: RetainedMessage
 }
 
@@ -106,7 +106,7 @@ class BatchSession {
    */
   readonly #waiting: QueuedCommand[] = []
   #inFlight = 0
-  #isFlushing = false
+  #isFlushScheduled = false
   /** True while reading from the stream is paused. */
   #isPaused = false
   /** True while the client is not reading its responses. */
@@ -145,7 +145,7 @@ class BatchSession {
     const retained = new RetainedMessage(this.#stream.retainMessage?.())
     this.#deps.requestBatchSize.observe(requests.length)
     this.#inFlight += requests.length
-    const since = this.#deps.clock.now()
+    const receivedAt = this.#deps.clock.now()
     for (let index = 0; index < requests.length && !this.#isClosed; index++) {
       const [request, requestId] = [requests[index]!, requestIds[index]!]
       if (requestId === Number.MAX_SAFE_INTEGER) {
@@ -153,8 +153,8 @@ class BatchSession {
         this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'request ids must be less than 2^53 - 1'))
         break
       }
-      if (this.#isBlocked) this.#waiting.push({ request, requestId, since, retained: retained.retain() })
-      else this.#run(request, requestId, since, retained)
+      if (this.#isBlocked) this.#waiting.push({ request, requestId, receivedAt, retained: retained.retain() })
+      else this.#run(request, requestId, receivedAt, retained)
     }
     retained.release()
     if (!this.#isClosed) this.#applyBackpressure()
@@ -170,7 +170,7 @@ class BatchSession {
       return
     }
     const finish = (value: unknown) => {
-      this.#deps.meter.observe(name, startedAt, cmd.value)
+      this.#deps.metrics.observe(name, startedAt, cmd.value)
       this.#respond(requestId, { cmd: { case: name, value } } as BatchCommandsResponse_Response)
     }
     try {
@@ -204,10 +204,10 @@ class BatchSession {
    * all its other commands undetermined.
    */
   #onCommandError(name: string, error: unknown): void {
-    this.#deps.meter.fail(name)
+    this.#deps.metrics.recordFailure(name)
     if (error instanceof RpcStatusError && error.status === rpcStatus.deadlineExceeded) {
       this.#inFlight--
-      this.#settle()
+      this.#resumeOrEnd()
       return
     }
     if (error instanceof RpcStatusError) {
@@ -235,15 +235,15 @@ class BatchSession {
     if (this.#isClosed) return
     this.#responses.push(response)
     this.#requestIds.push(requestId)
-    this.#bufferedBytes += replyBytes(response.cmd?.value)
+    this.#bufferedBytes += estimateResponseBytes(response.cmd?.value)
     if (this.#responses.length >= maxResponsesPerMessage || this.#bufferedBytes >= flushBytes) {
       this.#flush()
-    } else if (!this.#isFlushing) {
-      this.#isFlushing = true
+    } else if (!this.#isFlushScheduled) {
+      this.#isFlushScheduled = true
       // The microtask runs after the callbacks already queued, so all writes of a group commit share one message.
       // Waiting longer (setImmediate) did not increase batch sizes and made gets 8% slower.
       queueMicrotask(() => {
-        this.#isFlushing = false
+        this.#isFlushScheduled = false
         this.#flush()
       })
     }
@@ -262,11 +262,11 @@ class BatchSession {
       this.#deps.responseBatchSize.observe(count)
       this.#isBlocked = !this.#stream.write(BatchCommandsResponse.create({ responses, requestIds }))
     }
-    this.#settle()
+    this.#resumeOrEnd()
   }
 
   /** Resumes or ends the stream, if possible, after commands have finished. */
-  #settle(): void {
+  #resumeOrEnd(): void {
     if (this.#isClosed) return
     this.#applyBackpressure()
     if (this.#isHalfClosed && this.#inFlight === 0) this.#stream.end()
@@ -285,11 +285,11 @@ class BatchSession {
     else this.#stream.resume()
   }
 
-  drained(): void {
+  onDrain(): void {
     this.#isBlocked = false
     while (!this.#isBlocked && this.#waiting.length > 0) {
-      const { request, requestId, since, retained } = this.#waiting.shift()!
-      this.#run(request, requestId, since, retained)
+      const { request, requestId, receivedAt, retained } = this.#waiting.shift()!
+      this.#run(request, requestId, receivedAt, retained)
       retained.release()
     }
     if (!this.#isClosed) this.#applyBackpressure()
@@ -302,7 +302,7 @@ class BatchSession {
 }
 
 /** Approximates the size of a response by its keys and values. */
-function replyBytes(result: unknown): number {
+function estimateResponseBytes(result: unknown): number {
   const { value, pairs, kvs } = (result ?? {}) as {
     readonly value?: unknown
     readonly pairs?: readonly KvPair[]

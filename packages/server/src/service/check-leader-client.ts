@@ -65,19 +65,19 @@ export class CheckLeaderClient {
   ): ReadonlyMap<StoreId, LeaderInfo[]> {
     const infos = new Map<StoreId, LeaderInfo[]>()
     for (const { region, term, readState } of regions) {
-      const own = region.peers.find(({ storeId }) => storeId === this.#deps.storeId)
+      const localPeer = region.peers.find(({ storeId }) => storeId === this.#deps.storeId)
       const info = LeaderInfo.create({
         regionId: region.id,
-        peerId: own?.id ?? 0,
+        peerId: localPeer?.id ?? 0,
         term,
         regionEpoch: region.epoch,
         readState,
       })
       for (const { storeId } of region.peers) {
         if (storeId === this.#deps.storeId) continue
-        const ofStore = infos.get(storeId)
-        if (ofStore === undefined) infos.set(storeId, [info])
-        else ofStore.push(info)
+        const storeInfos = infos.get(storeId)
+        if (storeInfos === undefined) infos.set(storeId, [info])
+        else storeInfos.push(info)
       }
     }
     return infos

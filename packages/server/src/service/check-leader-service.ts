@@ -6,19 +6,19 @@ import type { RaftStore, ReplicaView } from '@stratakv/raftstore'
 
 export interface CheckLeaderServiceDeps {
   readonly store: Pick<RaftStore, 'replicaView' | 'views'>
-  readonly safe: Pick<SafeTimestamps, 'at' | 'update'>
+  readonly safe: Pick<SafeTimestamps, 'getSafeTs' | 'update'>
 }
 
 /** Serves `CheckLeader` for other stores (see {@link CheckLeaderClient}) and `GetStoreSafeTS` for clients. */
 export function checkLeaderService({ store, safe }: CheckLeaderServiceDeps): readonly MethodBinding[] {
   const hasSameLeader = (info: LeaderInfo): boolean => {
     const view = store.replicaView(info.regionId)
-    if (view === undefined || !isSame(info, view)) return false
+    if (view === undefined || !matchesLeaderInfo(info, view)) return false
     const { readState } = info
     if (readState !== undefined && readState.safeTs > 0n) safe.update(view.region, readState)
     return true
   }
-  const safeTsOf = (id: RegionId): Timestamp => safe.at(id, store.replicaView(id)?.appliedIndex ?? 0)
+  const safeTsOf = (id: RegionId): Timestamp => safe.getSafeTs(id, store.replicaView(id)?.appliedIndex ?? 0)
   return [
     unary(tikvMethods.checkLeader, ({ regions, ts }) =>
       CheckLeaderResponse.create({ regions: regions.filter(hasSameLeader).map(({ regionId }) => regionId), ts }),
@@ -31,12 +31,15 @@ export function checkLeaderService({ store, safe }: CheckLeaderServiceDeps): rea
         .filter(({ region }) => overlaps(region, keyRange))
         .map(({ region }) => safeTsOf(region.id))
         .filter((safeTs) => safeTs > 0n)
-      return StoreSafeTSResponse.create({ safeTs: known.reduce(lower, known[0] ?? 0n) })
+      return StoreSafeTSResponse.create({ safeTs: known.reduce(minTimestamp, known[0] ?? 0n) })
     }),
   ]
 }
 
-function isSame({ peerId, term, regionEpoch }: LeaderInfo, { region: { epoch }, ...view }: ReplicaView): boolean {
+function matchesLeaderInfo(
+  { peerId, term, regionEpoch }: LeaderInfo,
+  { region: { epoch }, ...view }: ReplicaView,
+): boolean {
   const hasEpoch = regionEpoch?.version === epoch.version && regionEpoch.confVer === epoch.confVer
   return hasEpoch && view.term === term && view.leader?.id === peerId
 }
@@ -48,6 +51,6 @@ function overlaps({ startKey, endKey }: Region, range: KeyRange | undefined): bo
   return beginsBefore && (endKey.length === 0 || compareBytes(range.startKey, endKey) < 0)
 }
 
-function lower(left: Timestamp, right: Timestamp): Timestamp {
+function minTimestamp(left: Timestamp, right: Timestamp): Timestamp {
   return right < left ? right : left
 }

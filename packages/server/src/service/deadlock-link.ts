@@ -11,7 +11,7 @@ export interface DeadlockLinkDeps {
 }
 
 /** Connects to the deadlock detector leader over `deadlock.Deadlock/Detect`, as TiKV does. */
-export function deadlockLink({ placementDriver, rpc }: DeadlockLinkDeps): DeadlockLink {
+export function createDeadlockLink({ placementDriver, rpc }: DeadlockLinkDeps): DeadlockLink {
   return {
     async connect(listener) {
       try {

@@ -44,7 +44,7 @@ export function deadlockService(
     ),
     unary(tikvMethods.getLockWaitInfo, () =>
       kvrpcpb.GetLockWaitInfoResponse.create({
-        entries: waits.running.map(({ edge, startedAt }) => ({
+        entries: waits.activeWaits.map(({ edge, startedAt }) => ({
           ...edgeToMessage(edge),
           waitTime: Math.round(clock.now() - startedAt),
         })),

@@ -45,9 +45,9 @@ export function stringErrorResponses<Res extends { regionError: errorpb.Error | 
 export type RunCommand = <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => MaybePromise<Res>
 
 /** Reports an internal error, such as data corruption, to the operator. The client still gets its response. */
-export type ReportInternalError = (error: unknown) => void
+export type InternalErrorHandler = (error: unknown) => void
 
-export function createCommandRunner(report: ReportInternalError): RunCommand {
+export function createCommandRunner(onInternalError: InternalErrorHandler): RunCommand {
   return <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => {
     const onError = (error: unknown): Res => {
       if (error instanceof RegionError) return errorResponses.region(regionErrorToMessage(error))
@@ -56,10 +56,10 @@ export function createCommandRunner(report: ReportInternalError): RunCommand {
         return errorResponses.region(errorpb.Error.create({ message: 'TiKV is Closing' }))
       if (error instanceof RpcStatusError) throw error
       if (error instanceof WriteOutcomeUnknownError) {
-        if (error.cause !== undefined && isInternalError(error.cause)) report(error.cause)
+        if (error.cause !== undefined && isInternalError(error.cause)) onInternalError(error.cause)
         throw undeterminedStatus(error)
       }
-      if (isInternalError(error)) report(error)
+      if (isInternalError(error)) onInternalError(error)
       // A disk error is unrelated to the key, so it fails the call instead of becoming a key error.
       if (error instanceof FileIoError) throw new RpcStatusError(rpcStatus.unknown, error.message, { cause: error })
       return errorResponses.command(error)

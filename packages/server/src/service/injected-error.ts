@@ -15,14 +15,18 @@ import type { Context } from '@stratakv/proto/kvrpcpb'
 import type { RegionFault } from '../faults/fault-rule.ts'
 
 /** The node properties needed to fill in injected region errors. */
-export interface InjectingNode {
+export interface FaultNodeInfo {
   readonly storeId: StoreId
   readonly raftEntryMaxBytes: number
   regionById(id: number): Region | undefined
 }
 
 /** The region error that a store would return for this fault, filled in from the request's context. */
-export function injectedError(fault: RegionFault, context: Context | undefined, node: InjectingNode): RegionError {
+export function createInjectedError(
+  fault: RegionFault,
+  context: Context | undefined,
+  node: FaultNodeInfo,
+): RegionError {
   const regionId = context?.regionId ?? 0
   switch (fault) {
     case 'NotLeader':

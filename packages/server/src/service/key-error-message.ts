@@ -48,7 +48,7 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
   if (error instanceof WriteConflictError) {
     // Old clients read the message string, newer ones the field `conflict`. Like TiKV, this sends both.
     return kvrpcpb.KeyError.create({
-      retryable: debugText(error),
+      retryable: formatDebugString(error),
       conflict: kvrpcpb.WriteConflict.create({
         startTs: error.startTs,
         conflictTs: error.conflictStartTs,
@@ -59,7 +59,7 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
     })
   }
   if (error instanceof AlreadyExistError) return kvrpcpb.KeyError.create({ alreadyExist: { key: error.key } })
-  if (error instanceof TxnLockNotFoundError) return kvrpcpb.KeyError.create({ retryable: debugText(error) })
+  if (error instanceof TxnLockNotFoundError) return kvrpcpb.KeyError.create({ retryable: formatDebugString(error) })
   if (error instanceof TxnNotFoundError) {
     return kvrpcpb.KeyError.create({ txnNotFound: { startTs: error.startTs, primaryKey: error.key } })
   }
@@ -100,7 +100,7 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
       }),
     })
   }
-  return kvrpcpb.KeyError.create({ abort: debugText(error) })
+  return kvrpcpb.KeyError.create({ abort: formatDebugString(error) })
 }
 
 function waitToMessage({ startTs, waitsForTs, key, keyHash, tag }: WaitForEdge): WaitForEntry {
@@ -111,11 +111,11 @@ function waitToMessage({ startTs, waitsForTs, key, keyHash, tag }: WaitForEdge):
  * Formats an error as TiKV's debug output does, including the wrapping variants. TiDB's client matches the inner names,
  * and TiKV's own tests match the leading `Error(`.
  */
-function debugText(error: unknown): string {
+function formatDebugString(error: unknown): string {
   if (error instanceof MvccError) return `Error(Txn(Error(Mvcc(Error(${error.message})))))`
   if (error instanceof StrataError) {
-    const isOfRange = error instanceof KeyModeError && !(error.rejected instanceof Uint8Array)
-    const variant = isOfRange ? 'InvalidKeyRangeMode' : error.code.split(':').at(-1)
+    const isRangeError = error instanceof KeyModeError && !(error.rejected instanceof Uint8Array)
+    const variant = isRangeError ? 'InvalidKeyRangeMode' : error.code.split(':').at(-1)
     return `Error(${variant} { ${error.message} })`
   }
   return `Error(Other(${error instanceof Error ? error.message : String(error)}))`

@@ -6,14 +6,14 @@ import { UnsupportedFieldError } from '../unsupported-field.ts'
 import {
   createCommandRunner,
   type ErrorResponses,
-  type ReportInternalError,
+  type InternalErrorHandler,
   stringErrorResponses,
 } from './error-mapping.ts'
 import { keyErrorToMessage } from './key-error-message.ts'
 import { rawReadContext, requestContext } from './request-context.ts'
 
 /** Error responses for a raw response with a list of pairs. TiKV puts the error in a single pair without a key. */
-function pairFailures<Res extends { regionError: errorpb.Error | undefined }>(
+function pairErrorResponses<Res extends { regionError: errorpb.Error | undefined }>(
   empty: () => Res,
   list: 'kvs' | 'pairs',
 ): ErrorResponses<Res> {
@@ -23,29 +23,29 @@ function pairFailures<Res extends { regionError: errorpb.Error | undefined }>(
   }
 }
 
-const getFailures = stringErrorResponses(() => kvrpcpb.RawGetResponse.create())
-const putFailures = stringErrorResponses(() => kvrpcpb.RawPutResponse.create())
-const batchPutFailures = stringErrorResponses(() => kvrpcpb.RawBatchPutResponse.create())
-const deleteFailures = stringErrorResponses(() => kvrpcpb.RawDeleteResponse.create())
-const batchDeleteFailures = stringErrorResponses(() => kvrpcpb.RawBatchDeleteResponse.create())
-const deleteRangeFailures = stringErrorResponses(() => kvrpcpb.RawDeleteRangeResponse.create())
-const casFailures = stringErrorResponses(() => kvrpcpb.RawCASResponse.create())
-const ttlFailures = stringErrorResponses(() => kvrpcpb.RawGetKeyTTLResponse.create())
-const checksumFailures = stringErrorResponses(() => kvrpcpb.RawChecksumResponse.create())
-const batchGetFailures = pairFailures(() => kvrpcpb.RawBatchGetResponse.create(), 'pairs')
-const scanFailures = pairFailures(() => kvrpcpb.RawScanResponse.create(), 'kvs')
-const batchScanFailures = pairFailures(() => kvrpcpb.RawBatchScanResponse.create(), 'kvs')
+const getErrors = stringErrorResponses(() => kvrpcpb.RawGetResponse.create())
+const putErrors = stringErrorResponses(() => kvrpcpb.RawPutResponse.create())
+const batchPutErrors = stringErrorResponses(() => kvrpcpb.RawBatchPutResponse.create())
+const deleteErrors = stringErrorResponses(() => kvrpcpb.RawDeleteResponse.create())
+const batchDeleteErrors = stringErrorResponses(() => kvrpcpb.RawBatchDeleteResponse.create())
+const deleteRangeErrors = stringErrorResponses(() => kvrpcpb.RawDeleteRangeResponse.create())
+const casErrors = stringErrorResponses(() => kvrpcpb.RawCASResponse.create())
+const ttlErrors = stringErrorResponses(() => kvrpcpb.RawGetKeyTTLResponse.create())
+const checksumErrors = stringErrorResponses(() => kvrpcpb.RawChecksumResponse.create())
+const batchGetErrors = pairErrorResponses(() => kvrpcpb.RawBatchGetResponse.create(), 'pairs')
+const scanErrors = pairErrorResponses(() => kvrpcpb.RawScanResponse.create(), 'kvs')
+const batchScanErrors = pairErrorResponses(() => kvrpcpb.RawBatchScanResponse.create(), 'kvs')
 
 function pairsToMessages(pairs: readonly RawPair[]): kvrpcpb.KvPair[] {
   return pairs.map(({ key, value }) => kvrpcpb.KvPair.create({ key, value }))
 }
 
 /** Creates the handlers of the raw commands of tikvpb.Tikv. Each maps a request message to a response message. */
-export function rawCommands(raw: RawRequests, report: ReportInternalError) {
-  const runCommand = createCommandRunner(report)
+export function createRawCommands(raw: RawRequests, onInternalError: InternalErrorHandler) {
+  const runCommand = createCommandRunner(onInternalError)
   return {
     rawGet: (request: kvrpcpb.RawGetRequest): MaybePromise<kvrpcpb.RawGetResponse> =>
-      runCommand(getFailures, () =>
+      runCommand(getErrors, () =>
         chain(raw.get({ context: rawReadContext(request.context), cf: request.cf, key: request.key }), (value) =>
           value === undefined
             ? kvrpcpb.RawGetResponse.create({ notFound: true })
@@ -54,14 +54,14 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawBatchGet: (request: kvrpcpb.RawBatchGetRequest): MaybePromise<kvrpcpb.RawBatchGetResponse> =>
-      runCommand(batchGetFailures, () =>
+      runCommand(batchGetErrors, () =>
         chain(raw.batchGet({ context: rawReadContext(request.context), cf: request.cf, keys: request.keys }), (pairs) =>
           kvrpcpb.RawBatchGetResponse.create({ pairs: pairsToMessages(pairs) }),
         ),
       ),
 
     rawPut: (request: kvrpcpb.RawPutRequest): MaybePromise<kvrpcpb.RawPutResponse> =>
-      runCommand(putFailures, () =>
+      runCommand(putErrors, () =>
         chain(
           raw.put({
             context: requestContext(request.context),
@@ -76,7 +76,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawBatchPut: (request: kvrpcpb.RawBatchPutRequest): MaybePromise<kvrpcpb.RawBatchPutResponse> =>
-      runCommand(batchPutFailures, () =>
+      runCommand(batchPutErrors, () =>
         chain(
           raw.batchPut({
             context: requestContext(request.context),
@@ -90,7 +90,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawDelete: (request: kvrpcpb.RawDeleteRequest): MaybePromise<kvrpcpb.RawDeleteResponse> =>
-      runCommand(deleteFailures, () =>
+      runCommand(deleteErrors, () =>
         chain(
           raw.delete({
             context: requestContext(request.context),
@@ -103,7 +103,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawBatchDelete: (request: kvrpcpb.RawBatchDeleteRequest): MaybePromise<kvrpcpb.RawBatchDeleteResponse> =>
-      runCommand(batchDeleteFailures, () =>
+      runCommand(batchDeleteErrors, () =>
         chain(
           raw.batchDelete({
             context: requestContext(request.context),
@@ -116,7 +116,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawScan: (request: kvrpcpb.RawScanRequest): MaybePromise<kvrpcpb.RawScanResponse> =>
-      runCommand(scanFailures, () =>
+      runCommand(scanErrors, () =>
         chain(
           raw.scan({
             context: rawReadContext(request.context),
@@ -132,7 +132,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawBatchScan: (request: kvrpcpb.RawBatchScanRequest): MaybePromise<kvrpcpb.RawBatchScanResponse> =>
-      runCommand(batchScanFailures, () =>
+      runCommand(batchScanErrors, () =>
         chain(
           raw.batchScan({
             context: rawReadContext(request.context),
@@ -147,7 +147,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawDeleteRange: (request: kvrpcpb.RawDeleteRangeRequest): MaybePromise<kvrpcpb.RawDeleteRangeResponse> =>
-      runCommand(deleteRangeFailures, () =>
+      runCommand(deleteRangeErrors, () =>
         chain(
           raw.deleteRange({
             context: requestContext(request.context),
@@ -160,7 +160,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawCompareAndSwap: (request: kvrpcpb.RawCASRequest): MaybePromise<kvrpcpb.RawCASResponse> =>
-      runCommand(casFailures, () =>
+      runCommand(casErrors, () =>
         chain(
           raw.compareAndSwap({
             context: requestContext(request.context),
@@ -179,7 +179,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawGetKeyTTL: (request: kvrpcpb.RawGetKeyTTLRequest): MaybePromise<kvrpcpb.RawGetKeyTTLResponse> =>
-      runCommand(ttlFailures, () =>
+      runCommand(ttlErrors, () =>
         chain(raw.getKeyTtl({ context: rawReadContext(request.context), cf: request.cf, key: request.key }), (ttl) =>
           ttl === undefined
             ? kvrpcpb.RawGetKeyTTLResponse.create({ notFound: true })
@@ -188,7 +188,7 @@ export function rawCommands(raw: RawRequests, report: ReportInternalError) {
       ),
 
     rawChecksum: (request: kvrpcpb.RawChecksumRequest): MaybePromise<kvrpcpb.RawChecksumResponse> =>
-      runCommand(checksumFailures, () => {
+      runCommand(checksumErrors, () => {
         if (request.algorithm !== kvrpcpb.ChecksumAlgorithm.Crc64_Xor) {
           throw new UnsupportedFieldError(`algorithm = ${request.algorithm}`, 'use Crc64_Xor')
         }

@@ -2,7 +2,7 @@ import type { KvContext, LogIndex, MaybePromise, ReplicaRead } from '@stratakv/c
 import { encodeKey, KeyIsLockedError } from '@stratakv/mvcc'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { type ReadIndexRequest, ReadIndexResponse } from '@stratakv/proto/kvrpcpb'
-import { createCommandRunner, type ErrorResponses, type ReportInternalError } from './error-mapping.ts'
+import { createCommandRunner, type ErrorResponses, type InternalErrorHandler } from './error-mapping.ts'
 import { lockInfoToMessage } from './key-error-message.ts'
 import { requestContext } from './request-context.ts'
 
@@ -12,7 +12,7 @@ import { requestContext } from './request-context.ts'
  */
 export type ReadIndex = (context: KvContext, read: ReplicaRead) => Promise<LogIndex>
 
-const failures: ErrorResponses<ReadIndexResponse> = {
+const errorResponses: ErrorResponses<ReadIndexResponse> = {
   region: (regionError) => ReadIndexResponse.create({ regionError }),
   command: (error) =>
     error instanceof KeyIsLockedError
@@ -23,10 +23,10 @@ const failures: ErrorResponses<ReadIndexResponse> = {
 }
 
 /** Handles tikvpb.Tikv/ReadIndex. The request contains unencoded user keys. */
-export function readIndexCommand(readIndex: ReadIndex, report: ReportInternalError) {
-  const runCommand = createCommandRunner(report)
+export function readIndexCommand(readIndex: ReadIndex, onInternalError: InternalErrorHandler) {
+  const runCommand = createCommandRunner(onInternalError)
   return (request: ReadIndexRequest): MaybePromise<ReadIndexResponse> =>
-    runCommand(failures, async () => {
+    runCommand(errorResponses, async () => {
       const encoded = (key: Uint8Array) => (key.length === 0 ? key : encodeKey(key))
       const ranges = request.ranges.map(({ startKey, endKey }) => ({ start: encoded(startKey), end: encoded(endKey) }))
       const index = await readIndex(requestContext(request.context).kv, { readTs: request.startTs, ranges })

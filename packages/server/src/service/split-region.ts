@@ -3,7 +3,7 @@ import { encodeKey } from '@stratakv/mvcc'
 import { regionToMessage } from '@stratakv/proto'
 import * as errorpb from '@stratakv/proto/errorpb'
 import { type SplitRegionRequest, SplitRegionResponse } from '@stratakv/proto/kvrpcpb'
-import { createCommandRunner, type ErrorResponses, type ReportInternalError } from './error-mapping.ts'
+import { createCommandRunner, type ErrorResponses, type InternalErrorHandler } from './error-mapping.ts'
 import { requestContext } from './request-context.ts'
 
 /**
@@ -12,7 +12,7 @@ import { requestContext } from './request-context.ts'
  */
 export type SplitRegion = (context: KvContext, keys: readonly Uint8Array[]) => Promise<readonly Region[]>
 
-const failures: ErrorResponses<SplitRegionResponse> = {
+const errorResponses: ErrorResponses<SplitRegionResponse> = {
   region: (regionError) => SplitRegionResponse.create({ regionError }),
   // TiKV 6.1 clients check only `region_error`.
   command: (error) =>
@@ -28,18 +28,18 @@ const failures: ErrorResponses<SplitRegionResponse> = {
 export function splitRegionCommand(
   splitRegion: SplitRegion,
   apiVersion: Pick<ApiVersion, 'encodeRawKey'>,
-  report: ReportInternalError,
+  onInternalError: InternalErrorHandler,
 ) {
-  const runCommand = createCommandRunner(report)
+  const runCommand = createCommandRunner(onInternalError)
   return (request: SplitRegionRequest): MaybePromise<SplitRegionResponse> =>
-    runCommand(failures, async () => {
+    runCommand(errorResponses, async () => {
       const { splitKey, splitKeys, isRawKv } = request
-      const given = splitKeys.length > 0 ? splitKeys : [splitKey]
+      const keys = splitKeys.length > 0 ? splitKeys : [splitKey]
       const { kv } = requestContext(request.context)
-      const regions = await splitRegion(kv, given.map(isRawKv ? apiVersion.encodeRawKey : encodeKey))
-      const pieces = regions.map(regionToMessage)
+      const regions = await splitRegion(kv, keys.map(isRawKv ? apiVersion.encodeRawKey : encodeKey))
+      const regionMessages = regions.map(regionToMessage)
       // Older clients support only two-way splits and read `left` and `right`.
-      const [left, right] = pieces.length === 2 ? pieces : []
-      return SplitRegionResponse.create({ left, right, regions: pieces })
+      const [left, right] = regionMessages.length === 2 ? regionMessages : []
+      return SplitRegionResponse.create({ left, right, regions: regionMessages })
     })
 }

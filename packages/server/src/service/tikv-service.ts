@@ -12,23 +12,23 @@ import { tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsEmptyResponse } from '@stratakv/proto/tikvpb'
 import type { Storage } from '@stratakv/storage'
-import type { RawAccess } from '../api-migration/raw-access.ts'
+import type { RawInterceptor } from '../api-migration/raw-interceptor.ts'
 import type { Config } from '../config/keys.ts'
 import type { Logger } from '../log/logger.ts'
-import type { SlowCommands } from '../slow/slow-commands.ts'
-import { batchCommands } from './batch-commands.ts'
-import { CommandMeter } from './command-meter.ts'
+import type { SlowCommandLog } from '../slow/slow-command-log.ts'
+import { createBatchCommandsHandler } from './batch-commands.ts'
 import type { BatchedCommands, Command } from './commands.ts'
-import type { FaultyCalls } from './faulty-calls.ts'
-import { rawCommands } from './raw-commands.ts'
+import { GrpcMetrics } from './grpc-metrics.ts'
+import { createRawCommands } from './raw-commands.ts'
 import { type ReadIndex, readIndexCommand } from './read-index.ts'
 import { checkClusterId } from './request-context.ts'
+import type { RpcFaultInjector } from './rpc-fault-injector.ts'
 import { type SplitRegion, splitRegionCommand } from './split-region.ts'
-import { txnCommands } from './txn-commands.ts'
+import { createTxnCommands } from './txn-commands.ts'
 import { unsupportedCommands } from './unsupported-commands.ts'
 
 /** The parts of a node that its commands use. */
-export interface ServedStore {
+export interface TikvServiceNode {
   readonly clusterId: ClusterId
   readonly storage: Storage
   readonly clock: Clock
@@ -39,25 +39,25 @@ export interface ServedStore {
   readonly splitRegion: SplitRegion
   readonly readIndex: ReadIndex
   /** Intercepts raw commands if the cluster can migrate to API V2. */
-  readonly apiMigration?: RawAccess | undefined
+  readonly apiMigration?: RawInterceptor | undefined
   /** The slow log. If omitted, slow commands are not recorded. */
-  readonly slowCommands?: SlowCommands | undefined
+  readonly slowCommands?: SlowCommandLog | undefined
 }
 
 export interface TikvServiceDeps {
-  readonly node: ServedStore
+  readonly node: TikvServiceNode
   /** Use `call` for in-process calls, which are excluded from the gRPC metrics. Default: `message`. */
   readonly transport?: 'message' | 'call'
   /** If `undefined`, no faults are injected. */
-  readonly faultyCalls: FaultyCalls | undefined
+  readonly rpcFaultInjector: RpcFaultInjector | undefined
   readonly onUnexpectedError: (path: string, error: unknown) => void
 }
 
 /** Creates the tikvpb.Tikv methods that docs/compat.md lists as supported. Any other method returns UNIMPLEMENTED. */
 export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
   const { clock, telemetry, logger, storage, clusterId, config, splitRegion, readIndex, apiMigration } = deps.node
-  const meter = new CommandMeter({ clock, telemetry, slowCommands: deps.node.slowCommands })
-  const served = <Req extends { context: Context | undefined }, Res>(
+  const metrics = new GrpcMetrics({ clock, telemetry, slowCommands: deps.node.slowCommands })
+  const withChecks = <Req extends { context: Context | undefined }, Res>(
     method: MethodDefinition<Req, Res>,
     command: Command<Req, Res>,
   ): Command<Req, Res> => {
@@ -67,17 +67,17 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
       if (isRaw) apiMigration?.recordCall(request.context, call.peer)
       return command(request, call)
     }
-    return deps.faultyCalls === undefined ? checked : deps.faultyCalls.command(method, checked)
+    return deps.rpcFaultInjector === undefined ? checked : deps.rpcFaultInjector.wrapCommand(method, checked)
   }
-  const metered = <Req, Res>(name: string, command: Command<Req, Res>): Command<Req, Res> => {
+  const withMetrics = <Req, Res>(name: string, command: Command<Req, Res>): Command<Req, Res> => {
     return (request, call) => {
       const startedAt = clock.now()
       const finish = (response: Res): Res => {
-        meter.observe(name, startedAt, request)
+        metrics.observe(name, startedAt, request)
         return response
       }
       const failed = (error: unknown): never => {
-        meter.fail(name)
+        metrics.recordFailure(name)
         throw error
       }
       try {
@@ -93,39 +93,39 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
     name: string,
     command: Command<Req, Res>,
   ): MethodBinding => {
-    const handler = served(method, command)
-    return unary(method, deps.transport === 'call' ? handler : metered(name, handler))
+    const handler = withChecks(method, command)
+    return unary(method, deps.transport === 'call' ? handler : withMetrics(name, handler))
   }
 
-  const report = (error: unknown) => logger.error('request failed: internal error', { error: String(error) })
-  const raw = rawCommands(apiMigration?.requests ?? storage.raw, report)
-  const txn = txnCommands(storage, report)
+  const onInternalError = (error: unknown) => logger.error('request failed: internal error', { error: String(error) })
+  const raw = createRawCommands(apiMigration?.requests ?? storage.raw, onInternalError)
+  const txn = createTxnCommands(storage, onInternalError)
   const batched: BatchedCommands = {
     ...unsupportedCommands,
-    get: { run: served(tikvMethods.kvGet, txn.kvGet) },
-    scan: { run: served(tikvMethods.kvScan, txn.kvScan) },
-    prewrite: { run: served(tikvMethods.kvPrewrite, txn.kvPrewrite) },
-    commit: { run: served(tikvMethods.kvCommit, txn.kvCommit) },
-    cleanup: { run: served(tikvMethods.kvCleanup, txn.kvCleanup) },
-    batchGet: { run: served(tikvMethods.kvBatchGet, txn.kvBatchGet) },
-    batchRollback: { run: served(tikvMethods.kvBatchRollback, txn.kvBatchRollback) },
-    scanLock: { run: served(tikvMethods.kvScanLock, txn.kvScanLock) },
-    resolveLock: { run: served(tikvMethods.kvResolveLock, txn.kvResolveLock) },
-    deleteRange: { run: served(tikvMethods.kvDeleteRange, txn.kvDeleteRange) },
-    pessimisticLock: { run: served(tikvMethods.kvPessimisticLock, txn.kvPessimisticLock) },
-    pessimisticRollback: { run: served(tikvMethods.kvPessimisticRollback, txn.kvPessimisticRollback) },
-    checkTxnStatus: { run: served(tikvMethods.kvCheckTxnStatus, txn.kvCheckTxnStatus) },
-    checkSecondaryLocks: { run: served(tikvMethods.kvCheckSecondaryLocks, txn.kvCheckSecondaryLocks) },
-    txnHeartBeat: { run: served(tikvMethods.kvTxnHeartBeat, txn.kvTxnHeartBeat) },
-    rawGet: { run: served(tikvMethods.rawGet, raw.rawGet) },
-    rawBatchGet: { run: served(tikvMethods.rawBatchGet, raw.rawBatchGet) },
-    rawPut: { run: served(tikvMethods.rawPut, raw.rawPut) },
-    rawBatchPut: { run: served(tikvMethods.rawBatchPut, raw.rawBatchPut) },
-    rawDelete: { run: served(tikvMethods.rawDelete, raw.rawDelete) },
-    rawBatchDelete: { run: served(tikvMethods.rawBatchDelete, raw.rawBatchDelete) },
-    rawScan: { run: served(tikvMethods.rawScan, raw.rawScan) },
-    rawBatchScan: { run: served(tikvMethods.rawBatchScan, raw.rawBatchScan) },
-    rawDeleteRange: { run: served(tikvMethods.rawDeleteRange, raw.rawDeleteRange) },
+    get: { run: withChecks(tikvMethods.kvGet, txn.kvGet) },
+    scan: { run: withChecks(tikvMethods.kvScan, txn.kvScan) },
+    prewrite: { run: withChecks(tikvMethods.kvPrewrite, txn.kvPrewrite) },
+    commit: { run: withChecks(tikvMethods.kvCommit, txn.kvCommit) },
+    cleanup: { run: withChecks(tikvMethods.kvCleanup, txn.kvCleanup) },
+    batchGet: { run: withChecks(tikvMethods.kvBatchGet, txn.kvBatchGet) },
+    batchRollback: { run: withChecks(tikvMethods.kvBatchRollback, txn.kvBatchRollback) },
+    scanLock: { run: withChecks(tikvMethods.kvScanLock, txn.kvScanLock) },
+    resolveLock: { run: withChecks(tikvMethods.kvResolveLock, txn.kvResolveLock) },
+    deleteRange: { run: withChecks(tikvMethods.kvDeleteRange, txn.kvDeleteRange) },
+    pessimisticLock: { run: withChecks(tikvMethods.kvPessimisticLock, txn.kvPessimisticLock) },
+    pessimisticRollback: { run: withChecks(tikvMethods.kvPessimisticRollback, txn.kvPessimisticRollback) },
+    checkTxnStatus: { run: withChecks(tikvMethods.kvCheckTxnStatus, txn.kvCheckTxnStatus) },
+    checkSecondaryLocks: { run: withChecks(tikvMethods.kvCheckSecondaryLocks, txn.kvCheckSecondaryLocks) },
+    txnHeartBeat: { run: withChecks(tikvMethods.kvTxnHeartBeat, txn.kvTxnHeartBeat) },
+    rawGet: { run: withChecks(tikvMethods.rawGet, raw.rawGet) },
+    rawBatchGet: { run: withChecks(tikvMethods.rawBatchGet, raw.rawBatchGet) },
+    rawPut: { run: withChecks(tikvMethods.rawPut, raw.rawPut) },
+    rawBatchPut: { run: withChecks(tikvMethods.rawBatchPut, raw.rawBatchPut) },
+    rawDelete: { run: withChecks(tikvMethods.rawDelete, raw.rawDelete) },
+    rawBatchDelete: { run: withChecks(tikvMethods.rawBatchDelete, raw.rawBatchDelete) },
+    rawScan: { run: withChecks(tikvMethods.rawScan, raw.rawScan) },
+    rawBatchScan: { run: withChecks(tikvMethods.rawBatchScan, raw.rawBatchScan) },
+    rawDeleteRange: { run: withChecks(tikvMethods.rawDeleteRange, raw.rawDeleteRange) },
     empty: { run: ({ testId }: { testId: number }) => BatchCommandsEmptyResponse.create({ testId }) },
   }
   const batchSize = (name: string, help: string) => telemetry.histogram({ name, help, buckets: batchBuckets })
@@ -158,16 +158,16 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
     bind(tikvMethods.rawGetKeyTTL, 'rawGetKeyTTL', raw.rawGetKeyTTL),
     bind(tikvMethods.rawChecksum, 'rawChecksum', raw.rawChecksum),
     bind(tikvMethods.unsafeDestroyRange, 'unsafeDestroyRange', txn.unsafeDestroyRange),
-    bind(tikvMethods.splitRegion, 'splitRegion', splitRegionCommand(splitRegion, storage.apiVersion, report)),
-    bind(tikvMethods.readIndex, 'readIndex', readIndexCommand(readIndex, report)),
+    bind(tikvMethods.splitRegion, 'splitRegion', splitRegionCommand(splitRegion, storage.apiVersion, onInternalError)),
+    bind(tikvMethods.readIndex, 'readIndex', readIndexCommand(readIndex, onInternalError)),
     bind(tikvMethods.mvccGetByKey, 'mvccGetByKey', txn.mvccGetByKey),
     bind(tikvMethods.mvccGetByStartTs, 'mvccGetByStartTs', txn.mvccGetByStartTs),
     streaming(
       tikvMethods.batchCommands,
-      batchCommands(
+      createBatchCommandsHandler(
         {
           commands: batched,
-          meter,
+          metrics,
           clock,
           requestBatchSize: batchSize(
             'tikv_server_grpc_req_batch_size',

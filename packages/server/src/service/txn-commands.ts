@@ -18,19 +18,19 @@ import {
 import {
   createCommandRunner,
   type ErrorResponses,
-  type ReportInternalError,
+  type InternalErrorHandler,
   stringErrorResponses,
 } from './error-mapping.ts'
 import { keyErrorToMessage, lockInfoToMessage } from './key-error-message.ts'
 import { mvccInfoToMessage } from './mvcc-info-message.ts'
 import { checkContext, readContext, requestContext } from './request-context.ts'
 import {
-  lockedToMessage,
-  lockRequest,
+  parseTxnStatuses,
   pointReadContext,
-  prewriteRequest,
   rejectTxnFile,
-  resolvedTxns,
+  toPessimisticLockRequest,
+  toPessimisticLockResponse,
+  toPrewriteRequest,
 } from './txn-messages.ts'
 import { txnStatusToMessage } from './txn-status-message.ts'
 
@@ -39,7 +39,7 @@ interface HasRegionError {
 }
 
 /** Error responses for a message with a region error and one key error. */
-function keyFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined }>(
+function keyErrorResponses<Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined }>(
   empty: () => Res,
 ): ErrorResponses<Res> {
   return {
@@ -49,7 +49,7 @@ function keyFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | un
 }
 
 /** Error responses for a message with a list of key errors. */
-function keyListFailures<Res extends HasRegionError & { errors: kvrpcpb.KeyError[] }>(
+function keyErrorListResponses<Res extends HasRegionError & { errors: kvrpcpb.KeyError[] }>(
   empty: () => Res,
 ): ErrorResponses<Res> {
   return {
@@ -62,9 +62,9 @@ function keyListFailures<Res extends HasRegionError & { errors: kvrpcpb.KeyError
  * Error responses for a message with pairs. As in TiKV, the error is repeated in one pair, because old clients check
  * only there.
  */
-function pairFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined; pairs: kvrpcpb.KvPair[] }>(
-  empty: () => Res,
-): ErrorResponses<Res> {
+function pairErrorResponses<
+  Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined; pairs: kvrpcpb.KvPair[] },
+>(empty: () => Res): ErrorResponses<Res> {
   return {
     region: (regionError) => ({ ...empty(), regionError }),
     command: (cause) => {
@@ -74,24 +74,24 @@ function pairFailures<Res extends HasRegionError & { error: kvrpcpb.KeyError | u
   }
 }
 
-const getFailures = keyFailures(() => kvrpcpb.GetResponse.create())
-const batchGetFailures = pairFailures(() => kvrpcpb.BatchGetResponse.create())
-const scanFailures = pairFailures(() => kvrpcpb.ScanResponse.create())
-const prewriteFailures = keyListFailures(() => kvrpcpb.PrewriteResponse.create())
-const commitFailures = keyFailures(() => kvrpcpb.CommitResponse.create())
-const cleanupFailures = keyFailures(() => kvrpcpb.CleanupResponse.create())
-const batchRollbackFailures = keyFailures(() => kvrpcpb.BatchRollbackResponse.create())
-const pessimisticLockFailures = keyListFailures(() => kvrpcpb.PessimisticLockResponse.create())
-const pessimisticRollbackFailures = keyListFailures(() => kvrpcpb.PessimisticRollbackResponse.create())
-const scanLockFailures = keyFailures(() => kvrpcpb.ScanLockResponse.create())
-const resolveLockFailures = keyFailures(() => kvrpcpb.ResolveLockResponse.create())
-const checkTxnStatusFailures = keyFailures(() => kvrpcpb.CheckTxnStatusResponse.create())
-const checkSecondaryLocksFailures = keyFailures(() => kvrpcpb.CheckSecondaryLocksResponse.create())
-const heartBeatFailures = keyFailures(() => kvrpcpb.TxnHeartBeatResponse.create())
-const deleteRangeFailures = stringErrorResponses(() => kvrpcpb.DeleteRangeResponse.create())
-const destroyRangeFailures = stringErrorResponses(() => kvrpcpb.UnsafeDestroyRangeResponse.create())
-const mvccByKeyFailures = stringErrorResponses(() => kvrpcpb.MvccGetByKeyResponse.create())
-const mvccByStartTsFailures = stringErrorResponses(() => kvrpcpb.MvccGetByStartTsResponse.create())
+const getErrors = keyErrorResponses(() => kvrpcpb.GetResponse.create())
+const batchGetErrors = pairErrorResponses(() => kvrpcpb.BatchGetResponse.create())
+const scanErrors = pairErrorResponses(() => kvrpcpb.ScanResponse.create())
+const prewriteErrors = keyErrorListResponses(() => kvrpcpb.PrewriteResponse.create())
+const commitErrors = keyErrorResponses(() => kvrpcpb.CommitResponse.create())
+const cleanupErrors = keyErrorResponses(() => kvrpcpb.CleanupResponse.create())
+const batchRollbackErrors = keyErrorResponses(() => kvrpcpb.BatchRollbackResponse.create())
+const pessimisticLockErrors = keyErrorListResponses(() => kvrpcpb.PessimisticLockResponse.create())
+const pessimisticRollbackErrors = keyErrorListResponses(() => kvrpcpb.PessimisticRollbackResponse.create())
+const scanLockErrors = keyErrorResponses(() => kvrpcpb.ScanLockResponse.create())
+const resolveLockErrors = keyErrorResponses(() => kvrpcpb.ResolveLockResponse.create())
+const checkTxnStatusErrors = keyErrorResponses(() => kvrpcpb.CheckTxnStatusResponse.create())
+const checkSecondaryLocksErrors = keyErrorResponses(() => kvrpcpb.CheckSecondaryLocksResponse.create())
+const heartBeatErrors = keyErrorResponses(() => kvrpcpb.TxnHeartBeatResponse.create())
+const deleteRangeErrors = stringErrorResponses(() => kvrpcpb.DeleteRangeResponse.create())
+const destroyRangeErrors = stringErrorResponses(() => kvrpcpb.UnsafeDestroyRangeResponse.create())
+const mvccByKeyErrors = stringErrorResponses(() => kvrpcpb.MvccGetByKeyResponse.create())
+const mvccByStartTsErrors = stringErrorResponses(() => kvrpcpb.MvccGetByStartTsResponse.create())
 
 function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
   // A pair with an error has no key of its own. The error names the key.
@@ -102,11 +102,11 @@ function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
 /**
  * Creates the handlers of the transactional commands of tikvpb.Tikv. Each maps a request message to a response message.
  */
-export function txnCommands(storage: Storage, report: ReportInternalError) {
-  const runCommand = createCommandRunner(report)
+export function createTxnCommands(storage: Storage, onInternalError: InternalErrorHandler) {
+  const runCommand = createCommandRunner(onInternalError)
   return {
     kvGet: (request: kvrpcpb.GetRequest): MaybePromise<kvrpcpb.GetResponse> =>
-      runCommand(getFailures, () =>
+      runCommand(getErrors, () =>
         chain(
           storage.get({
             context: pointReadContext(request),
@@ -121,7 +121,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       ),
 
     kvBatchGet: (request: kvrpcpb.BatchGetRequest): MaybePromise<kvrpcpb.BatchGetResponse> =>
-      runCommand(batchGetFailures, () =>
+      runCommand(batchGetErrors, () =>
         chain(
           storage.batchGet({
             context: pointReadContext(request),
@@ -133,7 +133,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       ),
 
     kvScan: (request: kvrpcpb.ScanRequest): MaybePromise<kvrpcpb.ScanResponse> =>
-      runCommand(scanFailures, () =>
+      runCommand(scanErrors, () =>
         chain(
           storage.scan({
             context: readContext(request.context, request.version),
@@ -150,9 +150,9 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       ),
 
     kvPrewrite: (request: kvrpcpb.PrewriteRequest): MaybePromise<kvrpcpb.PrewriteResponse> =>
-      runCommand(prewriteFailures, async () => {
+      runCommand(prewriteErrors, async () => {
         const { locked, minCommitTs, onePhaseCommitTs } = await storage.execute(
-          prewriteCommand(prewriteRequest(request)),
+          prewriteCommand(toPrewriteRequest(request)),
           { ...requestContext(request.context), checkedKeys: request.mutations.map(({ key }) => key) },
         )
         return kvrpcpb.PrewriteResponse.create({
@@ -163,7 +163,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvCommit: (request: kvrpcpb.CommitRequest): MaybePromise<kvrpcpb.CommitResponse> =>
-      runCommand(commitFailures, async () => {
+      runCommand(commitErrors, async () => {
         rejectTxnFile(request)
         const context = requestContext(request.context)
         const { commitTs } = await storage.execute(
@@ -179,7 +179,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvCleanup: (request: kvrpcpb.CleanupRequest): MaybePromise<kvrpcpb.CleanupResponse> =>
-      runCommand(cleanupFailures, async () => {
+      runCommand(cleanupErrors, async () => {
         const context = requestContext(request.context)
         const { commitTs } = await storage.execute(
           cleanupCommand({ context, key: request.key, startTs: request.startVersion, currentTs: request.currentTs }),
@@ -189,7 +189,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvBatchRollback: (request: kvrpcpb.BatchRollbackRequest): MaybePromise<kvrpcpb.BatchRollbackResponse> =>
-      runCommand(batchRollbackFailures, async () => {
+      runCommand(batchRollbackErrors, async () => {
         rejectTxnFile(request)
         const context = requestContext(request.context)
         await storage.execute(
@@ -204,14 +204,14 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       request: kvrpcpb.PessimisticLockRequest,
       call: Pick<RpcCall, 'signal'>,
     ): MaybePromise<kvrpcpb.PessimisticLockResponse> =>
-      runCommand(pessimisticLockFailures, async () =>
-        lockedToMessage(request, await storage.lockKeys(lockRequest(request, call.signal))),
+      runCommand(pessimisticLockErrors, async () =>
+        toPessimisticLockResponse(request, await storage.lockKeys(toPessimisticLockRequest(request, call.signal))),
       ),
 
     kvPessimisticRollback: (
       request: kvrpcpb.PessimisticRollbackRequest,
     ): MaybePromise<kvrpcpb.PessimisticRollbackResponse> =>
-      runCommand(pessimisticRollbackFailures, async () => {
+      runCommand(pessimisticRollbackErrors, async () => {
         const context = requestContext(request.context)
         const { keys, startVersion: startTs, forUpdateTs } = request
         await storage.execute(pessimisticRollbackCommand({ context, keys, startTs, forUpdateTs }), context)
@@ -219,7 +219,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvScanLock: (request: kvrpcpb.ScanLockRequest): MaybePromise<kvrpcpb.ScanLockResponse> =>
-      runCommand(scanLockFailures, () =>
+      runCommand(scanLockErrors, () =>
         chain(
           storage.scanLock({
             context: requestContext(request.context),
@@ -233,10 +233,10 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       ),
 
     kvResolveLock: (request: kvrpcpb.ResolveLockRequest): MaybePromise<kvrpcpb.ResolveLockResponse> =>
-      runCommand(resolveLockFailures, async () => {
+      runCommand(resolveLockErrors, async () => {
         rejectTxnFile(request)
         const context = requestContext(request.context)
-        const txns = resolvedTxns(request)
+        const txns = parseTxnStatuses(request)
         const command =
           request.keys.length > 0
             ? resolveLockLiteCommand({
@@ -251,7 +251,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvCheckTxnStatus: (request: kvrpcpb.CheckTxnStatusRequest): MaybePromise<kvrpcpb.CheckTxnStatusResponse> =>
-      runCommand(checkTxnStatusFailures, async () => {
+      runCommand(checkTxnStatusErrors, async () => {
         rejectTxnFile(request)
         const context = requestContext(request.context)
         const status = await storage.execute(
@@ -274,7 +274,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
     kvCheckSecondaryLocks: (
       request: kvrpcpb.CheckSecondaryLocksRequest,
     ): MaybePromise<kvrpcpb.CheckSecondaryLocksResponse> =>
-      runCommand(checkSecondaryLocksFailures, async () => {
+      runCommand(checkSecondaryLocksErrors, async () => {
         const context = requestContext(request.context)
         const found = await storage.execute(
           checkSecondaryLocksCommand({ context, keys: request.keys, startTs: request.startVersion }),
@@ -289,7 +289,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvTxnHeartBeat: (request: kvrpcpb.TxnHeartBeatRequest): MaybePromise<kvrpcpb.TxnHeartBeatResponse> =>
-      runCommand(heartBeatFailures, async () => {
+      runCommand(heartBeatErrors, async () => {
         rejectTxnFile(request)
         const context = requestContext(request.context)
         const { lockTtlMs } = await storage.execute(
@@ -305,7 +305,7 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
       }),
 
     kvDeleteRange: (request: kvrpcpb.DeleteRangeRequest): MaybePromise<kvrpcpb.DeleteRangeResponse> =>
-      runCommand(deleteRangeFailures, async () => {
+      runCommand(deleteRangeErrors, async () => {
         const { startKey, endKey, notifyOnly } = request
         await storage.deleteRange({ context: requestContext(request.context), startKey, endKey, notifyOnly })
         return kvrpcpb.DeleteRangeResponse.create()
@@ -314,21 +314,21 @@ export function txnCommands(storage: Storage, report: ReportInternalError) {
     unsafeDestroyRange: (
       request: kvrpcpb.UnsafeDestroyRangeRequest,
     ): MaybePromise<kvrpcpb.UnsafeDestroyRangeResponse> =>
-      runCommand(destroyRangeFailures, async () => {
+      runCommand(destroyRangeErrors, async () => {
         checkContext(request.context)
         await storage.unsafeDestroyRange({ startKey: request.startKey, endKey: request.endKey })
         return kvrpcpb.UnsafeDestroyRangeResponse.create()
       }),
 
     mvccGetByKey: (request: kvrpcpb.MvccGetByKeyRequest): MaybePromise<kvrpcpb.MvccGetByKeyResponse> =>
-      runCommand(mvccByKeyFailures, () =>
+      runCommand(mvccByKeyErrors, () =>
         chain(storage.mvccGetByKey({ context: requestContext(request.context), key: request.key }), (history) =>
           kvrpcpb.MvccGetByKeyResponse.create({ info: mvccInfoToMessage(history) }),
         ),
       ),
 
     mvccGetByStartTs: (request: kvrpcpb.MvccGetByStartTsRequest): MaybePromise<kvrpcpb.MvccGetByStartTsResponse> =>
-      runCommand(mvccByStartTsFailures, () =>
+      runCommand(mvccByStartTsErrors, () =>
         chain(
           storage.mvccGetByStartTs({ context: requestContext(request.context), startTs: request.startTs }),
           (found) =>

@@ -23,12 +23,12 @@ const assertionLevels: Partial<Record<kvrpcpb.AssertionLevel, AssertionLevel>> =
   [kvrpcpb.AssertionLevel.Strict]: 'strict',
 }
 
-export function prewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteRequest {
+export function toPrewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteRequest {
   if (request.txnFileChunks.length > 0)
     throw new UnsupportedFieldError('txn_file_chunks', 'send the writes as mutations')
   return {
     context: requestContext(request.context),
-    mutations: mutationsOf(request),
+    mutations: toMutations(request),
     primary: request.primaryLock,
     startTs: request.startVersion,
     lockTtlMs: request.lockTtl,
@@ -57,7 +57,7 @@ const pessimisticChecks = {
   [kvrpcpb.PrewriteRequest_PessimisticAction.DO_CONSTRAINT_CHECK]: 'constraints',
 } as const
 
-function mutationsOf({ mutations, pessimisticActions, forUpdateTsConstraints }: kvrpcpb.PrewriteRequest): Mutation[] {
+function toMutations({ mutations, pessimisticActions, forUpdateTsConstraints }: kvrpcpb.PrewriteRequest): Mutation[] {
   const converted = mutations.map(({ op, key, value, assertion }, index): Mutation => {
     const kind = mutationKinds[op]
     if (kind === undefined) throw new InvalidTxnRequestError(`a prewrite cannot carry mutations of op ${op}`)
@@ -83,7 +83,10 @@ function mutationsOf({ mutations, pessimisticActions, forUpdateTsConstraints }: 
   return converted
 }
 
-export function lockRequest(request: kvrpcpb.PessimisticLockRequest, signal: AbortSignal): PessimisticLockRequest {
+export function toPessimisticLockRequest(
+  request: kvrpcpb.PessimisticLockRequest,
+  signal: AbortSignal,
+): PessimisticLockRequest {
   if (request.force) throw new UnsupportedFieldError('force', 'retry with a newer for_update_ts after a write conflict')
   if (request.wakeUpMode !== kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal) {
     throw new UnsupportedFieldError(`wake_up_mode = ${request.wakeUpMode}`, 'turn off fair (aggressive) locking')
@@ -109,7 +112,7 @@ export function lockRequest(request: kvrpcpb.PessimisticLockRequest, signal: Abo
   }
 }
 
-export function lockedToMessage(
+export function toPessimisticLockResponse(
   { returnValues, checkExistence }: kvrpcpb.PessimisticLockRequest,
   results: readonly LockedKeyResult[],
 ): kvrpcpb.PessimisticLockResponse {
@@ -119,7 +122,7 @@ export function lockedToMessage(
   })
 }
 
-export function resolvedTxns(request: kvrpcpb.ResolveLockRequest): ReadonlyMap<Timestamp, Timestamp> {
+export function parseTxnStatuses(request: kvrpcpb.ResolveLockRequest): ReadonlyMap<Timestamp, Timestamp> {
   if (request.txnInfos.length === 0) return new Map([[request.startVersion, request.commitVersion]])
   if (request.startVersion !== 0n || request.keys.length > 0) {
     throw new InvalidTxnRequestError('txn_infos cannot be combined with start_version or keys; send separate requests')

@@ -1,7 +1,7 @@
 import { type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
 import type { ComposedNode } from '../composed-node.ts'
-import { LoopStalls } from './loop-stalls.ts'
-import type { SlowCommand, SlowCommands } from './slow-commands.ts'
+import { LoopStallMonitor } from './loop-stall-monitor.ts'
+import type { SlowCommand, SlowCommandLog } from './slow-command-log.ts'
 
 export interface SlowCommandReport {
   /** Arrival time, in Unix milliseconds. */
@@ -31,14 +31,14 @@ export interface SlowReport {
 }
 
 /** The `GET /slow` handler and its stall monitor. */
-export interface ServedSlowLog {
+export interface SlowLogService {
   readonly http: HttpHandler
   close(): void
 }
 
 /** Serves recent slow commands and event loop stalls at `GET /slow`. Monitors the event loop until `close`. */
-export function openSlowLog({ clock, liveConfig, slowCommands }: ComposedNode): ServedSlowLog {
-  const stalls = new LoopStalls(clock, liveConfig)
+export function openSlowLog({ clock, liveConfig, slowCommands }: ComposedNode): SlowLogService {
+  const stalls = new LoopStallMonitor(clock, liveConfig)
   return {
     http({ method, path }) {
       if (path !== '/slow') return undefined
@@ -58,27 +58,27 @@ export function openSlowLog({ clock, liveConfig, slowCommands }: ComposedNode): 
 }
 
 function commandReport(
-  slow: SlowCommands,
+  slow: SlowCommandLog,
   { name, regionId, startedAt, durationMs, waits }: SlowCommand,
 ): SlowCommandReport {
   return {
-    unix_ms: slow.unixMsOf(startedAt),
+    unix_ms: slow.toUnixMs(startedAt),
     command: name,
     region_id: regionId,
-    duration_ms: tenths(durationMs),
+    duration_ms: roundToTenth(durationMs),
     waits:
       waits === undefined
         ? null
         : {
-            latches_ms: tenths(waits.latchesMs),
-            snapshot_ms: tenths(waits.snapshotMs),
-            read_ms: tenths(waits.readMs),
-            flow_control_ms: tenths(waits.flowControlMs),
-            log_ms: tenths(waits.logMs),
+            latches_ms: roundToTenth(waits.latchesMs),
+            snapshot_ms: roundToTenth(waits.snapshotMs),
+            read_ms: roundToTenth(waits.readMs),
+            flow_control_ms: roundToTenth(waits.flowControlMs),
+            log_ms: roundToTenth(waits.logMs),
           },
   }
 }
 
-function tenths(ms: number): number {
+function roundToTenth(ms: number): number {
   return Math.round(ms * 10) / 10
 }

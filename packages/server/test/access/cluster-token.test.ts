@@ -2,8 +2,8 @@ import { type ClusterRecords, StrataError, seededRandom } from '@stratakv/core'
 import { createMemoryClusterRecords } from '@stratakv/memory'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { ClusterToken, readToken, replaceToken } from '../../src/access/cluster-token.ts'
-import { hasSessionCookie, isSessionOf, sessionCookie } from '../../src/access/session-cookie.ts'
+import { ClusterToken, readToken, rotateToken } from '../../src/access/cluster-token.ts'
+import { hasSessionCookie, hasValidSession, sessionCookie } from '../../src/access/session-cookie.ts'
 
 class PdDownError extends StrataError {
   readonly code = 'TEST_AWAY'
@@ -58,12 +58,12 @@ describe('the cluster token', () => {
     const { node, clock, records } = cluster()
     const one = node()
     const old = await one.current()
-    const next = await replaceToken(records, seededRandom(7))
+    const next = await rotateToken(records, seededRandom(7))
     expect(next).not.toBe(old)
     expect(await clock.settle(one.find(is(next)), 2000)).toBe(next)
     const other = node()
     await other.current()
-    await replaceToken(records, seededRandom(8))
+    await rotateToken(records, seededRandom(8))
     await clock.advance(5000)
     expect(await clock.settle(other.find(is(next)), 2000)).toBeUndefined()
   })
@@ -94,20 +94,20 @@ describe('the session cookie', () => {
 
   it('is valid for a week, and only for its token', () => {
     const day = 24 * 60 * 60 * 1000
-    expect(isSessionOf('one', header('one'), now + 6.9 * day)).toBe(true)
-    expect(isSessionOf('one', header('one'), now + 7 * day)).toBe(false)
-    expect(isSessionOf('two', header('one'), now)).toBe(false)
+    expect(hasValidSession('one', header('one'), now + 6.9 * day)).toBe(true)
+    expect(hasValidSession('one', header('one'), now + 7 * day)).toBe(false)
+    expect(hasValidSession('two', header('one'), now)).toBe(false)
     // Two clusters on one host: the browser sends both cookies to each.
-    expect(isSessionOf('two', `${header('one')}; other=1; ${header('two')}`, now)).toBe(true)
+    expect(hasValidSession('two', `${header('one')}; other=1; ${header('two')}`, now)).toBe(true)
     expect(hasSessionCookie('other=1')).toBe(false)
   })
 
   it('cannot be extended, and does not contain the token', () => {
     const [name, ends, signed] = header('secret-token').split(/[=.]/) as [string, string, string]
-    expect(isSessionOf('secret-token', `${name}=${ends}.${signed}`, now)).toBe(true)
-    expect(isSessionOf('secret-token', `${name}=${Number(ends) + 1}.${signed}`, now)).toBe(false)
+    expect(hasValidSession('secret-token', `${name}=${ends}.${signed}`, now)).toBe(true)
+    expect(hasValidSession('secret-token', `${name}=${Number(ends) + 1}.${signed}`, now)).toBe(false)
     for (const text of ['', name, `${name}=`, `${name}=.`, `${name}=${ends}.`]) {
-      expect(isSessionOf('secret-token', text, now), text).toBe(false)
+      expect(hasValidSession('secret-token', text, now), text).toBe(false)
     }
     expect(header('secret-token')).not.toContain('secret-token')
   })

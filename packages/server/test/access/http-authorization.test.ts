@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { type Credential, checkHttpAccess, type PortAccess } from '../../src/access/http-authorization.ts'
+import { type Credential, checkHttpAccess, type PortAccessPolicy } from '../../src/access/http-authorization.ts'
 
 /** A loopback port. */
-const privatePort: PortAccess = { allowsAnonymous: true, certificates: undefined, hostNames: new Set(['pd.example']) }
-const openPort: PortAccess = { ...privatePort, allowsAnonymous: false }
+const privatePort: PortAccessPolicy = {
+  allowsAnonymous: true,
+  certificates: undefined,
+  hostNames: new Set(['pd.example']),
+}
+const openPort: PortAccessPolicy = { ...privatePort, allowsAnonymous: false }
 const host = '127.0.0.1:2379'
 
 const send = (
@@ -12,7 +16,7 @@ const send = (
     headers = {},
     port = privatePort,
     credential = 'nothing' as Credential,
-  }: { headers?: object; port?: PortAccess; credential?: Credential } = {},
+  }: { headers?: object; port?: PortAccessPolicy; credential?: Credential } = {},
 ) => {
   const [method, path] = request.split(' ') as [string, string]
   const rejection = checkHttpAccess({ method, path, headers: { host, ...headers }, credential }, port)
@@ -102,7 +106,7 @@ describe('a port that other machines can reach', () => {
 })
 
 describe('with TLS', () => {
-  const port = (certificates: PortAccess['certificates']) => ({ ...openPort, certificates })
+  const port = (certificates: PortAccessPolicy['certificates']) => ({ ...openPort, certificates })
 
   it('an allowed certificate is equivalent to the token', () => {
     expect(send('GET /locks', { port: port('signed') })).toMatch(/^401/)

@@ -17,7 +17,7 @@ describe('CopyTracker', () => {
     const changes = keys.map((key): Modify => ({ type: 'put', cf: 'default', key: bytes(key), value: emptyBytes }))
     tracker.onWrite(target, { index: 1, term: 1, changes })
   }
-  const changed = () => tracker.takeChanged(100).map(text)
+  const changed = () => tracker.takeDirtyKeys(100).map(text)
   const compare = (start: string, end: string) => {
     tracker.beginComparing(range(start, end))
     return tracker.endComparing(range(start, end))

@@ -3,7 +3,7 @@ import { createMemoryClusterRecords, createMemoryEngine } from '@stratakv/memory
 import { ApiVersionSwitchError, dataKey, joinCluster, type StoreDescription } from '@stratakv/raftstore'
 import { expect, it } from 'vitest'
 import { key, sampleDriver, storeMeta } from '../../../pd-scheduler/test/sample-driver.ts'
-import { effectiveVersion } from '../../src/api-migration/effective-version.ts'
+import { resolveEffectiveVersion } from '../../src/api-migration/effective-version.ts'
 import { silentLogger } from '../../src/log/logger.ts'
 
 it('a store restarted with its old config serves the version that the cluster has migrated to', async () => {
@@ -11,7 +11,7 @@ it('a store restarted with its old config serves the version that the cluster ha
   const engine = createMemoryEngine()
   const records = createMemoryClusterRecords()
   const description: StoreDescription = storeMeta(1)
-  const find = () => effectiveVersion({ engine, records, logger: silentLogger() }, v1())
+  const find = () => resolveEffectiveVersion({ engine, records, logger: silentLogger() }, v1())
   await joinCluster(engine, pd, description, 'V1')
   await engine.write([{ type: 'put', cf: 'default', key: dataKey(key('raw')), value: key('1') }], { sync: true })
   expect(await find()).toMatchObject({ apiVersion: { name: 'V1' }, canMigrate: true })

@@ -39,7 +39,7 @@ class SampleStore implements MigratingStore {
     this.#left = 3
   }
 
-  async work(phase: MigrationPhase): Promise<'worked' | 'idle'> {
+  async runBatch(phase: MigrationPhase): Promise<'worked' | 'idle'> {
     if (this.#left === 3) this.log.push(`${this.id} works at ${phase}`)
     this.#left--
     return this.#left > 0 ? 'worked' : 'idle'

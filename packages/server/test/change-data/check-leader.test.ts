@@ -21,7 +21,7 @@ async function confirmedAfter(elapsedMs: number, storesOfRegions: readonly numbe
     const peers = storeIds.map((storeId) => ({ id: storeId, storeId, role: 'voter' as const }))
     const epoch = { confVer: 1, version: 1 }
     const region: Region = { id: index + 1, startKey: emptyBytes, endKey: emptyBytes, epoch, peers }
-    return { region, term: 5, appliedIndex: 5, isLeadershipCertain: false }
+    return { region, term: 5, appliedIndex: 5, isLeadershipConfirmed: false }
   })
   let confirmed: number[] | undefined
   void new CheckLeaderClient({ storeId: 1, placementDriver, rpc, advanceIntervalMs: 2000 })

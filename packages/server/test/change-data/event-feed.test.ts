@@ -2,7 +2,7 @@ import { v1, v2 } from '@stratakv/api-v2'
 import {
   type ChangeCapture,
   type ChangeRow,
-  ChangesCollectedError,
+  CheckpointBelowSafePointError,
   CongestedError,
   Subscription,
   type SubscriptionRequest,
@@ -22,11 +22,11 @@ import {
 } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import * as cdcpb from '@stratakv/proto/cdcpb'
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { EventFeed } from '../../src/service/change-data/event-feed.ts'
-import { errorMessage } from '../../src/service/change-data/event-message.ts'
-import { requestedFeatures } from '../../src/service/change-data/stream-features.ts'
+import { toCdcError } from '../../src/service/change-data/event-message.ts'
+import { parseFeaturesHeader } from '../../src/service/change-data/stream-features.ts'
 import { bytes } from '../support/test-node.ts'
 
 const clusterId = 77n
@@ -67,10 +67,10 @@ class ScriptedStream implements RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeD
   fail(error: RpcStatusError): void {
     this.ended = error
   }
-  say(request: Partial<cdcpb.ChangeDataRequest>): Promise<void> {
+  send(request: Partial<cdcpb.ChangeDataRequest>): Promise<void> {
     const header = { clusterId, ticdcVersion: '6.1.0' }
     this.#receive(cdcpb.ChangeDataRequest.create({ header, regionId: 1, ...request }))
-    return settled()
+    return flushPromises()
   }
   cancel(): void {
     this.#abort.abort()
@@ -131,15 +131,15 @@ const row = (key: string, value = 'v'): ChangeRow => ({
 describe('a CDC stream', () => {
   it("multiplexes regions, and echoes the client's ids", async () => {
     const { stream, subscriptions } = opened()
-    await stream.say({ regionId: 1, requestId: 3 })
-    await stream.say({ regionId: 2, requestId: 4 })
+    await stream.send({ regionId: 1, requestId: 3 })
+    await stream.send({ regionId: 2, requestId: 4 })
     for (const subscription of subscriptions) {
       subscription.onScanStart(10)
       subscription.onScanEnd()
     }
     subscriptions[1]!.onWrite(11, [row('a')])
     for (const subscription of subscriptions) subscription.resolve(20n)
-    await settled()
+    await flushPromises()
     const [changes, resolved] = stream.sent
     expect(changes!.events.map(({ regionId, requestId, index }) => [regionId, requestId, index])).toEqual([
       [1, 3, 0],
@@ -155,25 +155,25 @@ describe('a CDC stream', () => {
 
   it('batches the rows of small writes until the next resolved timestamp at the latest', async () => {
     const { stream, clock, subscriptions } = opened()
-    await stream.say({})
+    await stream.send({})
     const [subscription] = subscriptions
     subscription!.onScanEnd()
-    await settled()
+    await flushPromises()
     stream.sent.length = 0
     for (const index of [1, 2]) {
       subscription!.onWrite(index, [row('a')])
-      await settled()
+      await flushPromises()
     }
     expect(stream.sent).toEqual([])
     subscription!.resolve(20n)
-    await settled()
+    await flushPromises()
     expect(stream.sent.map(({ events }) => events.length)).toEqual([2, 0])
 
     subscription!.onWrite(3, [row('a')])
     await clock.advance(5)
     expect(stream.received().slice(2)).toHaveLength(1)
     subscription!.onWrite(4, [row('a', 'v'.repeat(1 << 16))])
-    await settled()
+    await flushPromises()
     expect(stream.received()).toHaveLength(1)
     clock.assertIdle()
   })
@@ -181,12 +181,12 @@ describe('a CDC stream', () => {
   it('sends resolved timestamps in the format that the client supports', async () => {
     const toldTo = async (ticdcVersion: string, isMultiplexed: boolean) => {
       const { stream, subscriptions } = opened({ isMultiplexed })
-      for (const requestId of [1, 2]) await stream.say({ requestId, header: { clusterId, ticdcVersion } })
+      for (const requestId of [1, 2]) await stream.send({ requestId, header: { clusterId, ticdcVersion } })
       for (const subscription of subscriptions) subscription.onScanEnd()
-      await settled()
+      await flushPromises()
       stream.sent.length = 0
       for (const subscription of subscriptions) subscription.resolve(20n)
-      await settled()
+      await flushPromises()
       return stream.sent
     }
     expect(await toldTo('v4.0.7', false)).toMatchObject([
@@ -206,11 +206,11 @@ describe('a CDC stream', () => {
 
   it('rejects unsupported requests', async () => {
     const old = opened()
-    await old.stream.say({ header: { clusterId: 1n, ticdcVersion: '6.1.0' } })
-    await old.stream.say({ kvApi: cdcpb.ChangeDataRequest_KvAPI.RawKV })
-    await old.stream.say({ kvApi: cdcpb.ChangeDataRequest_KvAPI.TxnKV })
-    await old.stream.say({})
-    await old.stream.say({})
+    await old.stream.send({ header: { clusterId: 1n, ticdcVersion: '6.1.0' } })
+    await old.stream.send({ kvApi: cdcpb.ChangeDataRequest_KvAPI.RawKV })
+    await old.stream.send({ kvApi: cdcpb.ChangeDataRequest_KvAPI.TxnKV })
+    await old.stream.send({})
+    await old.stream.send({})
     expect(old.stream.received()).toMatchObject([
       { case: 'error', value: { clusterIdMismatch: { current: clusterId, request: 1n } } },
       { case: 'error', value: { compatibility: { requiredVersion: '6.2.0' } } },
@@ -221,23 +221,23 @@ describe('a CDC stream', () => {
 
     const current = opened({ apiVersion: v2() })
     for (const kvApi of [0, 1, 2, 9] as cdcpb.ChangeDataRequest_KvAPI[])
-      await current.stream.say({ kvApi, requestId: kvApi })
+      await current.stream.send({ kvApi, requestId: kvApi })
     expect(current.requests.map(({ mode }) => mode)).toEqual(['tidb', 'raw', 'txn'])
     expect(current.stream.received()).toMatchObject([{ value: { compatibility: {} } }])
   })
 
   it('fails when the store migrates to API V2, and then rejects API V1 ranges without TiDB keys', async () => {
     const { stream, subscriptions, migrate } = opened()
-    await stream.say({})
+    await stream.send({})
     migrate()
     subscriptions[0]!.onScanEnd()
     subscriptions[0]!.resolve(20n)
-    await settled()
+    await flushPromises()
     expect(stream).toMatchObject({ sent: [], ended: { status: rpcStatus.failedPrecondition } })
 
     const after = opened({ apiVersion: v2() })
     for (const [requestId, [start, end]] of ['am', 'nt', 'uz', 'mn', 'sz'].entries()) {
-      await after.stream.say({ requestId, startKey: encodeKey(bytes(start!)), endKey: encodeKey(bytes(end!)) })
+      await after.stream.send({ requestId, startKey: encodeKey(bytes(start!)), endKey: encodeKey(bytes(end!)) })
     }
     expect(after.requests.map(({ requestId }) => requestId)).toEqual([3, 4])
     expect(after.stream.received()).toMatchObject(
@@ -247,50 +247,50 @@ describe('a CDC stream', () => {
 
   it('releases its subscriptions after an invalid request, and ignores later registrations', async () => {
     const { stream, subscriptions } = opened()
-    for (const requestId of [1, Number.MAX_SAFE_INTEGER, 2]) await stream.say({ requestId })
+    for (const requestId of [1, Number.MAX_SAFE_INTEGER, 2]) await stream.send({ requestId })
     expect(stream.ended).toMatchObject({ status: rpcStatus.invalidArgument })
     expect(subscriptions.map(({ isEnded }) => isEnded)).toEqual([true])
   })
 
   it('stays open while its incremental scans are queued', async () => {
     const { stream, clock } = opened()
-    await stream.say({})
+    await stream.send({})
     await clock.advance(3_600_000)
     expect(stream.ended).toBe('no')
   })
 
   it('reports unknown EventFeedV2 features', () => {
-    expect(requestedFeatures(undefined)).toBe(false)
-    expect(requestedFeatures('stream-multiplexing')).toBe(true)
-    expect(() => requestedFeatures('stream-multiplexing, time-travel')).toThrow('time-travel')
+    expect(parseFeaturesHeader(undefined)).toBe(false)
+    expect(parseFeaturesHeader('stream-multiplexing')).toBe(true)
+    expect(() => parseFeaturesHeader('stream-multiplexing, time-travel')).toThrow('time-travel')
   })
 
   it('deregisters subscriptions on request, and accepts them again', async () => {
     const { stream, subscriptions } = opened()
-    for (const regionId of [1, 2]) await stream.say({ regionId, requestId: 5 })
-    await stream.say({ regionId: 3, requestId: 6 })
+    for (const regionId of [1, 2]) await stream.send({ regionId, requestId: 5 })
+    await stream.send({ regionId: 3, requestId: 6 })
     subscriptions[0]!.onScanEnd()
-    await stream.say({ regionId: 2, requestId: 5, request: { case: 'deregister', value: {} } })
+    await stream.send({ regionId: 2, requestId: 5, request: { case: 'deregister', value: {} } })
     expect(stream.received()).toMatchObject([
       { case: 'entries' },
       { case: 'error', value: { regionNotFound: { regionId: 2 } } },
     ])
-    await stream.say({ regionId: 0, requestId: 5, request: { case: 'deregister', value: {} } })
+    await stream.send({ regionId: 0, requestId: 5, request: { case: 'deregister', value: {} } })
     expect(stream.received()).toMatchObject([{ case: 'error', value: { regionNotFound: { regionId: 1 } } }])
-    await stream.say({ regionId: 1, requestId: 5 })
+    await stream.send({ regionId: 1, requestId: 5 })
     expect(stream.received()).toEqual([])
     expect(subscriptions.map(({ isEnded }) => isEnded)).toEqual([true, true, false, false])
   })
 
   it('splits large writes into several messages', async () => {
     const { stream, subscriptions } = opened({ memoryBytes: 1 << 24 })
-    await stream.say({})
+    await stream.send({})
     subscriptions[0]!.onScanEnd()
     subscriptions[0]!.onWrite(
       1,
       Array.from({ length: 10 }, (_, at) => row(`${at}`, 'v'.repeat(100_000))),
     )
-    await settled()
+    await flushPromises()
     const sizes = stream.sent.map((message) => cdcpb.ChangeDataEvent.encode(message).length)
     expect(sizes.length).toBeGreaterThan(3)
     expect(Math.max(...sizes)).toBeLessThan(300_000)
@@ -298,15 +298,15 @@ describe('a CDC stream', () => {
 
   it('aborts a client that never reads, and pauses its requests meanwhile', async () => {
     const { stream, subscriptions, clock, memory, problems } = opened({ memoryBytes: 100_000 })
-    await stream.say({})
+    await stream.send({})
     stream.isReading = false
     subscriptions[0]!.onScanEnd()
-    await settled()
+    await flushPromises()
     for (let index = 1; index < 100; index++) subscriptions[0]!.onWrite(index, [row('a', 'v'.repeat(1000))])
     expect(subscriptions[0]!.isEnded).toBe(true)
     expect(memory.usedBytes).toBe(0)
     for (let requestId = 1; requestId <= 5000; requestId++) {
-      void stream.say({ requestId, kvApi: cdcpb.ChangeDataRequest_KvAPI.RawKV })
+      void stream.send({ requestId, kvApi: cdcpb.ChangeDataRequest_KvAPI.RawKV })
     }
     expect(stream.isPaused).toBe(true)
     await clock.advance(5 * 60 * 1000)
@@ -316,13 +316,13 @@ describe('a CDC stream', () => {
 
   it('resumes when the client reads again', async () => {
     const { stream, subscriptions, clock, problems } = opened()
-    await stream.say({})
+    await stream.send({})
     stream.isReading = false
     subscriptions[0]!.onScanEnd()
-    await settled()
+    await flushPromises()
     subscriptions[0]!.onWrite(1, [row('a')])
     subscriptions[0]!.end(new CongestedError(1))
-    await settled()
+    await flushPromises()
     expect(stream.received()).toHaveLength(1)
     stream.isReading = true
     stream.drain()
@@ -334,7 +334,7 @@ describe('a CDC stream', () => {
 
   it('ends its subscriptions when the client disconnects', async () => {
     const { stream, subscriptions, memory } = opened()
-    await stream.say({})
+    await stream.send({})
     subscriptions[0]!.onWrite(1, [row('a')])
     stream.cancel()
     expect(subscriptions[0]!.isEnded).toBe(true)
@@ -357,12 +357,15 @@ describe('the last event of a subscription', () => {
     [new RegionNotFoundError(1), { regionNotFound: { regionId: 1 } }],
     [new ServerIsBusyError('why', 7), { serverIsBusy: { reason: 'why', backoffMs: 7 } }],
     [new CongestedError(1), { congested: { regionId: 1 } }],
-    [new ChangesCollectedError(1, 5n, 6n), { changesCollected: { regionId: 1, checkpointTs: 5n, safePoint: 6n } }],
+    [
+      new CheckpointBelowSafePointError(1, 5n, 6n),
+      { changesCollected: { regionId: 1, checkpointTs: 5n, safePoint: 6n } },
+    ],
     // An error without its own field makes the client reload the region.
     [new StaleCommandError(), { regionNotFound: { regionId: 1 } }],
   ]
   it.each(cases)('%s', (error, expected) => {
-    const message = errorMessage(error, 1)
+    const message = toCdcError(error, 1)
     expect(message).toMatchObject(expected)
     expect(Object.values(message).filter((field) => field !== undefined)).toHaveLength(1)
   })

@@ -143,8 +143,8 @@ it('a follower must apply a one-phase commit before it serves a safe timestamp a
     follower.update(region, { appliedIndex, safeTs: resolvedTs })
   }
   expect(after!.resolvedTs).toBeGreaterThan(before!.resolvedTs)
-  expect(follower.at(before!.region.id, before!.appliedIndex)).toBe(before!.resolvedTs)
-  expect(follower.at(before!.region.id, before!.appliedIndex + 1)).toBe(after!.resolvedTs)
+  expect(follower.getSafeTs(before!.region.id, before!.appliedIndex)).toBe(before!.resolvedTs)
+  expect(follower.getSafeTs(before!.region.id, before!.appliedIndex + 1)).toBe(after!.resolvedTs)
 })
 
 it('the resolved timestamp stays below a raw write in flight', async () => {

@@ -1,27 +1,27 @@
-import { settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { AdvanceSchedule, ResolvedTsAdvancer } from '../../src/resolved-ts-advancer.ts'
 
 describe('resolved-ts advancement', () => {
   it('is slow while idle, fast after a write, and then backs off', () => {
-    const pace = new AdvanceSchedule(0, { idleIntervalMs: 1000 })
-    expect(pace.nextAt(1)).toBe(1000)
-    pace.expedite()
+    const schedule = new AdvanceSchedule(0, { idleIntervalMs: 1000 })
+    expect(schedule.nextAt(1)).toBe(1000)
+    schedule.expedite()
     const times: number[] = []
     for (let now = 0; times.length < 9; ) {
-      now = pace.nextAt(1)
+      now = schedule.nextAt(1)
       times.push(now)
-      pace.onStepStart()
-      pace.onStepEnd(now)
+      schedule.onStepStart()
+      schedule.onStepEnd(now)
     }
     expect(times).toEqual([5, 15, 35, 75, 155, 315, 635, 1275, 2275])
   })
 
   it('is rate-limited with many regions', () => {
-    const pace = new AdvanceSchedule(0, { idleIntervalMs: 1000 })
-    pace.expedite()
-    expect(pace.nextAt(3_000)).toBe(60)
-    expect(pace.nextAt(100_000)).toBe(2000)
+    const schedule = new AdvanceSchedule(0, { idleIntervalMs: 1000 })
+    schedule.expedite()
+    expect(schedule.nextAt(3_000)).toBe(60)
+    expect(schedule.nextAt(100_000)).toBe(2000)
   })
 
   it('starts immediately after an idle period, and never overlaps', async () => {
@@ -49,11 +49,11 @@ describe('resolved-ts advancement', () => {
     await clock.advance(100)
     expect(begunAt).toHaveLength(1)
     end()
-    await settled()
+    await flushPromises()
     await clock.advance(10)
     expect(begunAt).toEqual([start + 500, start + 605])
     end()
-    await settled()
+    await flushPromises()
     steps.stop()
     steps.expedite()
     clock.assertIdle()

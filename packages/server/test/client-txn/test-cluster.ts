@@ -113,7 +113,7 @@ export async function openTestCluster(
   const node = { clusterId, storage, clock, telemetry, logger: silentLogger(), config, splitRegion, readIndex }
   const unexpected: unknown[] = []
   const onUnexpectedError = (_: string, error: unknown) => unexpected.push(error)
-  const served = tikvService({ node, faultyCalls: undefined, onUnexpectedError })
+  const served = tikvService({ node, rpcFaultInjector: undefined, onUnexpectedError })
   const methods = allowsAsyncCommit ? served : served.map(withoutAsyncCommit)
   const listening = overGrpc ? await listen(methods, clock, onUnexpectedError) : undefined
   if (listening !== undefined) {

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import {
   groupDetailReport,
   groupReports,
-  type ListedStore,
-  targetProfiles,
+  listTargetProfiles,
+  type StoreProfileList,
 } from '../../src/cluster-profiles/profile-groups.ts'
 
 const hour = 3_600_000
@@ -14,7 +14,7 @@ function entry(unixMs: number, more: Partial<ProfileEntry> = {}): ProfileEntry {
   return { kind: 'cpu', thread: 'main', unixMs, durationMs: minute, state: 'finished', byteCount: 1, ...more }
 }
 
-const storeOf = (id: number, profiles: readonly ProfileEntry[], failure?: string): ListedStore => {
+const storeOf = (id: number, profiles: readonly ProfileEntry[], failure?: string): StoreProfileList => {
   return { id, address: `10.0.0.${id}:20160`, profiles, ...(failure && { failure }) }
 }
 
@@ -24,7 +24,7 @@ describe('profiles of a cluster', () => {
     const flush = entry(minute, { thread: 'flush', state: 'failed', reason: 'the worker has ended' })
     const skipped = entry(0, { state: 'skipped', reason: 'overload' })
     const groups = groupReports(
-      targetProfiles([storeOf(1, [entry(minute), flush, heap, entry(0)]), storeOf(2, [skipped, entry(minute)])]),
+      listTargetProfiles([storeOf(1, [entry(minute), flush, heap, entry(0)]), storeOf(2, [skipped, entry(minute)])]),
     )
     expect(groups).toMatchObject([
       { ts: 60, profile_duration_secs: 60, state: 'finished', component_num: { tikv: 2, pd: 0 } },
@@ -33,7 +33,7 @@ describe('profiles of a cluster', () => {
   })
 
   it('are reported as failed for an unreachable store, without hiding the others', () => {
-    const targets = targetProfiles([storeOf(2, [], 'connect ECONNREFUSED'), storeOf(1, [entry(0)])])
+    const targets = listTargetProfiles([storeOf(2, [], 'connect ECONNREFUSED'), storeOf(1, [entry(0)])])
     const { state, target_profiles: profiles } = groupDetailReport(0, targets)
     expect(state).toBe('finished_with_error')
     expect(profiles.map(({ target, profile_type, error }) => [target.address, profile_type, error])).toEqual([
@@ -46,7 +46,9 @@ describe('profiles of a cluster', () => {
 
   it('include hourly rollups only when the individual intervals are gone', () => {
     const sum = { durationMs: hour }
-    const targets = targetProfiles([storeOf(1, [entry(0, sum), entry(hour, sum), entry(hour), entry(hour + minute)])])
+    const targets = listTargetProfiles([
+      storeOf(1, [entry(0, sum), entry(hour, sum), entry(hour), entry(hour + minute)]),
+    ])
     expect(targets.map(({ ts, seconds }) => [ts, seconds])).toEqual([
       [3660, 60],
       [3600, 60],

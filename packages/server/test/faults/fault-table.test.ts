@@ -18,7 +18,7 @@ const [rawGet, rawPut, kvGet, tso, getRegion] = methods.map(({ path }) => path) 
 ]
 const table = (seed = 1) => new FaultTable({ seed, methods })
 const decisions = (faults: FaultTable, count = 200, path = rawGet) =>
-  Array.from({ length: count }, () => faults.decideCall(path, 2))
+  Array.from({ length: count }, () => faults.pickCallFault(path, 2))
 
 describe('a fault table', () => {
   it('is deterministic for a seed, and differs between seeds', () => {
@@ -43,8 +43,8 @@ describe('a fault table', () => {
     crowded.add('RawGet: drop 40%')
     crowded.add('RawPut: drop 40%')
     const mixed = Array.from({ length: 100 }, () => {
-      crowded.decideCall(rawPut, 2)
-      return crowded.decideCall(rawGet, 2)
+      crowded.pickCallFault(rawPut, 2)
+      return crowded.pickCallFault(rawGet, 2)
     })
     expect(mixed).toEqual(decisions(alone, 100))
   })
@@ -100,7 +100,7 @@ describe('a fault table', () => {
     for (const [text, paths] of cases) {
       const faults = table()
       faults.add(text)
-      const met = methods.filter(({ path }) => faults.decideCall(path, 2) !== undefined).map(({ path }) => path)
+      const met = methods.filter(({ path }) => faults.pickCallFault(path, 2) !== undefined).map(({ path }) => path)
       expect(met, text).toEqual(paths)
     }
   })
@@ -141,8 +141,8 @@ describe('a fault table', () => {
     const faults = table()
     faults.add('*: drop')
     faults.add('disk write: ENOSPC after 1')
-    expect(faults.decideDisk('read')).toBeUndefined()
-    expect([faults.decideDisk('write'), faults.decideDisk('write')]).toEqual([undefined, 'ENOSPC'])
+    expect(faults.pickDiskFault('read')).toBeUndefined()
+    expect([faults.pickDiskFault('write'), faults.pickDiskFault('write')]).toEqual([undefined, 'ENOSPC'])
   })
 
   it('rejects a seed that is not a non-negative safe integer', () => {

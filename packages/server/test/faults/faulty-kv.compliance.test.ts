@@ -3,7 +3,7 @@ import { kvCompliance } from '@stratakv/core/compliance'
 import { createMemoryEngine } from '@stratakv/memory'
 import { LocalKv } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { FaultyKv } from '../../src/faults/faulty-kv.ts'
+import { FaultInjectingKv } from '../../src/faults/fault-injecting-kv.ts'
 
 const entryMaxBytes = 64 * 1024
 const region: Region = {
@@ -14,14 +14,14 @@ const region: Region = {
   peers: [{ id: 3, storeId: 1, role: 'voter' }],
 }
 
-describe('a FaultyKv without faults', () => {
+describe('a FaultInjectingKv without faults', () => {
   kvCompliance(
     { describe, it, expect },
     {
       async create() {
         const engine = createMemoryEngine()
         const local = new LocalKv({ engine, storeId: 1, regions: [region], maxEntryBytes: entryMaxBytes })
-        const kv = new FaultyKv(local, 1, () => undefined)
+        const kv = new FaultInjectingKv(local, 1, () => undefined)
         return { kv, region, entryMaxBytes, dispose: () => engine.close() }
       },
     },

@@ -1,9 +1,9 @@
 import { builtInGcCaller, composeTimestamp, noTelemetry, type Timestamp } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
 import { type EmbeddedPlacementDriver, etcdRecords, neverExpires, openPlacementDriver } from '@stratakv/pd-scheduler'
-import { type SimulatedClock, seededRandom, settled, simulatedClock } from '@stratakv/testkit'
+import { flushPromises, type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { clientCacheMs, GcCoordinator, type ResolvedLocks } from '../../src/gc/gc-coordinator.ts'
+import { GcCoordinator, type ResolvedLocks, safePointCacheIntervalMs } from '../../src/gc/gc-coordinator.ts'
 
 const startMs = 1_700_000_000_000
 const minute = 60_000
@@ -57,20 +57,20 @@ const aimAt = (ms: number) => composeTimestamp(startMs + ms - 10 * minute, 0)
 
 /** Runs GC once, advancing the clock as needed. */
 async function run() {
-  return clock.settle(coordinator.run(), clientCacheMs)
+  return clock.settle(coordinator.run(), safePointCacheIntervalMs)
 }
 
 describe('a run', () => {
   it('resolves locks, publishes the safe point to clients, waits for their caches, and then publishes it to stores', async () => {
     const running = coordinator.run()
-    await settled()
+    await flushPromises()
     const target = aimAt(0)
     expect(resolved).toEqual([target])
     expect([pd.gc.txnSafePoint, pd.gc.gcSafePoint]).toEqual([target, 0n])
-    await clock.advance(clientCacheMs - 1)
+    await clock.advance(safePointCacheIntervalMs - 1)
     expect(pd.gc.gcSafePoint).toBe(0n)
     await clock.advance(1)
-    expect(await running).toEqual({ type: 'moved', safePoint: target, resolvedLockCount: 0 })
+    expect(await running).toEqual({ type: 'advanced', safePoint: target, resolvedLockCount: 0 })
     expect(pd.gc.gcSafePoint).toBe(target)
   })
 
@@ -83,17 +83,17 @@ describe('a run', () => {
   it('stops below a service safe point, and continues once it is removed', async () => {
     const backup = aimAt(-5 * minute)
     await pd.gc.updateService('backup', backup, 3600n)
-    expect(await run()).toMatchObject({ type: 'moved', safePoint: backup })
-    expect(await run()).toEqual({ type: 'held', safePoint: backup, heldBy: 'service backup' })
+    expect(await run()).toMatchObject({ type: 'advanced', safePoint: backup })
+    expect(await run()).toEqual({ type: 'blocked', safePoint: backup, blockedBy: 'service backup' })
     await pd.gc.updateService('backup', backup, 0n)
-    expect(await run()).toMatchObject({ type: 'moved', safePoint: aimAt(clientCacheMs) })
+    expect(await run()).toMatchObject({ type: 'advanced', safePoint: aimAt(safePointCacheIntervalMs) })
   })
 
   it('stops below a transaction that its client keeps alive', async () => {
     const oldest = aimAt(-3 * minute) + 7n
     resolve = async () => ({ removedCount: 2, oldestAliveStartTs: oldest })
-    expect(await run()).toEqual({ type: 'moved', safePoint: oldest - 1n, resolvedLockCount: 2 })
-    expect(await run()).toEqual({ type: 'held', safePoint: oldest - 1n, heldBy: `transaction ${oldest}` })
+    expect(await run()).toEqual({ type: 'advanced', safePoint: oldest - 1n, resolvedLockCount: 2 })
+    expect(await run()).toEqual({ type: 'blocked', safePoint: oldest - 1n, blockedBy: `transaction ${oldest}` })
   })
 
   it('yields when another process has advanced the safe point since the last run', async () => {
@@ -102,20 +102,20 @@ describe('a run', () => {
     await pd.gc.updateService('gc_worker', theirs, neverExpires)
     await pd.updateGcSafePoint(theirs)
     await clock.advance(10 * minute)
-    expect(await run()).toEqual({ type: 'elsewhere', safePoint: theirs })
+    expect(await run()).toEqual({ type: 'external', safePoint: theirs })
     expect(resolved).toHaveLength(1)
     await clock.advance(10 * minute)
-    expect(await run()).toEqual({ type: 'elsewhere', safePoint: theirs })
+    expect(await run()).toEqual({ type: 'external', safePoint: theirs })
     await pd.gc.setExternal(false)
     await clock.advance(10 * minute)
-    expect(await run()).toMatchObject({ type: 'moved' })
+    expect(await run()).toMatchObject({ type: 'advanced' })
   })
 
   it('yields to an application whose safe point is below the current one', async () => {
     await run()
     await pd.updateGcSafePoint(aimAt(-180 * minute))
     await clock.advance(10 * minute)
-    expect(await run()).toEqual({ type: 'elsewhere', safePoint: aimAt(0) })
+    expect(await run()).toEqual({ type: 'external', safePoint: aimAt(0) })
     expect(pd.gc.txnSafePoint).toBe(aimAt(0))
   })
 
@@ -123,23 +123,23 @@ describe('a run', () => {
     const running = coordinator.run()
     await clock.advance(1000)
     const theirs = await pd.updateGcSafePoint(aimAt(-180 * minute))
-    expect(await clock.settle(running, clientCacheMs)).toEqual({ type: 'elsewhere', safePoint: theirs })
+    expect(await clock.settle(running, safePointCacheIntervalMs)).toEqual({ type: 'external', safePoint: theirs })
   })
 
   it("never advances past the resolved locks, even if the clients' safe point is higher", async () => {
     await pd.gc.advanceTxnSafePoint(aimAt(5 * minute))
-    expect(await run()).toMatchObject({ type: 'moved', safePoint: aimAt(0) })
+    expect(await run()).toMatchObject({ type: 'advanced', safePoint: aimAt(0) })
   })
 })
 
 describe('the schedule', () => {
   it('runs a minute after the start, then at each interval, and logs the outcome', async () => {
     coordinator.start()
-    await clock.advance(minute + clientCacheMs)
+    await clock.advance(minute + safePointCacheIntervalMs)
     expect([resolved.length, pd.gc.gcSafePoint]).toEqual([1, aimAt(minute)])
     await clock.advance(10 * minute - 1)
     expect(resolved).toHaveLength(1)
-    await clock.advance(1 + clientCacheMs)
+    await clock.advance(1 + safePointCacheIntervalMs)
     expect(resolved).toHaveLength(2)
     expect(lines).toEqual(['advanced the GC safe point', 'advanced the GC safe point'])
   })
@@ -152,7 +152,7 @@ describe('the schedule', () => {
     // The previous leader's progress is not mistaken for external GC.
     await pd.updateGcSafePoint(aimAt(25 * minute), builtInGcCaller)
     isGcLeader = true
-    await clock.advance(minute + clientCacheMs)
+    await clock.advance(minute + safePointCacheIntervalMs)
     expect(resolved).toHaveLength(1)
     expect(lines).toEqual(['advanced the GC safe point'])
   })

@@ -42,8 +42,8 @@ it('a power failure loses at most the last 2 minutes', async () => {
   const { metrics } = await begin()
   metrics.add(start, new Map([['leaders', 8]]))
   await clock.advance(2 * minute)
-  const afterPowerCut = async () => leadersOf((await begin(disk.clonePowerCut())).metrics, 5)
-  await expect.poll(afterPowerCut).toEqual([8])
+  const afterPowerFailure = async () => leadersOf((await begin(disk.cloneAfterPowerFailure())).metrics, 5)
+  await expect.poll(afterPowerFailure).toEqual([8])
 })
 
 it('a corrupted file loses only the history', async () => {

@@ -1,7 +1,7 @@
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { commandMetrics, quantile } from '../../src/history/command-metrics.ts'
-import { historyHttp } from '../../src/history/history-http.ts'
+import { createHistoryHandler } from '../../src/history/history-http.ts'
 import { MetricHistory } from '../../src/history/metric-history.ts'
 import { NodeHistory } from '../../src/history/node-history.ts'
 import { prometheusTelemetry } from '../../src/prometheus-telemetry.ts'
@@ -52,7 +52,7 @@ it('records metrics in aligned intervals, and serves them', async () => {
       isThrottled: false,
     }),
   })
-  const http = historyHttp(clock, history)
+  const http = createHistoryHandler(clock, history)
   const send = async (query: string, method = 'GET') => {
     const response = await http({ method, path: '/history', query: new URLSearchParams(query), body: '' })
     return {

@@ -1,7 +1,7 @@
 import { collapsedStacks, stackTree } from '@stratakv/profiler/stacks'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { resourceProfile, waitProfile } from '../../src/pprof/count-profiles.ts'
+import { buildResourceProfile, buildWaitProfile } from '../../src/pprof/count-profiles.ts'
 import { prometheusTelemetry } from '../../src/prometheus-telemetry.ts'
 
 it('shows what commands have waited for, and for how long', () => {
@@ -14,7 +14,7 @@ it('shows what commands have waited for, and for how long', () => {
   for (const seconds of [0, 0, 0.25, 0.5]) latches.observe(seconds, 'prewrite')
   latches.observe(0, 'commit')
   telemetry.histogram({ name: 'tikv_lock_manager_waiter_lifetime_duration', help: '' }).observe(2)
-  const profile = waitProfile(telemetry, 1000)
+  const profile = buildWaitProfile(telemetry, 1000)
   expect(collapsedStacks(stackTree(profile, 'delay'))).toBe(
     'prewrite;latches 750000000\npessimistic locks 2000000000\n',
   )
@@ -22,6 +22,6 @@ it('shows what commands have waited for, and for how long', () => {
 })
 
 it('counts active resources', () => {
-  const profile = resourceProfile(['Timeout', 'TCPSocketWrap', 'Timeout'], 1000)
+  const profile = buildResourceProfile(['Timeout', 'TCPSocketWrap', 'Timeout'], 1000)
   expect(collapsedStacks(stackTree(profile, 'resources'))).toBe('Timeout 2\nTCPSocketWrap 1\n')
 })

@@ -7,7 +7,7 @@ import { decodeProfile, timesOf } from '@stratakv/profiler/stacks'
 import { PlacementDriverNode } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { pprofHttp } from '../../src/pprof/pprof-http.ts'
+import { createPprofHandler } from '../../src/pprof/pprof-http.ts'
 import { prometheusTelemetry } from '../../src/prometheus-telemetry.ts'
 import { anyPorts, type ServedTestNode, serveTestNode } from '../support/test-node.ts'
 
@@ -97,7 +97,7 @@ it('a client disconnect aborts its capture and frees its slot', async () => {
   const running = await startProfiler(deps, { directory: '/profiles', isEnabled: false })
   const profiler = () => ({ get: async () => running })
   const telemetry = prometheusTelemetry({ clock }, { processMetrics: false })
-  const handle = pprofHttp({ clock, telemetry, profiler }, { defaultFormat: 'image' })
+  const handle = createPprofHandler({ clock, telemetry, profiler }, { defaultFormat: 'image' })
   const disconnect = new AbortController()
   const query = new URLSearchParams({ seconds: '60' })
   const send = async () =>

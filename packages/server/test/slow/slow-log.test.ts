@@ -3,8 +3,8 @@ import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { defaultConfig } from '../../src/config/config.ts'
 import { LiveConfig } from '../../src/config/live-config.ts'
-import { LoopStalls } from '../../src/slow/loop-stalls.ts'
-import { SlowCommands, withWaits } from '../../src/slow/slow-commands.ts'
+import { LoopStallMonitor } from '../../src/slow/loop-stall-monitor.ts'
+import { joinWaitTimes, SlowCommandLog } from '../../src/slow/slow-command-log.ts'
 import type { SlowReport } from '../../src/slow/slow-http.ts'
 import { rawPut, serveTestNode } from '../support/test-node.ts'
 
@@ -14,32 +14,32 @@ function write(startedAt: number, durationMs: number, regionId = 1): SlowWrite {
   return { name: 'raw_put', regionId, startedAt, durationMs, waits: { ...waits, logMs: durationMs } }
 }
 
-describe('withWaits', () => {
+describe('joinWaitTimes', () => {
   it('joins each command with the write that ran within it', () => {
     const commands = [
       { name: 'raw_put', regionId: 1, startedAt: 0, durationMs: 300 },
       { name: 'raw_put', regionId: 2, startedAt: 1, durationMs: 300 },
       { name: 'kv_get', regionId: 1, startedAt: 400, durationMs: 300 },
     ]
-    const found = withWaits(commands, [write(2, 250, 2), write(1, 200)])
+    const found = joinWaitTimes(commands, [write(2, 250, 2), write(1, 200)])
     expect(found.map((command) => command.waits?.logMs)).toEqual([200, 250, undefined])
   })
 
   it('lists a write of the embedded client on its own', () => {
-    expect(withWaits([], [write(7, 200)])).toEqual([write(7, 200)])
+    expect(joinWaitTimes([], [write(7, 200)])).toEqual([write(7, 200)])
   })
 })
 
-describe('SlowCommands', () => {
+describe('SlowCommandLog', () => {
   it('keeps the last 500', () => {
-    const slow = new SlowCommands(simulatedClock(), new LiveConfig(defaultConfig()))
-    for (let at = 0; at < 600; at++) slow.ended('kv_get', 1, at, 200)
+    const slow = new SlowCommandLog(simulatedClock(), new LiveConfig(defaultConfig()))
+    for (let at = 0; at < 600; at++) slow.recordCommand('kv_get', 1, at, 200)
     const kept = slow.list()
     expect([kept.length, kept[0]!.startedAt, kept.at(-1)!.startedAt]).toEqual([500, 100, 599])
   })
 })
 
-describe('LoopStalls', () => {
+describe('LoopStallMonitor', () => {
   it('records only timers that fire late', async () => {
     const clock = simulatedClock()
     let lateMs = 0
@@ -50,7 +50,7 @@ describe('LoopStalls', () => {
       unixMs: () => clock.unixMs() + lateMs,
       after: clock.after,
     }
-    const stalls = new LoopStalls(held, new LiveConfig(defaultConfig()))
+    const stalls = new LoopStallMonitor(held, new LiveConfig(defaultConfig()))
     await clock.advance(500)
     expect(stalls.list()).toEqual([])
     lateMs = 250

@@ -123,6 +123,6 @@ export function parameters(...types: ArgumentType[]): ArgumentType {
     allows: (args) =>
       Array.isArray(args) &&
       types.every((type, index) => type.allows(args[index])) &&
-      args.slice(types.length).every((surplus) => surplus === undefined),
+      args.slice(types.length).every((extraArgs) => extraArgs === undefined),
   }
 }

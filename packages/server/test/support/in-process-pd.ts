@@ -1,11 +1,11 @@
 import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
 import { pdHttp } from '@stratakv/pd-scheduler/service'
-import { PdHttp } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/server'
 
 /** Calls an in-process PD's HTTP API without a socket. While `isDown` returns true, requests fail. */
-export function inProcessPd(pd: EmbeddedPlacementDriver, isDown = () => false): PdHttp {
+export function inProcessPd(pd: EmbeddedPlacementDriver, isDown = () => false): PdHttpClient {
   const handle = pdHttp(pd)
-  return new PdHttp({ endpoints: ['pd:2379'] }, async ({ method, path, body }) => {
+  return new PdHttpClient({ endpoints: ['pd:2379'] }, async ({ method, path, body }) => {
     if (isDown()) throw new Error('connect ECONNREFUSED')
     const { pathname, searchParams: query } = new URL(path, 'http://pd')
     const response = await handle({

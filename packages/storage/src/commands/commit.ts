@@ -3,7 +3,7 @@ import { commitKey, encodeKey, InvalidTxnTsoError, MvccTxn, TxnLockNotFoundError
 import type { WriteCommand } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { releasing, txnCommand } from './txn-command.ts'
+import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface CommitRequest {
   readonly context: RequestContext
@@ -34,7 +34,7 @@ export function commitCommand(request: CommitRequest): WriteCommand<CommitRespon
     purpose: 'release',
     context: request.context,
     keys,
-    *decide(reader, { clock, checkSafePoint }) {
+    *processWrite(reader, { clock, checkSafePoint }) {
       if (commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
       const yielder = new CommandYielder(clock)
@@ -48,7 +48,7 @@ export function commitCommand(request: CommitRequest): WriteCommand<CommitRespon
         }
         if (yielder.isPauseDue()) yield yielder.pause()
       }
-      return releasing(txn, commitTs, { commitTs })
+      return resultWithReleasedLocks(txn, commitTs, { commitTs })
     },
   })
 }

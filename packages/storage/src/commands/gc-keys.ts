@@ -1,10 +1,10 @@
 import type { Timestamp } from '@stratakv/core'
 import { gcKey, MvccTxn } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import type { GarbageRemoval, GarbageRemovalResponse } from '../gc/garbage-kind.ts'
-import { done, txnCommand } from './txn-command.ts'
+import type { GcDeleteRequest, GcDeleteResponse } from '../gc/gc-strategy.ts'
+import { finalResult, txnCommand } from './txn-command.ts'
 
-export interface GcKeysRequest extends GarbageRemoval {
+export interface GcKeysRequest extends GcDeleteRequest {
   readonly safePoint: Timestamp
 }
 
@@ -12,7 +12,7 @@ export interface GcKeysRequest extends GarbageRemoval {
  * Removes obsolete versions of the given keys, up to `maxWriteBytes`. The keys are latched because a concurrent
  * rollback could otherwise rewrite a record that was just removed (see `withOverlappedRollback`) and resurrect it.
  */
-export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemovalResponse> {
+export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GcDeleteResponse> {
   const { keys, safePoint, maxWriteBytes, sliceMs } = request
   return txnCommand({
     name: 'gc',
@@ -20,9 +20,9 @@ export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemov
     context: { kv: { regionId: request.regionId } },
     keys,
     extraWriteBytes: maxWriteBytes,
-    *decide(reader, { clock }) {
+    *processWrite(reader, { clock }) {
       const txn = new MvccTxn(0n)
-      const endsAt = clock.now() + sliceMs
+      const deadline = clock.now() + sliceMs
       let completedCount = 0
       let foundCount = 0
       let deletedCount = 0
@@ -32,9 +32,9 @@ export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GarbageRemov
         deletedCount += outcome.deletedCount
         if (!outcome.isComplete) break
         completedCount++
-        if (txn.writeBytes >= maxWriteBytes || clock.now() >= endsAt) break
+        if (txn.writeBytes >= maxWriteBytes || clock.now() >= deadline) break
       }
-      return done(txn.changes, { completedCount, foundCount, deletedCount })
+      return finalResult(txn.changes, { completedCount, foundCount, deletedCount })
     },
   })
 }

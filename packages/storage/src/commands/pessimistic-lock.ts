@@ -17,11 +17,11 @@ import {
   WriteConflictError,
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand } from '../command.ts'
-import { ReplyTooLargeError } from '../errors.ts'
-import { maxCommandReplyBytes } from '../reply-budget.ts'
+import { ResponseTooLargeError } from '../errors.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
+import { maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { done, txnCommand } from './txn-command.ts'
+import { finalResult, txnCommand } from './txn-command.ts'
 
 /** Where locks are stored and when the client gets its response. TiKV 6.1's defaults are `true`, `true` and 1,000. */
 export interface PessimisticLockOptions {
@@ -92,26 +92,26 @@ export function pessimisticLockCommand(
     context: request.context,
     keys,
     extraWriteBytes: keys.length * request.primary.length,
-    *decide(reader, env, memoryLocks) {
+    *processWrite(reader, env, memoryLocks) {
       checkRequest(request, keys, env)
       let batch: LockBatch
       try {
-        batch = yield* lockAll(reader, request, keys, env)
+        batch = yield* acquireLocks(reader, request, keys, env)
       } catch (error) {
         if (!(error instanceof KeyIsLockedError)) throw error
-        return done([], beginWait(request, options, error, env))
+        return finalResult([], beginWait(request, options, error, env))
       }
       const { locks, results } = batch
       const locked = { type: 'locked', results } as const
       const triesMemory = options.pipelined && options.inMemory && memoryLocks.supports.holds
-      if (triesMemory && memoryLocks.acquire(locks) === 'acquired') return done([], locked)
+      if (triesMemory && memoryLocks.acquire(locks) === 'acquired') return finalResult([], locked)
       const txn = new MvccTxn(request.startTs)
       const yielder = new CommandYielder(env.clock)
       for (const { key, lock } of locks) {
         txn.putLock(key, lockFromMemory(lock))
         if (yielder.isPauseDue()) yield yielder.pause()
       }
-      const result = done(txn.changes, locked)
+      const result = finalResult(txn.changes, locked)
       // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
       return options.pipelined && !triesMemory ? { ...result, respondAt: 'proposed' } : result
     },
@@ -122,16 +122,16 @@ export function pessimisticLockCommand(
 export function errorAfterWait(
   { startTs, primary }: PessimisticLockRequest,
   blocker: KeyIsLockedError,
-  end: LockWaitResult,
+  waitResult: LockWaitResult,
 ): MvccError {
   const { key, startTs: lockTs } = blocker.lockInfo
-  switch (end.type) {
+  switch (waitResult.type) {
     case 'timeout':
       return blocker
     case 'released':
-      return new WriteConflictError(startTs, end.lockTs, end.commitTs, key, primary)
+      return new WriteConflictError(startTs, waitResult.lockTs, waitResult.commitTs, key, primary)
     case 'deadlock':
-      return new DeadlockError(startTs, lockTs, key, end.heldKeyHash, end.chain)
+      return new DeadlockError(startTs, lockTs, key, waitResult.heldKeyHash, waitResult.chain)
   }
 }
 
@@ -154,7 +154,7 @@ interface LockBatch {
   readonly results: readonly LockedKeyResult[]
 }
 
-function* lockAll(
+function* acquireLocks(
   reader: MvccReader,
   request: PessimisticLockRequest,
   keys: readonly Uint8Array[],
@@ -176,15 +176,15 @@ function* lockAll(
     )
     if (lock !== undefined) locks.push({ key, lock })
     valueBytes += value?.length ?? 0
-    if (valueBytes > maxCommandReplyBytes) throw new ReplyTooLargeError(maxCommandReplyBytes)
+    if (valueBytes > maxCommandResponseBytes) throw new ResponseTooLargeError(maxCommandResponseBytes)
     results.push({ exists, value })
     if (yielder.isPauseDue()) yield yielder.pause()
   }
-  return { locks: distinct(locks), results }
+  return { locks: deduplicateLocks(locks), results }
 }
 
 /** Removes duplicates. A request may list a key twice, which produces two identical locks. */
-function distinct(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[] {
+function deduplicateLocks(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[] {
   if (locks.length < 2) return locks
   const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
   return sorted.filter(({ key }, at) => at === 0 || compareBytes(key, sorted[at - 1]!.key) !== 0)

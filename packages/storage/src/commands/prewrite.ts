@@ -21,11 +21,11 @@ import {
   KeyIsLockedError,
   type KeyMutation,
   KeyTooLargeError,
-  later,
   type MutationAssertion,
   type MutationKind,
   type MvccReader,
   MvccTxn,
+  maxTimestampOf,
   mutationAssertionCheck,
   mutationKindCheck,
   PessimisticLockNotFoundError,
@@ -37,8 +37,8 @@ import {
 } from '@stratakv/mvcc'
 import type { CommandEnv, WriteCommand, WriteResult } from '../command.ts'
 import type { KeyGuard } from '../concurrency-manager.ts'
-import { lockInfoBytes, maxCommandReplyBytes } from '../reply-budget.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
+import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { txnCommand } from './txn-command.ts'
 
@@ -170,7 +170,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     context: request.context,
     keys: mutations.map(({ key }) => key),
     extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),
-    decide: (reader, env) => new Prewriter(request, mutations, env).decide(reader),
+    processWrite: (reader, env) => new Prewriter(request, mutations, env).processWrite(reader),
   })
   if (request.tryOnePhase || request.asyncCommitSecondaries !== undefined) {
     command.commitWaitTs = ({ minCommitTs, onePhaseCommitTs }) => commitWaitTs(request, onePhaseCommitTs || minCommitTs)
@@ -179,13 +179,13 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
 }
 
 /** The lowest commit timestamp that the request itself allows, ignoring `max_ts`. */
-function ownCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: PrewriteRequest): Timestamp {
-  return later(later(startTs, forUpdateTs) + 1n, minCommitTs)
+function requestMinCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: PrewriteRequest): Timestamp {
+  return maxTimestampOf(maxTimestampOf(startTs, forUpdateTs) + 1n, minCommitTs)
 }
 
 /** The timestamp of the read that pushed the commit to `commitTs`; 0 if none did. */
 function commitWaitTs(request: PrewriteRequest, commitTs: Timestamp): Timestamp {
-  return commitTs > ownCommitTs(request) ? commitTs - 1n : 0n
+  return commitTs > requestMinCommitTs(request) ? commitTs - 1n : 0n
 }
 
 const noValue = new Uint8Array(0)
@@ -223,10 +223,10 @@ class Prewriter implements CommitTimestamps {
     this.triesOnePhase = request.tryOnePhase ?? false
   }
 
-  *decide(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
+  *processWrite(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
     // ResolveLock rejects start_ts 0, so the locks could never be removed.
     if (this.request.startTs === 0n) throw new InvalidTxnRequestError('a prewrite requires a start version')
-    if (ownCommitTs(this.request) > maxTimestamp) {
+    if (requestMinCommitTs(this.request) > maxTimestamp) {
       throw new InvalidTxnRequestError(
         'start_version and for_update_ts are too large: no commit timestamp can be above them',
       )
@@ -257,7 +257,7 @@ class Prewriter implements CommitTimestamps {
     this.env.concurrency.updateMaxTs(timestamp)
   }
 
-  guard(key: Uint8Array, lock: Parameters<KeyGuard['setLock']>[0]): void {
+  setMemoryLock(key: Uint8Array, lock: Parameters<KeyGuard['setLock']>[0]): void {
     // A request may list a key twice, in which case its guard already exists.
     const hash = hashKey(key)
     let guard = this.guardHashes.has(hash) ? this.guards.find((candidate) => equalBytes(candidate.key, key)) : undefined
@@ -282,13 +282,14 @@ class Prewriter implements CommitTimestamps {
         if (needsCommitRecordCheck(error, this.request.startTs)) {
           const record = yield* reader.commitRecordSteps(mutation.key, this.request.startTs)
           // This prewrite is stale: its transaction is already committed, and the conflict is with a later write.
-          if (record.type === 'record' && record.write.kind !== 'rollback') return this.committed(record.commitTs)
+          if (record.type === 'record' && record.write.kind !== 'rollback')
+            return this.alreadyCommittedResult(record.commitTs)
         }
         if (error instanceof KeyIsLockedError) {
           locked.push(error)
           lockedBytes += lockInfoBytes(error.lockInfo)
           // The client resolves these locks and finds the others when it retries.
-          if (lockedBytes > maxCommandReplyBytes) break
+          if (lockedBytes > maxCommandResponseBytes) break
         } else if (error instanceof AssertionFailedError) failedAssertion ??= error
         else if (error instanceof CommitTsTooLargeError) this.fallBack()
         else throw error
@@ -296,9 +297,9 @@ class Prewriter implements CommitTimestamps {
       if (yielder.isPauseDue()) yield yielder.pause()
     }
     if (failedAssertion !== undefined && locked.length === 0) throw failedAssertion
-    if (locked.length > 0) return this.nothingWritten({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
+    if (locked.length > 0) return this.resultWithoutChanges({ locked, minCommitTs: 0n, onePhaseCommitTs: 0n })
     yield* this.awaitFallbackTs()
-    return this.prewritten()
+    return this.buildWriteResult()
   }
 
   private *awaitFallbackTs(): Steps<void> {
@@ -314,8 +315,9 @@ class Prewriter implements CommitTimestamps {
     mutation: KeyMutation,
     rawKey: Uint8Array,
   ): Steps<void> {
-    const stored = this.secondaries === undefined || equalBytes(rawKey, this.request.primary) ? this.secondaries : []
-    const minCommitTs = yield* prewriteKey(reader, this.txn, properties, this, mutation, stored)
+    const storedSecondaries =
+      this.secondaries === undefined || equalBytes(rawKey, this.request.primary) ? this.secondaries : []
+    const minCommitTs = yield* prewriteKey(reader, this.txn, properties, this, mutation, storedSecondaries)
     if (properties.commitKind.type === 'two-phase') return
     // 0: an earlier attempt left a two-phase lock, so the whole request falls back to two-phase commit.
     if (minCommitTs === 0n) this.fallBack()
@@ -343,11 +345,11 @@ class Prewriter implements CommitTimestamps {
    */
   private maxCommitTs(): Timestamp {
     const { maxCommitTs = 0n } = this.request
-    const storeLimit = later(ownCommitTs(this.request), this.env.concurrency.bound.limit)
+    const storeLimit = maxTimestampOf(requestMinCommitTs(this.request), this.env.concurrency.bound.limit)
     return maxCommitTs !== 0n && maxCommitTs < storeLimit ? maxCommitTs : storeLimit
   }
 
-  private prewritten(): WriteResult<PrewriteResponse> {
+  private buildWriteResult(): WriteResult<PrewriteResponse> {
     const { bound } = this.env.concurrency
     // The TSO request overlaps with replication, so the commit wait normally ends before the write completes.
     if (!bound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void bound.refresh()
@@ -368,26 +370,26 @@ class Prewriter implements CommitTimestamps {
     }
   }
 
-  private committed(commitTs: Timestamp): WriteResult<PrewriteResponse> {
-    return this.nothingWritten({
+  private alreadyCommittedResult(commitTs: Timestamp): WriteResult<PrewriteResponse> {
+    return this.resultWithoutChanges({
       locked: [],
       minCommitTs: this.request.asyncCommitSecondaries === undefined ? 0n : commitTs,
       onePhaseCommitTs: this.request.tryOnePhase ? commitTs : 0n,
     })
   }
 
-  private nothingWritten(response: PrewriteResponse): WriteResult<PrewriteResponse> {
+  private resultWithoutChanges(response: PrewriteResponse): WriteResult<PrewriteResponse> {
     return { changes: [], response, keyGuards: this.guards }
   }
 
   private *mode(reader: MvccReader): Steps<PrewriteProperties['mode']> {
     const { forUpdateTs = 0n, isRetryRequest = false, skipConstraintCheck = false } = this.request
     if (isPessimistic(this.request)) return { type: 'pessimistic', forUpdateTs, isRetryRequest }
-    const skips = skipConstraintCheck || (yield* this.rangeIsNew(reader))
+    const skips = skipConstraintCheck || (yield* this.rangeHasNoWrites(reader))
     return { type: 'optimistic', skipsConstraintCheck: skips }
   }
 
-  private *rangeIsNew(reader: MvccReader): Steps<boolean> {
+  private *rangeHasNoWrites(reader: MvccReader): Steps<boolean> {
     if (this.mutations.length < minBulkCheckMutationCount) return false
     let smallest = this.mutations[0]!.key
     let largest = smallest

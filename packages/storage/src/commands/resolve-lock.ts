@@ -11,8 +11,8 @@ import {
 import type { WriteCommand } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { lockSweepCommand } from './lock-sweep.ts'
-import { releasing, txnCommand } from './txn-command.ts'
+import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
+import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface ResolveLockLiteRequest {
   readonly context: RequestContext
@@ -45,7 +45,7 @@ export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCo
     context: request.context,
     keys,
     isHighPriority: true,
-    *decide(reader, { clock }) {
+    *processWrite(reader, { clock }) {
       if (startTs === 0n) throw new InvalidTxnRequestError('resolve lock requires a start version')
       if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       const txn = new MvccTxn(startTs)
@@ -55,7 +55,7 @@ export function resolveLockLiteCommand(request: ResolveLockLiteRequest): WriteCo
         else yield* commitKey(reader, txn, key, commitTs)
         if (yielder.isPauseDue()) yield yielder.pause()
       }
-      return releasing(txn, commitTs, undefined)
+      return resultWithReleasedLocks(txn, commitTs, undefined)
     },
   })
 }
@@ -74,10 +74,10 @@ export function resolveLockCommand(request: ResolveLockRequest): WriteCommand<vo
   checkArgument('request', request, resolveLockRequestCheck)
   const { context, txns } = request
   const commitTsOf = (startTs: Timestamp) => txns.get(startTs)!
-  return lockSweepCommand({
+  return scanAndResolveLocksCommand({
     name: 'resolve_lock',
     kv: context.kv,
-    check() {
+    validate() {
       for (const [startTs, commitTs] of txns) {
         if (commitTs !== 0n && commitTs <= startTs) throw new InvalidTxnTsoError(startTs, commitTs)
       }

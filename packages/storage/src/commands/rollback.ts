@@ -3,8 +3,8 @@ import { CommittedError, cleanupKey, encodeKey, MvccTxn, rollbackPessimisticLock
 import type { WriteCommand } from '../command.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { lockSweepCommand } from './lock-sweep.ts'
-import { done, releasing, txnCommand } from './txn-command.ts'
+import { scanAndResolveLocksCommand } from './scan-and-resolve-locks.ts'
+import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface BatchRollbackRequest {
   readonly context: RequestContext
@@ -43,14 +43,14 @@ export function batchRollbackCommand(request: BatchRollbackRequest): WriteComman
     purpose: 'release',
     context: request.context,
     keys,
-    *decide(reader, { clock }) {
+    *processWrite(reader, { clock }) {
       const txn = new MvccTxn(request.startTs)
       const yielder = new CommandYielder(clock)
       for (const key of keys) {
         yield* cleanupKey(reader, txn, key, 0n, 'collapsible')
         if (yielder.isPauseDue()) yield yielder.pause()
       }
-      return releasing(txn, 0n, undefined)
+      return resultWithReleasedLocks(txn, 0n, undefined)
     },
   })
 }
@@ -81,7 +81,7 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
     purpose: 'release',
     context: request.context,
     keys: [key],
-    *decide(reader, env) {
+    *processWrite(reader, env) {
       // The rollback record is stored at this timestamp. Raising max_ts prevents an async or one-phase commit at the
       // same timestamp, whose commit record would overwrite the rollback record.
       env.concurrency.updateMaxTs(request.startTs)
@@ -90,9 +90,9 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
         yield* cleanupKey(reader, txn, key, request.currentTs, 'protected')
       } catch (error) {
         if (!(error instanceof CommittedError)) throw error
-        return done([], { commitTs: error.commitTs })
+        return finalResult([], { commitTs: error.commitTs })
       }
-      return releasing(txn, 0n, { commitTs: 0n })
+      return resultWithReleasedLocks(txn, 0n, { commitTs: 0n })
     },
   })
 }
@@ -118,20 +118,20 @@ export function pessimisticRollbackCommand(request: PessimisticRollbackRequest):
     purpose: 'release',
     context: request.context,
     keys,
-    *decide(reader, { clock }) {
+    *processWrite(reader, { clock }) {
       const txn = new MvccTxn(request.startTs)
       const yielder = new CommandYielder(clock)
       for (const key of keys) {
         yield* rollbackPessimisticLock(reader, txn, key, request.forUpdateTs)
         if (yielder.isPauseDue()) yield yielder.pause()
       }
-      return releasing(txn, 0n, undefined)
+      return resultWithReleasedLocks(txn, 0n, undefined)
     },
   })
 }
 
 function regionPessimisticRollback({ context, startTs, forUpdateTs }: PessimisticRollbackRequest): WriteCommand<void> {
-  return lockSweepCommand({
+  return scanAndResolveLocksCommand({
     name: 'pessimistic_rollback',
     kv: context.kv,
     accepts: (lock) => lock.startTs === startTs && lock.kind === 'pessimistic' && lock.forUpdateTs <= forUpdateTs,

@@ -5,7 +5,7 @@ import { checkKeyInRegion } from '../region-snapshot.ts'
 import type { RequestContext } from '../request.ts'
 
 /** Describes a transaction command whose keys are known in advance. */
-export interface TxnCommandParts<R> {
+export interface TxnCommandSpec<R> {
   readonly name: string
   readonly context: RequestContext
   /** Encoded keys. The command latches them and checks that they are in the region. */
@@ -19,33 +19,37 @@ export interface TxnCommandParts<R> {
    * Computes the changes and the response. `locks` are the region's in-memory pessimistic locks, which `reader` also
    * sees.
    */
-  readonly decide: (reader: MvccReader, env: CommandEnv, locks: MemoryLocks) => Steps<WriteResult<R>>
+  readonly processWrite: (reader: MvccReader, env: CommandEnv, locks: MemoryLocks) => Steps<WriteResult<R>>
 }
 
 /** Creates a single-round command that latches and reads its keys. */
-export function txnCommand<R>(parts: TxnCommandParts<R>): WriteCommand<R> {
+export function txnCommand<R>(spec: TxnCommandSpec<R>): WriteCommand<R> {
   return {
-    name: parts.name,
-    kv: parts.context.kv,
-    latchKeys: parts.keys,
-    writeBytes: parts.keys.reduce((sum, key) => sum + key.length, parts.extraWriteBytes ?? 0),
-    purpose: parts.purpose,
-    isHighPriority: parts.isHighPriority ?? false,
+    name: spec.name,
+    kv: spec.context.kv,
+    latchKeys: spec.keys,
+    writeBytes: spec.keys.reduce((sum, key) => sum + key.length, spec.extraWriteBytes ?? 0),
+    purpose: spec.purpose,
+    isHighPriority: spec.isHighPriority ?? false,
     process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>> {
-      for (const key of parts.keys) checkKeyInRegion(key, snapshot.region)
-      return withReader(snapshot, snapshot.locks, (reader) => parts.decide(reader, env, snapshot.locks))
+      for (const key of spec.keys) checkKeyInRegion(key, snapshot.region)
+      return withReader(snapshot, snapshot.locks, (reader) => spec.processWrite(reader, env, snapshot.locks))
     },
   }
 }
 
 /** Creates the result of a command's final round. */
-export function done<R>(changes: readonly KeyChange[], response: R): WriteResult<R> {
+export function finalResult<R>(changes: readonly KeyChange[], response: R): WriteResult<R> {
   return { changes, response }
 }
 
 /**
  * Like {@link finalResult}, but also wakes the waiters of the locks that `txn` removes. `commitTs` is 0 for a rollback.
  */
-export function releasing<R>({ startTs, changes }: MvccTxn, commitTs: Timestamp, response: R): WriteResult<R> {
+export function resultWithReleasedLocks<R>(
+  { startTs, changes }: MvccTxn,
+  commitTs: Timestamp,
+  response: R,
+): WriteResult<R> {
   return { changes, response, released: [{ startTs, commitTs, changes }] }
 }

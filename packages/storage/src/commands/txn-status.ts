@@ -10,11 +10,11 @@ import {
   wait,
 } from '@stratakv/mvcc'
 import type { WriteCommand } from '../command.ts'
-import { ReplyTooLargeError } from '../errors.ts'
-import { lockInfoBytes, maxCommandReplyBytes } from '../reply-budget.ts'
+import { ResponseTooLargeError } from '../errors.ts'
 import { type RequestContext, requestContextCheck } from '../request.ts'
+import { lockInfoBytes, maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
-import { done, releasing, txnCommand } from './txn-command.ts'
+import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface CheckTxnStatusRequest {
   readonly context: RequestContext
@@ -69,7 +69,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
     context: request.context,
     keys: [key],
     extraWriteBytes: request.primary.length,
-    *decide(reader, env) {
+    *processWrite(reader, env) {
       // The response counts as a read at each of these timestamps, so later calculated commit timestamps must be above
       // them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
@@ -82,7 +82,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       const effectiveRequest = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
-      return releasing(txn, 0n, status)
+      return resultWithReleasedLocks(txn, 0n, status)
     },
   })
 }
@@ -114,7 +114,7 @@ export function checkSecondaryLocksCommand(
     purpose: 'release',
     context: request.context,
     keys,
-    *decide(reader, env) {
+    *processWrite(reader, env) {
       env.concurrency.updateMaxTs(request.startTs)
       const txn = new MvccTxn(request.startTs)
       const locks: LockInfo[] = []
@@ -122,13 +122,13 @@ export function checkSecondaryLocksCommand(
       const yielder = new CommandYielder(env.clock)
       for (const key of keys) {
         const status = yield* checkSecondaryLock(reader, txn, key)
-        if (status.type !== 'locked') return releasing(txn, 0n, status)
+        if (status.type !== 'locked') return resultWithReleasedLocks(txn, 0n, status)
         lockBytes += lockInfoBytes(status.lock)
-        if (lockBytes > maxCommandReplyBytes) throw new ReplyTooLargeError(maxCommandReplyBytes)
+        if (lockBytes > maxCommandResponseBytes) throw new ResponseTooLargeError(maxCommandResponseBytes)
         locks.push(status.lock)
         if (yielder.isPauseDue()) yield yielder.pause()
       }
-      return done(txn.changes, { type: 'locked', locks })
+      return finalResult(txn.changes, { type: 'locked', locks })
     },
   })
 }
@@ -156,10 +156,10 @@ export function txnHeartbeatCommand(request: TxnHeartbeatRequest): WriteCommand<
     context: request.context,
     keys: [key],
     extraWriteBytes: request.primary.length,
-    *decide(reader) {
+    *processWrite(reader) {
       const txn = new MvccTxn(request.startTs)
       const lockTtlMs = yield* heartbeat(reader, txn, key, request.adviseLockTtlMs)
-      return done(txn.changes, { lockTtlMs })
+      return finalResult(txn.changes, { lockTtlMs })
     },
   })
 }

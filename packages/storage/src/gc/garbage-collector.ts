@@ -14,7 +14,7 @@ import type { GarbagePage } from '@stratakv/mvcc'
 import { readSnapshot } from '../region-snapshot.ts'
 import type { Storage } from '../storage.ts'
 import { startTimeSlice, type TimeSlice } from '../time-slice.ts'
-import type { GarbageKind } from './garbage-kind.ts'
+import type { GcStrategy } from './gc-strategy.ts'
 
 export interface GarbageCollectorDeps {
   readonly storage: Pick<Storage, 'execute'>
@@ -22,7 +22,7 @@ export interface GarbageCollectorDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
   /** The regions that this store currently leads, in any order. */
-  ledRegions(): readonly Region[]
+  leaderRegions(): readonly Region[]
 }
 
 export interface GarbageCollectorOptions {
@@ -51,7 +51,7 @@ export const defaultGarbageCollectorOptions: GarbageCollectorOptions = {
 const scanKeyCount = 128
 
 /** The result of one GC batch. */
-export interface CollectedBatch {
+export interface GcBatchResult {
   /** Encoded key at which the next batch starts; `undefined` if the range is finished. */
   readonly next: Uint8Array | undefined
   readonly deletedCount: number
@@ -79,14 +79,14 @@ export class GarbageCollector {
   }
 
   /** Runs GC on the first batch of keys in `[start, end)`. The bounds are encoded keys; an empty `end` is unbounded. */
-  async collect(kind: GarbageKind, start: Uint8Array, end: Uint8Array): Promise<CollectedBatch> {
-    const region = firstRegionAfter(start, this.#deps.ledRegions())
+  async collect(strategy: GcStrategy, start: Uint8Array, end: Uint8Array): Promise<GcBatchResult> {
+    const region = firstRegionAfter(start, this.#deps.leaderRegions())
     if (region === undefined || !isBefore(region.startKey, end)) return { next: undefined, deletedCount: 0 }
     const from = compareBytes(region.startKey, start) > 0 ? region.startKey : start
     const until = isBefore(region.endKey, end) && region.endKey.length > 0 ? region.endKey : end
     try {
-      const { keys, next } = await this.#find(kind, region, from, until)
-      const deletedCount = await this.#remove(kind, region, keys)
+      const { keys, next } = await this.#find(strategy, region, from, until)
+      const deletedCount = await this.#remove(strategy, region, keys)
       return { next: next ?? resumeKey(until, end), deletedCount }
     } catch (error) {
       if (!isLeadershipLost(error)) throw error
@@ -95,33 +95,33 @@ export class GarbageCollector {
   }
 
   /** Finds the next batch of keys with garbage, and the key at which to resume the scan. */
-  async #find(kind: GarbageKind, region: Region, start: Uint8Array, end: Uint8Array): Promise<GarbagePage> {
+  async #find(strategy: GcStrategy, region: Region, start: Uint8Array, end: Uint8Array): Promise<GarbagePage> {
     const keys: Uint8Array[] = []
     let next: Uint8Array | undefined = start
     while (next !== undefined && keys.length < this.#options.batchKeyCount) {
       const maxKeyCount = Math.min(scanKeyCount, this.#options.batchKeyCount - keys.length)
       const range = { start: next, end, maxKeyCount }
       const page: GarbagePage = await readSnapshot(this.#deps, { kv: { regionId: region.id } }, (snapshot) =>
-        kind.find(snapshot, range),
+        strategy.find(snapshot, range),
       )
       keys.push(...page.keys)
       next = page.next
-      if (this.#slice.spent()) await this.#slice.pause()
+      if (this.#slice.isExhausted()) await this.#slice.pause()
     }
     return { keys, next }
   }
 
-  async #remove(kind: GarbageKind, region: Region, keys: readonly Uint8Array[]): Promise<number> {
+  async #remove(strategy: GcStrategy, region: Region, keys: readonly Uint8Array[]): Promise<number> {
     const { maxWriteBytes, sliceMs } = this.#options
     let total = 0
     for (let done = 0; done < keys.length; ) {
-      const command = kind.remove({ regionId: region.id, keys: keys.slice(done), maxWriteBytes, sliceMs })
+      const command = strategy.remove({ regionId: region.id, keys: keys.slice(done), maxWriteBytes, sliceMs })
       const outcome = await this.#deps.storage.execute(command, { signal: this.#signal })
       done += outcome.completedCount
       total += outcome.deletedCount
-      this.#versions.add(outcome.foundCount, kind.name, 'found')
-      this.#versions.add(outcome.deletedCount, kind.name, 'deleted')
-      if (this.#slice.spent()) await this.#slice.pause()
+      this.#versions.add(outcome.foundCount, strategy.name, 'found')
+      this.#versions.add(outcome.deletedCount, strategy.name, 'deleted')
+      if (this.#slice.isExhausted()) await this.#slice.pause()
     }
     return total
   }

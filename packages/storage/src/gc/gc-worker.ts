@@ -17,10 +17,10 @@ import {
   type GarbageCollectorOptions,
   isBefore,
 } from './garbage-collector.ts'
-import type { GarbageKind } from './garbage-kind.ts'
-import { GcSweep } from './gc-sweep.ts'
-import { rawGarbage } from './raw-garbage.ts'
-import { txnGarbage } from './txn-garbage.ts'
+import { GcRound } from './gc-round.ts'
+import type { GcStrategy } from './gc-strategy.ts'
+import { rawGcStrategy } from './raw-gc-strategy.ts'
+import { txnGcStrategy } from './txn-gc-strategy.ts'
 
 export interface GcWorkerDeps extends GarbageCollectorDeps {
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
@@ -66,7 +66,7 @@ const gcWorkerDepsCheck = is.object<GcWorkerDeps>({
   kv: is.implementing('Kv', 'snapshot', 'write'),
   clock: is.clock,
   telemetry: is.telemetry,
-  ledRegions: is.function,
+  leaderRegions: is.function,
 })
 const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
   pollIntervalMs: is.nonNegative,
@@ -91,13 +91,13 @@ export class GcWorker {
   readonly #stop = new AbortController()
   readonly #collector: GarbageCollector
   /** Highest safe point that PD has returned. */
-  #seen: Timestamp | undefined
+  #latestSafePoint: Timestamp | undefined
   /** The safe point that GC runs with. It was first seen at least one poll interval ago. */
-  #target: Timestamp | undefined
-  #sweep: GcSweep | undefined
+  #targetSafePoint: Timestamp | undefined
+  #round: GcRound | undefined
   #timer: Timer | undefined
   #isStarted = false
-  #sweeping: Promise<void> | undefined
+  #runningRound: Promise<void> | undefined
 
   constructor(deps: GcWorkerDeps, options: GcWorkerOptions = defaultGcWorkerOptions) {
     checkArgument('deps', deps, gcWorkerDepsCheck)
@@ -134,7 +134,7 @@ export class GcWorker {
   async close(): Promise<void> {
     this.#stop.abort()
     this.#timer?.cancel()
-    await this.#sweeping
+    await this.#runningRound
   }
 
   #poll(): void {
@@ -145,50 +145,51 @@ export class GcWorker {
   }
 
   async #checkSafePoint(): Promise<void> {
-    const known = this.#seen
+    const previous = this.#latestSafePoint
     try {
       const safePoint = await this.#deps.placementDriver.gcSafePoint()
       // Ignore a safe point that moves backwards. (TiKV panics.)
-      if (known === undefined || safePoint > known) this.#seen = safePoint
+      if (previous === undefined || safePoint > previous) this.#latestSafePoint = safePoint
     } catch (error) {
       if (!this.#stop.signal.aborted) this.#deps.onEvent({ type: 'safe-point-unknown', error })
     }
-    if (this.#stop.signal.aborted || known === undefined) return
-    this.#begin(known)
-    if (this.#sweep !== undefined) this.#sweeping ??= this.#run(this.#sweep)
+    if (this.#stop.signal.aborted || previous === undefined) return
+    this.#scheduleRound(previous)
+    if (this.#round !== undefined) this.#runningRound ??= this.#run(this.#round)
   }
 
   /** @param safePoint a safe point that was first seen at least one poll interval ago */
-  #begin(safePoint: Timestamp): void {
-    if (this.#target !== undefined && safePoint <= this.#target) return
+  #scheduleRound(safePoint: Timestamp): void {
+    if (this.#targetSafePoint !== undefined && safePoint <= this.#targetSafePoint) return
     // The first safe point does not trigger GC: its garbage was collected before the store started, or will be when
     // the safe point advances.
-    const isBaseline = this.#target === undefined
-    this.#target = safePoint
+    const isBaseline = this.#targetSafePoint === undefined
+    this.#targetSafePoint = safePoint
     if (isBaseline) return
-    this.#sweep ??= new GcSweep(safePoint)
+    this.#round ??= new GcRound(safePoint)
   }
 
-  async #run(sweep: GcSweep): Promise<void> {
+  async #run(round: GcRound): Promise<void> {
     const { clock, onEvent } = this.#deps
     const startedAt = clock.now()
     let deletedCount = 0
     this.#reportState('working')
-    onEvent({ type: 'begun', safePoint: sweep.safePoint })
+    onEvent({ type: 'begun', safePoint: round.safePoint })
     try {
-      while (!sweep.isDone) {
+      while (!round.isDone) {
         // Switch the safe point only between batches. Otherwise a batch that ran with the old safe point would count
         // as done for the new one.
-        if (this.#target !== undefined && this.#target > sweep.safePoint) sweep.raise(this.#target)
-        deletedCount += await this.#step(sweep)
+        if (this.#targetSafePoint !== undefined && this.#targetSafePoint > round.safePoint)
+          round.advanceSafePoint(this.#targetSafePoint)
+        deletedCount += await this.#step(round)
       }
-      this.#sweep = undefined
-      this.#safePoint.set(Number(sweep.safePoint))
-      onEvent({ type: 'finished', safePoint: sweep.safePoint, deletedCount, durationMs: clock.now() - startedAt })
+      this.#round = undefined
+      this.#safePoint.set(Number(round.safePoint))
+      onEvent({ type: 'finished', safePoint: round.safePoint, deletedCount, durationMs: clock.now() - startedAt })
     } catch (error) {
-      if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', safePoint: sweep.safePoint, error })
+      if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', safePoint: round.safePoint, error })
     } finally {
-      this.#sweeping = undefined
+      this.#runningRound = undefined
       this.#reportState('idle')
     }
   }
@@ -197,27 +198,27 @@ export class GcWorker {
    * Collects one batch of keys, or ends the pass if nothing is left in it. Returns the number of versions that were
    * removed.
    */
-  async #step(sweep: GcSweep): Promise<number> {
-    const { start, end } = sweep.remaining
-    const { kind, limit } = this.#garbageAt(start, sweep.safePoint)
+  async #step(round: GcRound): Promise<number> {
+    const { start, end } = round.remaining
+    const { strategy, limit } = this.#strategyAt(start, round.safePoint)
     const isLimited = limit.length > 0 && isBefore(limit, end)
-    const { next, deletedCount } = await this.#collector.collect(kind, start, isLimited ? limit : end)
-    if (next !== undefined) sweep.moveTo(next)
-    else if (isLimited) sweep.moveTo(limit)
-    else sweep.finishPass()
+    const { next, deletedCount } = await this.#collector.collect(strategy, start, isLimited ? limit : end)
+    if (next !== undefined) round.moveTo(next)
+    else if (isLimited) round.moveTo(limit)
+    else round.finishPass()
     return deletedCount
   }
 
   /** The GC strategy for the keys from `start` up to the returned `limit`; an empty limit is unbounded. */
-  #garbageAt(start: Uint8Array, safePoint: Timestamp): { readonly kind: GarbageKind; readonly limit: Uint8Array } {
+  #strategyAt(start: Uint8Array, safePoint: Timestamp): { readonly strategy: GcStrategy; readonly limit: Uint8Array } {
     const { apiVersion, clock } = this.#deps
     const range = apiVersion?.rawVersions?.range
     if (apiVersion === undefined || range === undefined || !isBefore(start, range.end)) {
-      return { kind: txnGarbage(safePoint), limit: emptyBytes }
+      return { strategy: txnGcStrategy(safePoint), limit: emptyBytes }
     }
     return compareBytes(start, range.start) < 0
-      ? { kind: txnGarbage(safePoint), limit: range.start }
-      : { kind: rawGarbage(apiVersion, clock, safePoint), limit: range.end }
+      ? { strategy: txnGcStrategy(safePoint), limit: range.start }
+      : { strategy: rawGcStrategy(apiVersion, clock, safePoint), limit: range.end }
   }
 
   #reportState(state: 'idle' | 'working'): void {

@@ -9,8 +9,8 @@ import {
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import { CommandScheduler } from '../../src/command-scheduler.ts'
-import { maxResolveWriteBytes, resolveBatchLockCount } from '../../src/commands/lock-sweep.ts'
 import { resolveLockCommand, resolveLockLiteCommand } from '../../src/commands/resolve-lock.ts'
+import { maxResolveWriteBytes, resolveBatchLockCount } from '../../src/commands/scan-and-resolve-locks.ts'
 import { bytes, wholeRegion } from '../memory-kv.ts'
 import { CommandRunner, context, key } from './command-runner.ts'
 

@@ -1,7 +1,7 @@
 import { emptyBytes, noTelemetry } from '@stratakv/core'
 import { expect, it } from 'vitest'
 import { defaultGarbageCollectorOptions, GarbageCollector } from '../../src/gc/garbage-collector.ts'
-import type { GarbageKind } from '../../src/gc/garbage-kind.ts'
+import type { GcStrategy } from '../../src/gc/gc-strategy.ts'
 import { bytes, text, wholeRegion } from '../memory-kv.ts'
 import { rawFixture, rawModes } from '../raw-modes.ts'
 
@@ -12,7 +12,7 @@ it('scans every region for garbage, in whatever order the store lists them', asy
     { ...wholeRegion, startKey: bytes('m') },
   ]
   const searched: string[] = []
-  const kind: GarbageKind = {
+  const kind: GcStrategy = {
     name: 'default',
     find(_source, { start, end }) {
       searched.push(`${text(start)} to ${text(end)}`)
@@ -23,7 +23,7 @@ it('scans every region for garbage, in whatever order the store lists them', asy
     },
   }
   // A region that was split keeps its ID and the right half, so a store often has the last region first.
-  const deps = { storage, kv, clock, telemetry: noTelemetry(), ledRegions: () => [right, left] }
+  const deps = { storage, kv, clock, telemetry: noTelemetry(), leaderRegions: () => [right, left] }
   const collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, new AbortController().signal)
   let next: Uint8Array | undefined = emptyBytes
   while (next !== undefined) next = (await collector.collect(kind, next, emptyBytes)).next

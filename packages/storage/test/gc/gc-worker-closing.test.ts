@@ -11,14 +11,14 @@ it('closes while PD is unresponsive', async () => {
   const events: GcEvent[] = []
   const kv = memoryKv()
   const { storage } = storageOn(undefined, {}, { kv, clock })
-  const silent = new Promise<Timestamp>(() => {})
+  const unresponsive = new Promise<Timestamp>(() => {})
   const worker = new GcWorker({
     storage,
     kv,
     clock,
     telemetry: noTelemetry(),
-    placementDriver: { gcSafePoint: () => silent },
-    ledRegions: () => [wholeRegion],
+    placementDriver: { gcSafePoint: () => unresponsive },
+    leaderRegions: () => [wholeRegion],
     onEvent: (event) => events.push(event),
   })
   worker.start()

@@ -32,7 +32,7 @@ class CollectingStore {
         clock: this.clock,
         telemetry: noTelemetry(),
         placementDriver,
-        ledRegions: () => [wholeRegion],
+        leaderRegions: () => [wholeRegion],
         onEvent: (event) => this.events.push(event),
       },
       { ...defaultGcWorkerOptions, batchKeyCount: 3, maxWriteBytes: 60 },

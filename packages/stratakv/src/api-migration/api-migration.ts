@@ -11,8 +11,8 @@ import {
   parseMigrationState,
   pendingRanges,
   persistentBlockers,
-  reportingStore,
   type StoreReport,
+  storeIdOfReport,
   storeReportName,
 } from '@stratakv/api-v2'
 import { type Clock, type ClusterRecords, type PlacementDriver, type StoreId, StrataError, sleep } from '@stratakv/core'
@@ -50,14 +50,14 @@ export class ApiMigration {
     this.#deps = deps
   }
 
-  async view(): Promise<MigrationView> {
+  async readView(): Promise<MigrationView> {
     const { records, placementDriver } = this.#deps
     const found = await records.read(migrationRecordPrefix)
     const text = found.find(({ name }) => name === migrationStateName)?.text
     const state = text === undefined ? initialMigrationState : parseMigrationState(text)
     const reports = new Map<StoreId, StoreReport>()
     for (const record of found) {
-      const id = reportingStore(record.name)
+      const id = storeIdOfReport(record.name)
       if (id !== undefined) reports.set(id, JSON.parse(record.text))
     }
     const storeIds = (await placementDriver.stores({ includeTombstones: false })).map(({ id }) => id)
@@ -66,7 +66,7 @@ export class ApiMigration {
 
   /** Starts or resumes the migration. Resolves once both V1 and V2 clients are served. @throws MigrationRejectedError */
   async begin(signal?: AbortSignal): Promise<void> {
-    const { state } = await this.view()
+    const { state } = await this.readView()
     if (state.phase === 'none') {
       await this.#deps.enforceBoundaries(true)
       await this.#transition('none', 'preparing')
@@ -77,17 +77,19 @@ export class ApiMigration {
       throw new MigrationRejectedError('the migration did not start', [reached.note ?? 'it was rolled back'])
     }
     // A store that has not seen the new phase yet would reject API V2 clients.
-    while (laggingStores(await this.view()).length > 0) await this.#wait(signal)
+    while (laggingStores(await this.readView()).length > 0) await this.#wait(signal)
   }
 
   /** Resolves when every key has been copied. */
   async awaitCopied(signal?: AbortSignal): Promise<void> {
     for (;;) {
-      const view = await this.view()
+      const readView = await this.readView()
       const isCopied =
-        view.state.phase === 'copying' && laggingStores(view).length === 0 && pendingRanges(view).length === 0
-      if (isCopied || isCommitted(view.state)) return
-      this.#reportProgress(view)
+        readView.state.phase === 'copying' &&
+        laggingStores(readView).length === 0 &&
+        pendingRanges(readView).length === 0
+      if (isCopied || isCommitted(readView.state)) return
+      this.#reportProgress(readView)
       await this.#wait(signal)
     }
   }
@@ -97,19 +99,19 @@ export class ApiMigration {
    * @throws MigrationRejectedError listing the blockers, including the addresses of clients that still use API V1
    */
   async commit(signal?: AbortSignal): Promise<void> {
-    let view = await this.view()
-    while (view.state.phase === 'copying') {
+    let readView = await this.readView()
+    while (readView.state.phase === 'copying') {
       // Fail early on blockers that copying, which can take hours, will not resolve.
-      throwIfBlocked(persistentBlockers(view))
+      throwIfBlocked(persistentBlockers(readView))
       // A restarted store verifies its keys again, so copying can become incomplete again.
       await this.awaitCopied(signal)
       await this.#awaitReports(signal)
-      view = await this.view()
-      if (pendingRanges(view).length === 0) break
+      readView = await this.readView()
+      if (pendingRanges(readView).length === 0) break
     }
-    if (isCommitted(view.state)) return
-    if (view.state.phase !== 'stopping') {
-      throwIfBlocked(commitBlockers(view))
+    if (isCommitted(readView.state)) return
+    if (readView.state.phase !== 'stopping') {
+      throwIfBlocked(commitBlockers(readView))
       await this.#transition('copying', 'stopping')
     }
     const state = await this.#awaitPhase(['committed', 'finished', 'copying', 'returning', 'none'], signal)
@@ -124,7 +126,7 @@ export class ApiMigration {
 
   /** Rolls the migration back. Resolves when the copies are removed. @throws MigrationRejectedError after a commit */
   async rollBack(signal?: AbortSignal): Promise<void> {
-    const { state } = await this.view()
+    const { state } = await this.readView()
     if (isCommitted(state)) {
       throw new MigrationRejectedError('cannot roll back the migration', ['it is already committed'])
     }
@@ -143,11 +145,11 @@ export class ApiMigration {
   async #awaitReports(signal: AbortSignal | undefined): Promise<void> {
     const { records } = this.#deps
     const revisions = async () =>
-      new Map((await records.read(migrationRecordPrefix)).map((one) => [one.name, one.revision]))
+      new Map((await records.read(migrationRecordPrefix)).map((record) => [record.name, record.revision]))
     const before = await revisions()
     for (;;) {
       const now = await revisions()
-      const { state, storeIds } = await this.view()
+      const { state, storeIds } = await this.readView()
       const pending = storeIds.filter((id) => now.get(storeReportName(id)) === before.get(storeReportName(id)))
       if (state.phase !== 'copying' || pending.length === 0) return
       this.#deps.onProgress(`${state.phase}, waiting for store ${pending.join(', ')}`)
@@ -164,16 +166,16 @@ export class ApiMigration {
       state.phase === from &&
       (await records.replace(migrationStateName, found?.revision ?? 0, JSON.stringify(enterPhase(state, to))))
     // The update may have been applied even though its response was lost.
-    if (!isChanged && (await this.view()).state.phase !== to) {
+    if (!isChanged && (await this.readView()).state.phase !== to) {
       throw new MigrationRejectedError('the migration state changed concurrently', ['run the command again'])
     }
   }
 
   async #awaitPhase(phases: readonly MigrationPhase[], signal: AbortSignal | undefined): Promise<MigrationState> {
     for (;;) {
-      const view = await this.view()
-      if (phases.includes(view.state.phase)) return view.state
-      this.#reportProgress(view)
+      const readView = await this.readView()
+      if (phases.includes(readView.state.phase)) return readView.state
+      this.#reportProgress(readView)
       await this.#wait(signal)
     }
   }
@@ -183,17 +185,18 @@ export class ApiMigration {
     await sleep(this.#deps.clock, pollIntervalMs)
   }
 
-  #reportProgress(view: MigrationView): void {
-    const { state, reports } = view
-    const late = laggingStores(view)
-    const present = [...reports.values()].filter(({ step }) => step === state.step)
-    const sum = (field: 'comparedCount' | 'waitingCount') => present.reduce((total, report) => total + report[field], 0)
-    const waits = late.length > 0 ? `, waiting for store ${late.join(', ')}` : ''
+  #reportProgress(readView: MigrationView): void {
+    const { state, reports } = readView
+    const lagging = laggingStores(readView)
+    const currentReports = [...reports.values()].filter(({ step }) => step === state.step)
+    const sum = (field: 'comparedCount' | 'waitingCount') =>
+      currentReports.reduce((total, report) => total + report[field], 0)
+    const waitingFor = lagging.length > 0 ? `, waiting for store ${lagging.join(', ')}` : ''
     const counts =
       state.phase === 'copying'
         ? `: ${sum('comparedCount')} keys compared, ${sum('waitingCount')} to be copied again`
         : ''
-    this.#deps.onProgress(`${state.phase}${counts}${waits}`)
+    this.#deps.onProgress(`${state.phase}${counts}${waitingFor}`)
   }
 }
 

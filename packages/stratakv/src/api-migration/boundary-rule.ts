@@ -1,6 +1,6 @@
 import { keyspaceRange } from '@stratakv/api-v2'
 import { toHex } from '@stratakv/core'
-import { type PdHttp, PdHttpStatusError } from '@stratakv/server'
+import { type PdHttpClient, PdHttpStatusError } from '@stratakv/server'
 import { encodeBytes } from '@stratakv/wasm'
 
 /** The ID that PD gives to a keyspace's region label rule. */
@@ -10,7 +10,7 @@ const ruleId = 'keyspaces/0'
  * Makes PD split regions at the boundaries of keyspace `DEFAULT`, as it does for any keyspace. Otherwise it would merge
  * the regions that hold the copies with their neighbors, and API V2 clients could not decode the region boundaries.
  */
-export async function enforceKeyspaceBoundaries(pd: PdHttp, isEnforced: boolean): Promise<void> {
+export async function enforceKeyspaceBoundaries(pd: PdHttpClient, isEnforced: boolean): Promise<void> {
   if (!isEnforced) {
     await pd.change('DELETE', `/config/region-label/rule/${encodeURIComponent(ruleId)}`).catch((error) => {
       // The rule has already been deleted.

@@ -12,7 +12,7 @@ export interface BlockingKey {
   readonly reason: string
 }
 
-export interface KeyCheck {
+export interface KeyCheckResult {
   /** Number of raw keys that would be migrated. */
   readonly rawKeyCount: number
   /** Number of TiDB MVCC versions and locks. The migration leaves them unchanged. */
@@ -25,14 +25,14 @@ export interface KeyCheck {
 const maxListedCount = 20
 const pageSize = 4096
 
-const notTidb = 'it was written by a non-TiDB transaction, or by a raw client that uses this column family'
+const nonTidbReason = 'it was written by a non-TiDB transaction, or by a raw client that uses this column family'
 
 /** Scans all keys of an API V1 cluster for migration blockers. Read-only. */
 export async function checkKeys(
   raw: RawClient,
   onProgress: (keyCount: number) => void,
   signal?: AbortSignal,
-): Promise<KeyCheck> {
+): Promise<KeyCheckResult> {
   let rawKeyCount = 0
   let tidbKeyCount = 0
   let blockingKeyCount = 0
@@ -48,7 +48,7 @@ export async function checkKeys(
       if (kind === 'raw') rawKeyCount++
       else if (kind === 'tidb') tidbKeyCount++
       else if (kind === 'reserved') addBlockingKey(key, columnFamily, 'it is in a range reserved by API V2')
-      else if (kind === 'blocker') addBlockingKey(key, columnFamily, notTidb)
+      else if (kind === 'blocker') addBlockingKey(key, columnFamily, nonTidbReason)
       onProgress(rawKeyCount + tidbKeyCount + blockingKeyCount)
     }
   }

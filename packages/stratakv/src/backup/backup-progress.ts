@@ -9,7 +9,7 @@ export interface BackupProgress {
   /** Total size of the keys and values processed so far. */
   readonly bytes: number
   /** Total size of all keys and values, if known in advance. */
-  readonly bytesTotal: number | undefined
+  readonly totalBytes: number | undefined
   readonly isDone: boolean
 }
 
@@ -22,7 +22,7 @@ export class ProgressMeter {
   readonly #clock: Clock
   readonly #listener: ProgressListener | undefined
   readonly #phase: BackupPhase
-  readonly #bytesTotal: number | undefined
+  readonly #totalBytes: number | undefined
   #count = 0
   #bytes = 0
   #reportedAt: Instant
@@ -30,12 +30,12 @@ export class ProgressMeter {
   constructor(
     deps: { readonly clock: Clock; readonly onProgress?: ProgressListener | undefined },
     phase: BackupPhase,
-    bytesTotal?: number,
+    totalBytes?: number,
   ) {
     this.#clock = deps.clock
     this.#listener = deps.onProgress
     this.#phase = phase
-    this.#bytesTotal = bytesTotal
+    this.#totalBytes = totalBytes
     this.#reportedAt = this.#clock.now()
   }
 
@@ -57,7 +57,7 @@ export class ProgressMeter {
       phase: this.#phase,
       count: this.#count,
       bytes: this.#bytes,
-      bytesTotal: this.#bytesTotal,
+      totalBytes: this.#totalBytes,
       isDone,
     })
   }

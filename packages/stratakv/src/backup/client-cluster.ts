@@ -2,7 +2,7 @@ import { type RawPair, type TikvClient, UndeterminedCommitError, UndeterminedErr
 import { type ClusterId, type KeyRange, KiB, MiB, type PlacementDriver, type Timestamp } from '@stratakv/core'
 import type { Cluster, ScanRequest } from './cluster.ts'
 import type { BackupMode } from './manifest.ts'
-import type { Pair } from './pair-sum.ts'
+import type { Pair } from './pair-checksum.ts'
 import { unixSeconds, withExpiry } from './raw-expiry.ts'
 
 export interface ClientClusterDeps {
@@ -57,20 +57,21 @@ export class ClientCluster implements Cluster {
     return this.#client.timestamp()
   }
 
-  async protect(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
+  async updateServiceSafePoint(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
     const { safePoint } = await this.#placementDriver.updateServiceSafePoint(name, ts, ttlSeconds)
     // Some clusters ignore service safe points. For those, only the GC safe point shows how far GC has advanced.
-    const collected = await this.#placementDriver.gcSafePoint()
-    if (collected > safePoint) return collected
+    const gcSafePoint = await this.#placementDriver.gcSafePoint()
+    if (gcSafePoint > safePoint) return gcSafePoint
     return safePoint
   }
 
   async *scan(request: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
     const canExpire = request.mode === 'raw' && request.withExpiry !== false && (await this.hasTtl())
-    for await (const batch of this.#batches(request)) yield canExpire ? await withExpiry(this.#client, batch) : batch
+    for await (const batch of this.#scanBatches(request))
+      yield canExpire ? await withExpiry(this.#client, batch) : batch
   }
 
-  async *#batches({ mode, range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
+  async *#scanBatches({ mode, range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
     let batch: Pair[] = []
     let batchBytes = 0
     for await (const pair of await this.#pairs(mode, range, ts)) {
@@ -87,7 +88,7 @@ export class ClientCluster implements Cluster {
   async write(mode: BackupMode, pairs: readonly Pair[]): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
-        if (mode === 'raw') return await this.#client.raw.batchPut(await this.#unexpired(pairs))
+        if (mode === 'raw') return await this.#client.raw.batchPut(await this.#toUnexpiredRawPairs(pairs))
         return await this.#client.txn((txn) => {
           for (const { key, value } of pairs) txn.put(key, value)
         })
@@ -99,7 +100,7 @@ export class ClientCluster implements Cluster {
   }
 
   /** Returns the pairs that have not expired, each with its remaining TTL. */
-  async #unexpired(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
+  async #toUnexpiredRawPairs(pairs: readonly Pair[]): Promise<readonly RawPair[]> {
     const nowSeconds = pairs.some(({ expiresAt = 0 }) => expiresAt > 0) ? unixSeconds(await this.timestamp()) : 0
     return pairs.flatMap(({ key, value, expiresAt = 0 }) => {
       if (expiresAt === 0) return [{ key, value }]

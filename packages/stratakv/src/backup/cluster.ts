@@ -1,6 +1,6 @@
 import type { ClusterId, KeyRange, Timestamp } from '@stratakv/core'
 import type { BackupMode } from './manifest.ts'
-import type { Pair } from './pair-sum.ts'
+import type { Pair } from './pair-checksum.ts'
 
 /** Arguments of {@link Cluster.scan}. */
 export interface ScanRequest {
@@ -29,7 +29,7 @@ export interface Cluster {
    * unique to the backup, and a TTL of 0 removes the safe point. Resolves to the cluster's safe point. If that is
    * greater than `ts`, the versions may already have been garbage-collected.
    */
-  protect(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
+  updateServiceSafePoint(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
   /** Reads pairs in ascending key order, in batches of any size. The caller may retain the buffers. */
   scan(request: ScanRequest): AsyncIterable<readonly Pair[]>
   /** Durably writes all pairs that have not expired. Must be idempotent. */

@@ -2,7 +2,7 @@ import { promisify } from 'node:util'
 import { deflateRaw, inflateRaw } from 'node:zlib'
 import { type Checksum, compareBytes, MiB, putVarint, VarintCursor, varintBytes, varintTruncated } from '@stratakv/core'
 import { BackupCorruptedError, BackupTooNewError } from './errors.ts'
-import type { Pair } from './pair-sum.ts'
+import type { Pair } from './pair-checksum.ts'
 
 /* Encodes and decodes data files. FORMAT.md has the grammar and a worked example. All integers are little-endian. The constants below are part of the on-disk format and must never change. */
 
@@ -78,21 +78,21 @@ export function checkFileHeader(checksum: Checksum, path: string, header: Uint8A
 export function encodePairs(pairs: readonly Pair[], { canExpire }: PairEncoding = plainPairs): Uint8Array {
   let length = canExpire ? expiryBytes * pairs.length : 0
   for (const pair of pairs) length += pairBytes(pair)
-  const plain = new Uint8Array(length)
+  const uncompressed = new Uint8Array(length)
   let at = 0
-  const view = new DataView(plain.buffer)
+  const view = new DataView(uncompressed.buffer)
   for (const { key, value, expiresAt = 0 } of pairs) {
-    at = putVarint(plain, at, key.length)
-    at = putVarint(plain, at, value.length)
+    at = putVarint(uncompressed, at, key.length)
+    at = putVarint(uncompressed, at, value.length)
     if (canExpire) {
       view.setBigUint64(at, BigInt(expiresAt), true)
       at += expiryBytes
     }
-    plain.set(key, at)
-    plain.set(value, at + key.length)
+    uncompressed.set(key, at)
+    uncompressed.set(value, at + key.length)
     at += key.length + value.length
   }
-  return plain
+  return uncompressed
 }
 
 /** Uncompressed size of a pair in a block, excluding its expiry time. */
@@ -106,25 +106,25 @@ export async function encodeBlock(
   options: { readonly compress: boolean },
 ): Promise<Uint8Array[]> {
   const canExpire = pairs.some(({ expiresAt = 0 }) => expiresAt > 0)
-  const plain = encodePairs(pairs, { canExpire })
-  const compressed = options.compress ? await deflate(plain, { level: deflateLevel }) : plain
-  const isCompressed = compressed.length < plain.length
+  const uncompressed = encodePairs(pairs, { canExpire })
+  const compressed = options.compress ? await deflate(uncompressed, { level: deflateLevel }) : uncompressed
+  const isCompressed = compressed.length < uncompressed.length
   return frameBlock(checksum, {
     type: canExpire ? expiringPairsBlock : pairsBlock,
     codec: isCompressed ? codecDeflate : codecNone,
     count: pairs.length,
-    plainBytes: plain.length,
-    stored: isCompressed ? compressed : plain,
+    uncompressedBytes: uncompressed.length,
+    stored: isCompressed ? compressed : uncompressed,
   })
 }
 
 /** Encodes the end block. A file without one is incomplete. @param blockCount number of preceding blocks */
-export function encodeEnd(checksum: Checksum, blockCount: number): Uint8Array[] {
+export function encodeEndBlock(checksum: Checksum, blockCount: number): Uint8Array[] {
   return frameBlock(checksum, {
     type: endBlock,
     codec: codecNone,
     count: blockCount,
-    plainBytes: 0,
+    uncompressedBytes: 0,
     stored: new Uint8Array(),
   })
 }
@@ -133,7 +133,7 @@ interface BlockHeader {
   readonly type: number
   readonly codec: number
   readonly count: number
-  readonly plainBytes: number
+  readonly uncompressedBytes: number
 }
 
 function frameBlock(checksum: Checksum, block: BlockHeader & { readonly stored: Uint8Array }): Uint8Array[] {
@@ -142,7 +142,7 @@ function frameBlock(checksum: Checksum, block: BlockHeader & { readonly stored: 
   header[0] = block.type
   header[1] = block.codec
   view.setUint32(2, block.count, true)
-  view.setUint32(6, block.plainBytes, true)
+  view.setUint32(6, block.uncompressedBytes, true)
   view.setUint32(10, block.stored.length, true)
   view.setUint32(14, checksum.crc32c(block.stored, checksum.crc32c(header.subarray(0, 14))), true)
   return [header, block.stored]
@@ -163,16 +163,16 @@ export function decodeBlockHeader(path: string, offset: number, header: Uint8Arr
     type: header[0]!,
     codec: header[1]!,
     count: view.getUint32(2, true),
-    plainBytes: view.getUint32(6, true),
+    uncompressedBytes: view.getUint32(6, true),
     storedBytes: view.getUint32(10, true),
     crc: view.getUint32(14, true),
     isEnd: header[0] === endBlock,
   }
-  if (frame.storedBytes > maxBlockBytes || frame.plainBytes > maxBlockBytes) {
+  if (frame.storedBytes > maxBlockBytes || frame.uncompressedBytes > maxBlockBytes) {
     throw new BackupCorruptedError(
       path,
       offset,
-      `block of ${Math.max(frame.storedBytes, frame.plainBytes)} bytes exceeds the size limit`,
+      `block of ${Math.max(frame.storedBytes, frame.uncompressedBytes)} bytes exceeds the size limit`,
     )
   }
   return frame
@@ -185,32 +185,33 @@ export async function decodeBlock(
   header: Uint8Array,
   stored: Uint8Array,
 ): Promise<Pair[]> {
-  const corrupted = (reason: string, cause?: unknown) => new BackupCorruptedError(at.path, at.offset, reason, { cause })
+  const corruptionError = (reason: string, cause?: unknown) =>
+    new BackupCorruptedError(at.path, at.offset, reason, { cause })
   const frame = decodeBlockHeader(at.path, at.offset, header)
-  if (stored.length < frame.storedBytes) throw corrupted('truncated block')
+  if (stored.length < frame.storedBytes) throw corruptionError('truncated block')
   if (frame.crc !== checksum.crc32c(stored, checksum.crc32c(header.subarray(0, 14)))) {
-    throw corrupted('block checksum mismatch')
+    throw corruptionError('block checksum mismatch')
   }
   if (frame.isEnd) return []
   if (frame.type !== pairsBlock && frame.type !== expiringPairsBlock)
-    throw corrupted(`unknown block type ${frame.type}`)
-  const plain = await decompress(frame, stored, corrupted)
-  if (plain.length !== frame.plainBytes)
-    throw corrupted(`block has ${plain.length} bytes, expected ${frame.plainBytes}`)
-  return decodePairs(plain, frame.count, corrupted, { canExpire: frame.type === expiringPairsBlock })
+    throw corruptionError(`unknown block type ${frame.type}`)
+  const uncompressed = await decompress(frame, stored, corruptionError)
+  if (uncompressed.length !== frame.uncompressedBytes)
+    throw corruptionError(`block has ${uncompressed.length} bytes, expected ${frame.uncompressedBytes}`)
+  return decodePairs(uncompressed, frame.count, corruptionError, { canExpire: frame.type === expiringPairsBlock })
 }
 
 async function decompress(
   frame: BlockFrame,
   stored: Uint8Array,
-  corrupted: (reason: string, cause?: unknown) => BackupCorruptedError,
+  corruptionError: (reason: string, cause?: unknown) => BackupCorruptedError,
 ): Promise<Uint8Array> {
   if (frame.codec === codecNone) return stored
-  if (frame.codec !== codecDeflate) throw corrupted(`unknown block codec ${frame.codec}`)
+  if (frame.codec !== codecDeflate) throw corruptionError(`unknown block codec ${frame.codec}`)
   try {
-    return await inflate(stored, { maxOutputLength: Math.max(1, frame.plainBytes) })
+    return await inflate(stored, { maxOutputLength: Math.max(1, frame.uncompressedBytes) })
   } catch (cause) {
-    throw corrupted('failed to decompress block', cause)
+    throw corruptionError('failed to decompress block', cause)
   }
 }
 
@@ -219,39 +220,39 @@ async function decompress(
  * block is malformed or `count` is wrong
  */
 export function decodePairs(
-  plain: Uint8Array,
+  uncompressed: Uint8Array,
   count: number,
-  corrupted: (reason: string) => BackupCorruptedError,
+  corruptionError: (reason: string) => BackupCorruptedError,
   { canExpire }: PairEncoding = plainPairs,
 ): Pair[] {
   const pairs: Pair[] = []
-  const view = new DataView(plain.buffer, plain.byteOffset, plain.byteLength)
+  const view = new DataView(uncompressed.buffer, uncompressed.byteOffset, uncompressed.byteLength)
   let at = 0
   const cursor = new VarintCursor()
   const length = (): number => {
-    const value = cursor.reset(plain, at, plain.length).next()
-    if (value === varintTruncated) throw corrupted('truncated pair')
-    if (value < 0 || value >= 2 ** 28) throw corrupted('key or value length exceeds 2^28')
+    const value = cursor.reset(uncompressed, at, uncompressed.length).next()
+    if (value === varintTruncated) throw corruptionError('truncated pair')
+    if (value < 0 || value >= 2 ** 28) throw corruptionError('key or value length exceeds 2^28')
     at = cursor.at
     return value
   }
-  while (at < plain.length) {
+  while (at < uncompressed.length) {
     const keyLength = length()
     const valueLength = length()
     let expiresAt = 0
     if (canExpire) {
-      if (at + expiryBytes > plain.length) throw corrupted('truncated pair')
+      if (at + expiryBytes > uncompressed.length) throw corruptionError('truncated pair')
       expiresAt = Number(view.getBigUint64(at, true))
-      if (!Number.isSafeInteger(expiresAt)) throw corrupted('expiry time out of range')
+      if (!Number.isSafeInteger(expiresAt)) throw corruptionError('expiry time out of range')
       at += expiryBytes
     }
     const keyEnd = at + keyLength
     const valueEnd = keyEnd + valueLength
-    if (valueEnd > plain.length) throw corrupted('truncated pair')
-    const pair = { key: plain.subarray(at, keyEnd), value: plain.subarray(keyEnd, valueEnd) }
+    if (valueEnd > uncompressed.length) throw corruptionError('truncated pair')
+    const pair = { key: uncompressed.subarray(at, keyEnd), value: uncompressed.subarray(keyEnd, valueEnd) }
     pairs.push(expiresAt === 0 ? pair : { ...pair, expiresAt })
     at = valueEnd
   }
-  if (pairs.length !== count) throw corrupted(`block has ${pairs.length} pairs, expected ${count}`)
+  if (pairs.length !== count) throw corruptionError(`block has ${pairs.length} pairs, expected ${count}`)
   return pairs
 }

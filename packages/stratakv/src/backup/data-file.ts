@@ -6,17 +6,17 @@ import {
   decodeBlock,
   decodeBlockHeader,
   encodeBlock,
-  encodeEnd,
+  encodeEndBlock,
   encodeFileHeader,
   fileHeaderBytes,
   pairBytes,
 } from './data-file-format.ts'
 import { BackupCorruptedError, ScanOrderError } from './errors.ts'
 import { type DataFileEntry, dataFileName, isDataFileName } from './manifest.ts'
-import { equalSums, type Pair, PairChecksummer } from './pair-sum.ts'
+import { equalChecksums, type Pair, PairChecksummer } from './pair-checksum.ts'
 
 /** Target uncompressed block size: a trade-off between memory use (a block is read whole) and compression ratio. */
-const blockBytesTarget = KiB(256)
+const targetBlockBytes = KiB(256)
 
 export interface DataFileDeps {
   readonly fs: FileSystem
@@ -78,13 +78,13 @@ export class DataFileWriter {
     this.#checksummer.add(pair)
     this.#block.push(pair)
     this.#blockBytes += pairBytes(pair)
-    if (this.#blockBytes >= blockBytesTarget) await this.#flush()
+    if (this.#blockBytes >= targetBlockBytes) await this.#flush()
   }
 
   /** Writes the end block and syncs the file. The caller must also sync the directory to make the file name durable. */
   async finish(): Promise<DataFileEntry> {
     await this.#flush()
-    await this.#append(encodeEnd(this.#deps.checksum, this.#blockCount))
+    await this.#append(encodeEndBlock(this.#deps.checksum, this.#blockCount))
     await this.#file.sync('all')
     await this.#file.close()
     return {
@@ -143,21 +143,21 @@ export async function* readDataFile(
     const hash = createHash('sha256')
     const checksummer = new PairChecksummer(checksum)
     let offset = 0
-    const take = async (length: number): Promise<Uint8Array> => {
+    const readBytes = async (length: number): Promise<Uint8Array> => {
       const target = new Uint8Array(Math.min(length, Math.max(0, sizeBytes - offset)))
       const bytes = target.subarray(0, await file.readAt(target, offset))
       hash.update(bytes)
       offset += bytes.length
       return bytes
     }
-    checkFileHeader(checksum, path, await take(fileHeaderBytes), fileNumber)
+    checkFileHeader(checksum, path, await readBytes(fileHeaderBytes), fileNumber)
     let firstKey: Uint8Array | undefined
     let lastKey: Uint8Array | undefined
     for (let blockCount = 0; ; blockCount++) {
       const at = { path, offset }
-      const header = await take(blockHeaderBytes)
+      const header = await readBytes(blockHeaderBytes)
       const frame = decodeBlockHeader(path, at.offset, header)
-      const pairs = await decodeBlock(checksum, at, header, await take(frame.storedBytes))
+      const pairs = await decodeBlock(checksum, at, header, await readBytes(frame.storedBytes))
       if (frame.isEnd) {
         if (frame.count !== blockCount) throw new BackupCorruptedError(path, at.offset, 'blocks are missing')
         break
@@ -174,11 +174,11 @@ export async function* readDataFile(
     }
     if (offset !== sizeBytes) throw new BackupCorruptedError(path, offset, 'trailing bytes after the end block')
     if (hash.digest('hex') !== entry.sha256) throw new BackupCorruptedError(path, 0, 'SHA-256 mismatch')
-    const isSame =
-      equalSums(checksummer.sum, entry.sum) &&
+    const matchesManifest =
+      equalChecksums(checksummer.sum, entry.sum) &&
       compareBytes(firstKey ?? emptyBytes, entry.firstKey) === 0 &&
       compareBytes(lastKey ?? emptyBytes, entry.lastKey) === 0
-    if (!isSame) throw new BackupCorruptedError(path, 0, 'contents do not match the manifest')
+    if (!matchesManifest) throw new BackupCorruptedError(path, 0, 'contents do not match the manifest')
   } finally {
     await file.close()
   }

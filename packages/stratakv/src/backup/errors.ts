@@ -40,7 +40,7 @@ export class BackupDirectoryError extends StrataError {
 }
 
 /** There is no complete backup in the directory. */
-export class BackupMissingError extends StrataError {
+export class BackupNotFoundError extends StrataError {
   readonly code = 'BACKUP_MISSING'
   readonly directory: string
   constructor(directory: string, isStarted: boolean) {
@@ -57,9 +57,9 @@ export class BackupMissingError extends StrataError {
 export class BackupResumeError extends StrataError {
   readonly code = 'BACKUP_RESUME'
   readonly directory: string
-  constructor(directory: string, what: string, original: string, requested: string) {
+  constructor(directory: string, option: string, original: string, requested: string) {
     super(
-      `cannot resume the interrupted backup in ${directory}: it has ${what} ${original}, but ${requested} was requested. Use the same options or an empty directory`,
+      `cannot resume the interrupted backup in ${directory}: it has ${option} ${original}, but ${requested} was requested. Use the same options or an empty directory`,
     )
     this.directory = directory
   }
@@ -68,7 +68,7 @@ export class BackupResumeError extends StrataError {
 /**
  * The GC safe point has passed the backup timestamp, so versions that the backup needs may have been garbage-collected.
  */
-export class SnapshotLostError extends StrataError {
+export class SnapshotBelowSafePointError extends StrataError {
   readonly code = 'BACKUP_SNAPSHOT_LOST'
   readonly ts: Timestamp
   readonly safePoint: Timestamp
@@ -115,7 +115,7 @@ export class TargetNotEmptyError extends StrataError {
 }
 
 /** The backup is incompatible with the cluster's API version. Nothing was written. */
-export class RestoreVersionError extends StrataError {
+export class RestoreApiVersionError extends StrataError {
   readonly code = 'RESTORE_VERSION'
   /** API version of the backup. */
   readonly apiVersion: string
@@ -126,7 +126,7 @@ export class RestoreVersionError extends StrataError {
 }
 
 /** Failed to detect whether the cluster has TTL enabled. */
-export class TtlUnknownError extends StrataError {
+export class TtlDetectionError extends StrataError {
   readonly code = 'BACKUP_TTL_UNKNOWN'
   constructor(options?: ErrorOptions) {
     super(
@@ -143,15 +143,15 @@ export class TtlUnknownError extends StrataError {
 export class RestoreMismatchError extends StrataError {
   readonly code = 'RESTORE_MISMATCH'
   readonly key: Uint8Array
-  readonly what: 'missing' | 'different' | 'extra'
-  constructor(key: Uint8Array, what: 'missing' | 'different' | 'extra') {
+  readonly kind: 'missing' | 'different' | 'extra'
+  constructor(key: Uint8Array, kind: 'missing' | 'different' | 'extra') {
     const description = { missing: 'is missing', different: 'has a different value', extra: 'is not in the backup' }[
-      what
+      kind
     ]
     super(
       `restore verification failed: key ${toHex(key)} ${description}. Check that no client writes to the range, then restore again with --overwrite`,
     )
     this.key = key
-    this.what = what
+    this.kind = kind
   }
 }

@@ -1,7 +1,7 @@
 import { type ClusterId, type FileSystem, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
-import { BackupCorruptedError, BackupMissingError, BackupTooNewError } from './errors.ts'
-import { addSums, type PairSum } from './pair-sum.ts'
+import { BackupCorruptedError, BackupNotFoundError, BackupTooNewError } from './errors.ts'
+import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
 
 /*
  * <directory>/backup.json       the manifest of a complete backup; written last
@@ -9,9 +9,9 @@ import { addSums, type PairSum } from './pair-sum.ts'
  * <directory>/data-NNNNNN.skb   pairs, in the order of their keys
  * <directory>/LOCK              locked while a process writes here
  */
-export const manifestName = 'backup.json'
-export const progressName = 'progress.json'
-export const lockName = 'LOCK'
+export const manifestFileName = 'backup.json'
+export const progressFileName = 'progress.json'
+export const lockFileName = 'LOCK'
 const product = 'stratakv-backup'
 /**
  * Latest manifest format version. Format 1 has no `apiVersion` field. It is still written for API V1 backups, so that
@@ -38,7 +38,7 @@ export interface DataFileEntry {
   readonly sha256: string
   readonly firstKey: Uint8Array
   readonly lastKey: Uint8Array
-  readonly sum: PairSum
+  readonly sum: PairChecksum
 }
 
 /** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
@@ -74,8 +74,8 @@ export function isDataFileName(name: string): boolean {
   return /^data-\d{6,}\.skb$/.test(name)
 }
 
-export function totalSum(manifest: Manifest): PairSum {
-  return addSums(manifest.files.map(({ sum }) => sum))
+export function totalChecksum(manifest: Manifest): PairChecksum {
+  return combineChecksums(manifest.files.map(({ sum }) => sum))
 }
 
 export function writeManifest(fs: FileSystem, directory: string, name: string, manifest: Manifest): Promise<void> {
@@ -91,14 +91,14 @@ export function writeManifest(fs: FileSystem, directory: string, name: string, m
     end: toHex(manifest.range.end),
     createdBy: manifest.createdBy,
     startedAtMs: manifest.startedAtMs,
-    sum: sumJson(totalSum(manifest)),
+    sum: checksumToJson(totalChecksum(manifest)),
     files: manifest.files.map(({ name: file, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
       name: file,
       sizeBytes,
       sha256,
       firstKey: toHex(firstKey),
       lastKey: toHex(lastKey),
-      sum: sumJson(sum),
+      sum: checksumToJson(sum),
     })),
   })
 }
@@ -110,11 +110,11 @@ export async function readManifest(fs: FileSystem, directory: string, name: stri
   return fields === undefined ? undefined : decodeManifest(path, fields)
 }
 
-/** Reads the manifest of a complete backup. @throws BackupMissingError, BackupCorruptedError, BackupTooNewError */
+/** Reads the manifest of a complete backup. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
 export async function readCompleteManifest(fs: FileSystem, directory: string): Promise<Manifest> {
-  const manifest = await readManifest(fs, directory, manifestName)
+  const manifest = await readManifest(fs, directory, manifestFileName)
   if (manifest !== undefined) return manifest
-  throw new BackupMissingError(directory, (await fs.stat(`${directory}/${progressName}`)) !== undefined)
+  throw new BackupNotFoundError(directory, (await fs.stat(`${directory}/${progressFileName}`)) !== undefined)
 }
 
 /**
@@ -122,46 +122,46 @@ export async function readCompleteManifest(fs: FileSystem, directory: string): P
  * BackupCorruptedError, BackupTooNewError
  */
 export function decodeManifest(path: string, fields: Record<string, unknown>): Manifest {
-  const read = new FieldReader(path, fields)
+  const reader = new FieldReader(path, fields)
   if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
-  const format = read.count('format')
+  const format = reader.count('format')
   if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
-  const mode = read.string('mode')
-  if (mode !== 'txn' && mode !== 'raw') throw read.invalidField('mode')
-  const apiVersion = format === 1 ? 'v1' : read.string('apiVersion')
-  if (apiVersion !== 'v1' && apiVersion !== 'v1ttl' && apiVersion !== 'v2') throw read.invalidField('apiVersion')
-  if (!Array.isArray(fields.files)) throw read.invalidField('files')
+  const mode = reader.string('mode')
+  if (mode !== 'txn' && mode !== 'raw') throw reader.invalidField('mode')
+  const apiVersion = format === 1 ? 'v1' : reader.string('apiVersion')
+  if (apiVersion !== 'v1' && apiVersion !== 'v1ttl' && apiVersion !== 'v2') throw reader.invalidField('apiVersion')
+  if (!Array.isArray(fields.files)) throw reader.invalidField('files')
   return {
-    id: read.string('id'),
+    id: reader.string('id'),
     mode,
     apiVersion,
-    keyspace: format === 1 ? '' : read.string('keyspace'),
-    clusterId: read.decimal('clusterId'),
-    ts: read.decimal('ts'),
-    range: { start: read.hex('start'), end: read.hex('end') },
-    createdBy: read.string('createdBy'),
-    startedAtMs: read.count('startedAtMs'),
+    keyspace: format === 1 ? '' : reader.string('keyspace'),
+    clusterId: reader.decimal('clusterId'),
+    ts: reader.decimal('ts'),
+    range: { start: reader.hex('start'), end: reader.hex('end') },
+    createdBy: reader.string('createdBy'),
+    startedAtMs: reader.count('startedAtMs'),
     files: fields.files.map((file: unknown, index) => decodeFile(path, file, index)),
   }
 }
 
 function decodeFile(path: string, file: unknown, index: number): DataFileEntry {
-  const read = new FieldReader(path, asObject(path, file))
-  const name = read.string('name')
+  const reader = new FieldReader(path, asObject(path, file))
+  const name = reader.string('name')
   // The name becomes part of a path, so only the expected one is accepted.
-  if (name !== dataFileName(index + 1)) throw read.invalidField('name')
-  const sum = new FieldReader(path, asObject(path, read.fields.sum))
+  if (name !== dataFileName(index + 1)) throw reader.invalidField('name')
+  const sum = new FieldReader(path, asObject(path, reader.fields.sum))
   return {
     name,
-    sizeBytes: read.count('sizeBytes'),
-    sha256: read.string('sha256'),
-    firstKey: read.hex('firstKey'),
-    lastKey: read.hex('lastKey'),
+    sizeBytes: reader.count('sizeBytes'),
+    sha256: reader.string('sha256'),
+    firstKey: reader.hex('firstKey'),
+    lastKey: reader.hex('lastKey'),
     sum: { count: sum.count('count'), bytes: sum.count('bytes'), crc64Xor: sum.decimal('crc64Xor') },
   }
 }
 
-function sumJson({ count, bytes, crc64Xor }: PairSum): object {
+function checksumToJson({ count, bytes, crc64Xor }: PairChecksum): object {
   return { count, bytes, crc64Xor: crc64Xor.toString() }
 }
 

@@ -1,6 +1,6 @@
 import type { RawClient } from '@stratakv/client'
 import { equalBytes, physicalMs, type Timestamp } from '@stratakv/core'
-import type { Pair } from './pair-sum.ts'
+import type { Pair } from './pair-checksum.ts'
 
 export interface ExpiryClient {
   readonly raw: Pick<RawClient, 'getKeyTtl' | 'batchGet'>
@@ -13,7 +13,7 @@ const maxCallsInFlight = 64
  * Maximum number of read attempts for a key that keeps changing. After the last attempt, the latest value is paired
  * with the latest TTL.
  */
-const maxRounds = 4
+const maxAttempts = 4
 
 /**
  * Adds the expiry time to each pair. The protocol only returns TTLs per key, so this costs one request per pair.
@@ -24,7 +24,7 @@ const maxRounds = 4
 export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
   const found: (Pair | undefined)[] = [...pairs]
   let pending = [...pairs.keys()]
-  for (let round = 1; pending.length > 0; round++) {
+  for (let attempt = 1; pending.length > 0; attempt++) {
     const nowSeconds = unixSeconds(await timestamp())
     await forEachConcurrently(pending, async (index) => {
       const { key, value } = found[index]!
@@ -42,7 +42,7 @@ export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readon
       found[index] = value && { ...before, value }
       if (value !== undefined) changed.push(index)
     }
-    if (round === maxRounds) break
+    if (attempt === maxAttempts) break
     pending = changed
   }
   return found.filter((pair) => pair !== undefined)

@@ -14,10 +14,10 @@ import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
 import type { Cluster } from './cluster.ts'
 import { RestoreMismatchError, TargetNotEmptyError } from './errors.ts'
-import { FieldReader, lockName, type Manifest, totalSum } from './manifest.ts'
-import type { Pair } from './pair-sum.ts'
-import { RateLimit } from './rate-limit.ts'
-import { checkTarget } from './restore-target.ts'
+import { FieldReader, lockFileName, type Manifest, totalChecksum } from './manifest.ts'
+import type { Pair } from './pair-checksum.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import { checkRestoreTarget } from './restore-target.ts'
 import { readPairs, verifyBackup } from './verify-backup.ts'
 
 export interface RestoreDeps {
@@ -44,7 +44,7 @@ export interface RestoreOptions {
   /** Maximum number of concurrent writes. */
   readonly concurrency: number
   /** Bytes written between journal checkpoints. After an interruption, at most this much is written twice. */
-  readonly journalBytes: number
+  readonly checkpointIntervalBytes: number
   /** Rate limit, or Infinity for none. */
   readonly maxBytesPerSecond: number
   readonly signal?: AbortSignal
@@ -56,7 +56,7 @@ export const defaultRestoreOptions = {
   maxBatchBytes: MiB(1),
   maxBatchCount: 1000,
   concurrency: 4,
-  journalBytes: MiB(32),
+  checkpointIntervalBytes: MiB(32),
   maxBytesPerSecond: Number.POSITIVE_INFINITY,
 } as const satisfies Partial<RestoreOptions>
 
@@ -64,16 +64,16 @@ export const defaultRestoreOptions = {
  * Restores a backup into any cluster, not necessarily its source. The whole backup is verified before the first write.
  * After an interruption, call this again with the same options to resume from the last checkpoint.
  *
- * @throws BackupMissingError, BackupCorruptedError, BackupTooNewError, RestoreVersionError, TargetNotEmptyError,
+ * @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError, RestoreApiVersionError, TargetNotEmptyError,
  * RestoreMismatchError, FileLockedError, and any error from the cluster
  */
 export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions): Promise<Manifest> {
   const manifest = await verifyBackup(deps, options.directory, options.signal)
-  await checkTarget(manifest, deps.cluster)
+  await checkRestoreTarget(manifest, deps.cluster)
   await deps.fs.createDirectory(options.journalDirectory)
-  const lock = await deps.fs.lock(`${options.journalDirectory}/${lockName}`)
+  const lock = await deps.fs.lock(`${options.journalDirectory}/${lockFileName}`)
   try {
-    await new RestoreRun(deps, options, manifest).finish()
+    await new RestoreTask(deps, options, manifest).run()
   } finally {
     await lock.release()
   }
@@ -83,11 +83,11 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions):
 /** Allowed clock skew. A pair that expires within this time may already have expired on the store. */
 const maxClockDriftSeconds = 60
 
-class RestoreRun {
+class RestoreTask {
   readonly #deps: RestoreDeps
   readonly #options: RestoreOptions
   readonly #manifest: Manifest
-  readonly #rate: RateLimit
+  readonly #rateLimiter: RateLimiter
   readonly #journal: RestoreJournal
   readonly #inFlight = new Set<Promise<void>>()
   #failure: { readonly error: unknown } | undefined
@@ -96,11 +96,11 @@ class RestoreRun {
     this.#deps = deps
     this.#options = options
     this.#manifest = manifest
-    this.#rate = new RateLimit(options.maxBytesPerSecond)
+    this.#rateLimiter = new RateLimiter(options.maxBytesPerSecond)
     this.#journal = new RestoreJournal(deps.fs, options.journalDirectory, manifest, deps.cluster)
   }
 
-  async finish(): Promise<void> {
+  async run(): Promise<void> {
     const written = await this.#journal.read()
     if (written === undefined) {
       if (!this.#options.overwrite) await this.#checkEmpty()
@@ -127,7 +127,7 @@ class RestoreRun {
   /** Writes all pairs of the backup after the key `from`. Earlier pairs have already been restored. */
   async #writeAll(from: Uint8Array): Promise<void> {
     const { directory } = this.#options
-    const meter = new ProgressMeter(this.#deps, 'restoring', totalSum(this.#manifest).bytes)
+    const meter = new ProgressMeter(this.#deps, 'restoring', totalChecksum(this.#manifest).bytes)
     let batch: Pair[] = []
     let batchBytes = 0
     let unjournaledBytes = 0
@@ -144,7 +144,7 @@ class RestoreRun {
         const lastKey = pair.key
         batch = []
         batchBytes = 0
-        if (unjournaledBytes < this.#options.journalBytes) continue
+        if (unjournaledBytes < this.#options.checkpointIntervalBytes) continue
         // Writes are concurrent, so a key can only be checkpointed once all writes up to it have completed.
         await this.#drain()
         await this.#journal.write(lastKey)
@@ -164,10 +164,10 @@ class RestoreRun {
   /** Starts a write once the rate limit and the concurrency limit allow it. */
   async #submit(batch: readonly Pair[], bytes: number): Promise<void> {
     const { clock, cluster } = this.#deps
-    const waitMs = this.#rate.take(bytes, clock.now())
+    const waitMs = this.#rateLimiter.consume(bytes, clock.now())
     if (waitMs > 0) await sleep(clock, waitMs)
     while (this.#inFlight.size >= this.#options.concurrency) await Promise.race(this.#inFlight)
-    this.#throwFailure()
+    this.#throwIfFailed()
     const write = cluster.write(this.#manifest.mode, batch).then(
       () => void this.#inFlight.delete(write),
       (error: unknown) => {
@@ -180,16 +180,16 @@ class RestoreRun {
 
   async #drain(): Promise<void> {
     await Promise.all(this.#inFlight)
-    this.#throwFailure()
+    this.#throwIfFailed()
   }
 
-  #throwFailure(): void {
+  #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure.error
   }
 
   /** Compares the cluster's data with the backup. @throws RestoreMismatchError at the first difference */
   async #compare(): Promise<void> {
-    const meter = new ProgressMeter(this.#deps, 'comparing', totalSum(this.#manifest).bytes)
+    const meter = new ProgressMeter(this.#deps, 'comparing', totalChecksum(this.#manifest).bytes)
     const actual = flattenBatches(this.#scanTarget())
     try {
       let found = await actual.next()

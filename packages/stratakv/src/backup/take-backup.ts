@@ -19,21 +19,21 @@ import {
   BackupDirectoryError,
   BackupResumeError,
   FutureTimestampError,
-  SnapshotLostError,
+  SnapshotBelowSafePointError,
 } from './errors.ts'
 import {
   type BackupMode,
   type DataFileEntry,
   formatVersionFor,
   isDataFileName,
-  lockName,
+  lockFileName,
   type Manifest,
-  manifestName,
-  progressName,
+  manifestFileName,
+  progressFileName,
   readManifest,
   writeManifest,
 } from './manifest.ts'
-import type { Pair } from './pair-sum.ts'
+import type { Pair } from './pair-checksum.ts'
 
 export interface BackupDeps {
   readonly fs: FileSystem
@@ -60,14 +60,14 @@ export interface BackupOptions {
    * TTL of the service safe point that protects the timestamp from GC. An interrupted backup must resume within this
    * time.
    */
-  readonly protectSeconds: number
+  readonly gcTtlSeconds: number
   readonly signal?: AbortSignal
 }
 
 export const defaultBackupOptions = {
   compress: true,
   maxFileBytes: MiB(128),
-  protectSeconds: 3600,
+  gcTtlSeconds: 3600,
 } as const satisfies Partial<BackupOptions>
 
 /**
@@ -83,34 +83,35 @@ export const fileBytesLimits = { min: MiB(1), max: GiB(4) } as const
  * file, followed by the progress file that lists it; finally the manifest, after which the progress file is removed.
  * After a crash at any point, the directory therefore records the progress and lists only durable files.
  *
- * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotLostError, ScanOrderError,
+ * @throws BackupDirectoryError, BackupResumeError, FutureTimestampError, SnapshotBelowSafePointError, ScanOrderError,
  * BackupCorruptedError, FileLockedError, and any error from the cluster
  */
 export async function takeBackup(deps: BackupDeps, options: BackupOptions): Promise<Manifest> {
   const { fs } = deps
   const { directory } = options
   await fs.createDirectory(directory)
-  const lock = await fs.lock(`${directory}/${lockName}`)
+  const lock = await fs.lock(`${directory}/${lockFileName}`)
   try {
-    const interrupted = await findInterrupted(deps, options)
-    const run = new BackupRun(deps, options, interrupted ?? (await createManifest(deps, options)))
-    return await run.finish(interrupted !== undefined)
+    const interrupted = await findInterruptedBackup(deps, options)
+    const task = new BackupTask(deps, options, interrupted ?? (await createManifest(deps, options)))
+    return await task.run(interrupted !== undefined)
   } finally {
     await lock.release()
   }
 }
 
 /** Returns the manifest of the interrupted backup with its intact files, or `undefined` if the directory is empty. */
-async function findInterrupted(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
+async function findInterruptedBackup(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
   const { fs, cluster } = deps
   const { directory, mode, range, at } = options
   const names = (await fs.list(directory)).map(({ name }) => name)
-  if (names.includes(manifestName)) throw new BackupDirectoryError(directory, 'it already contains a complete backup')
-  const interrupted = await readManifest(fs, directory, progressName)
+  if (names.includes(manifestFileName))
+    throw new BackupDirectoryError(directory, 'it already contains a complete backup')
+  const interrupted = await readManifest(fs, directory, progressFileName)
   if (interrupted === undefined) {
     // An interruption can leave the first progress file under its temporary name.
-    const other = names.find((name) => name !== lockName && name !== `${progressName}.new`)
-    if (other !== undefined) throw new BackupDirectoryError(directory, `it contains ${other}`)
+    const unexpectedName = names.find((name) => name !== lockFileName && name !== `${progressFileName}.new`)
+    if (unexpectedName !== undefined) throw new BackupDirectoryError(directory, `it contains ${unexpectedName}`)
     return undefined
   }
   const requireSame = (what: string, found: string, requested: string) => {
@@ -118,16 +119,16 @@ async function findInterrupted(deps: BackupDeps, options: BackupOptions): Promis
   }
   requireSame('cluster', interrupted.clusterId.toString(), cluster.clusterId.toString())
   requireSame('mode', interrupted.mode, mode)
-  const { apiVersion, keyspace } = await sourceOf(cluster, mode)
+  const { apiVersion, keyspace } = await describeSource(cluster, mode)
   requireSame('API version', interrupted.apiVersion, apiVersion)
   requireSame('keyspace', interrupted.keyspace, keyspace)
   requireSame('range', formatRange(interrupted.range), formatRange(range))
   if (at !== undefined) requireSame('timestamp', interrupted.ts.toString(), at.toString())
-  return { ...interrupted, files: await intactFiles(deps, directory, interrupted.files) }
+  return { ...interrupted, files: await findIntactFiles(deps, directory, interrupted.files) }
 }
 
 /** Returns the files before the first missing or corrupted one. Everything after them is backed up again. */
-async function intactFiles(
+async function findIntactFiles(
   deps: BackupDeps,
   directory: string,
   files: readonly DataFileEntry[],
@@ -156,7 +157,7 @@ async function createManifest({ cluster, clock, random }: BackupDeps, options: B
   return {
     id: Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join(''),
     mode,
-    ...(await sourceOf(cluster, mode)),
+    ...(await describeSource(cluster, mode)),
     clusterId: cluster.clusterId,
     ts,
     range,
@@ -166,7 +167,7 @@ async function createManifest({ cluster, clock, random }: BackupDeps, options: B
   }
 }
 
-async function sourceOf(cluster: Cluster, mode: BackupMode): Promise<Pick<Manifest, 'apiVersion' | 'keyspace'>> {
+async function describeSource(cluster: Cluster, mode: BackupMode): Promise<Pick<Manifest, 'apiVersion' | 'keyspace'>> {
   if (cluster.keyspace !== undefined) return { apiVersion: 'v2', keyspace: cluster.keyspace }
   // Only raw values can expire.
   const canExpire = mode === 'raw' && (await cluster.hasTtl())
@@ -178,18 +179,18 @@ function formatRange({ start, end }: KeyRange): string {
 }
 
 /** The smallest key greater than `key`. */
-function keyAfter(key: Uint8Array): Uint8Array {
+function nextKey(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1)
   next.set(key)
   return next
 }
 
-class BackupRun {
+class BackupTask {
   readonly #deps: BackupDeps
   readonly #options: BackupOptions
   readonly #meter: ProgressMeter
   #manifest: Manifest
-  #protectedAt: Instant | undefined
+  #safePointUpdatedAt: Instant | undefined
 
   constructor(deps: BackupDeps, options: BackupOptions, manifest: Manifest) {
     this.#deps = deps
@@ -199,27 +200,27 @@ class BackupRun {
     for (const { sum } of manifest.files) this.#meter.add(sum.count, sum.bytes)
   }
 
-  async finish(isResumed: boolean): Promise<Manifest> {
+  async run(isResumed: boolean): Promise<Manifest> {
     const { fs } = this.#deps
     const { directory } = this.#options
-    await this.#protect()
+    await this.#updateServiceSafePoint()
     // A resumed backup also rewrites the progress file, because corrupted files must be removed from it before they
     // are written again.
-    await writeManifest(fs, directory, progressName, this.#manifest)
-    if (isResumed) await this.#removeUnlisted()
-    await this.#readAll()
+    await writeManifest(fs, directory, progressFileName, this.#manifest)
+    if (isResumed) await this.#removeUnlistedFiles()
+    await this.#writeDataFiles()
     // Check again that the GC safe point did not pass the timestamp during the scan.
-    await this.#protect()
-    await writeManifest(fs, directory, manifestName, this.#manifest)
-    await fs.remove(`${directory}/${progressName}`)
+    await this.#updateServiceSafePoint()
+    await writeManifest(fs, directory, manifestFileName, this.#manifest)
+    await fs.remove(`${directory}/${progressFileName}`)
     await fs.syncDirectory(directory)
     this.#meter.finish()
-    await this.#unprotect()
+    await this.#removeServiceSafePoint()
     return this.#manifest
   }
 
   /** Removes data files, partial or complete, that an interruption left behind and the progress file does not list. */
-  async #removeUnlisted(): Promise<void> {
+  async #removeUnlistedFiles(): Promise<void> {
     const { fs } = this.#deps
     const { directory } = this.#options
     const listed = new Set(this.#manifest.files.map(({ name }) => name))
@@ -228,18 +229,18 @@ class BackupRun {
     }
   }
 
-  async #readAll(): Promise<void> {
+  async #writeDataFiles(): Promise<void> {
     const { cluster } = this.#deps
     const { maxFileBytes, signal } = this.#options
     const { mode, range, ts, files } = this.#manifest
     const last = files.at(-1)
-    const start = last === undefined ? range.start : keyAfter(last.lastKey)
+    const start = last === undefined ? range.start : nextKey(last.lastKey)
     if (range.end.length > 0 && compareBytes(start, range.end) >= 0) return
     let writer: DataFileWriter | undefined
     try {
       for await (const pairs of cluster.scan({ mode, range: { start, end: range.end }, ts })) {
         signal?.throwIfAborted()
-        await this.#renewProtectionIfDue()
+        await this.#renewServiceSafePointIfDue()
         for (const pair of pairs) {
           writer ??= await DataFileWriter.create(this.#deps, this.#options.directory, this.#manifest.files.length + 1, {
             ...this.#options,
@@ -250,7 +251,7 @@ class BackupRun {
           await this.#recordFile(await writer.finish())
           writer = undefined
         }
-        this.#meter.add(pairs.length, bytesOf(pairs))
+        this.#meter.add(pairs.length, totalPairBytes(pairs))
       }
       if (writer !== undefined) await this.#recordFile(await writer.finish())
     } catch (error) {
@@ -266,46 +267,47 @@ class BackupRun {
     const { directory } = this.#options
     this.#manifest = { ...this.#manifest, files: [...this.#manifest.files, entry] }
     await fs.syncDirectory(directory)
-    await writeManifest(fs, directory, progressName, this.#manifest)
+    await writeManifest(fs, directory, progressFileName, this.#manifest)
   }
 
   /** Renews the service safe point after a third of its TTL, so that it survives two late renewals. */
-  async #renewProtectionIfDue(): Promise<void> {
-    const renewMs = (this.#options.protectSeconds * 1000) / 3
-    if (this.#protectedAt !== undefined && this.#deps.clock.now() - this.#protectedAt < renewMs) return
-    await this.#protect()
+  async #renewServiceSafePointIfDue(): Promise<void> {
+    const renewIntervalMs = (this.#options.gcTtlSeconds * 1000) / 3
+    if (this.#safePointUpdatedAt !== undefined && this.#deps.clock.now() - this.#safePointUpdatedAt < renewIntervalMs)
+      return
+    await this.#updateServiceSafePoint()
   }
 
   /**
    * Sets the service safe point to the backup timestamp. @throws SnapshotBelowSafePointError if the GC safe point has
    * already passed that timestamp
    */
-  async #protect(): Promise<void> {
+  async #updateServiceSafePoint(): Promise<void> {
     const { clock, cluster } = this.#deps
     const { mode, ts } = this.#manifest
     // Raw keys have no old versions, so garbage collection does not touch them.
     if (mode === 'raw') return
     const now = clock.now()
-    const lowest = await cluster.protect(this.#protectionName, ts, this.#options.protectSeconds)
-    if (lowest > ts) throw new SnapshotLostError(ts, lowest)
-    this.#protectedAt = now
+    const minSafePoint = await cluster.updateServiceSafePoint(this.#serviceId, ts, this.#options.gcTtlSeconds)
+    if (minSafePoint > ts) throw new SnapshotBelowSafePointError(ts, minSafePoint)
+    this.#safePointUpdatedAt = now
   }
 
-  async #unprotect(): Promise<void> {
+  async #removeServiceSafePoint(): Promise<void> {
     if (this.#manifest.mode === 'raw') return
     try {
-      await this.#deps.cluster.protect(this.#protectionName, this.#manifest.ts, 0)
+      await this.#deps.cluster.updateServiceSafePoint(this.#serviceId, this.#manifest.ts, 0)
     } catch {
       // The backup is complete, and the service safe point expires on its own.
     }
   }
 
-  get #protectionName(): string {
+  get #serviceId(): string {
     return `stratakv-backup-${this.#manifest.id}`
   }
 }
 
-function bytesOf(pairs: readonly Pair[]): number {
+function totalPairBytes(pairs: readonly Pair[]): number {
   let bytes = 0
   for (const { key, value } of pairs) bytes += key.length + value.length
   return bytes

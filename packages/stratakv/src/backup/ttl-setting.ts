@@ -1,5 +1,5 @@
 import type { PlacementDriver } from '@stratakv/core'
-import { TtlUnknownError } from './errors.ts'
+import { TtlDetectionError } from './errors.ts'
 
 /** Timeout per store. */
 const timeoutMs = 3000
@@ -8,7 +8,7 @@ const timeoutMs = 3000
  * Reads `storage.enable-ttl` from the status port of a store. Probing with a request is unsafe: TiKV 6.1 crashes on a
  * TTL query when TTL is disabled.
  *
- * @throws TtlUnknownError if no store responds
+ * @throws TtlDetectionError if no store responds
  */
 export async function readTtlSetting(placementDriver: Pick<PlacementDriver, 'stores'>): Promise<boolean> {
   let cause: unknown
@@ -23,5 +23,5 @@ export async function readTtlSetting(placementDriver: Pick<PlacementDriver, 'sto
       cause = error
     }
   }
-  throw new TtlUnknownError({ cause })
+  throw new TtlDetectionError({ cause })
 }

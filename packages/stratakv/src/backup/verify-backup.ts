@@ -3,8 +3,8 @@ import { compareBytes } from '@stratakv/core'
 import { type ProgressListener, ProgressMeter } from './backup-progress.ts'
 import { readDataFile } from './data-file.ts'
 import { BackupCorruptedError } from './errors.ts'
-import { type Manifest, manifestName, readCompleteManifest, totalSum } from './manifest.ts'
-import type { Pair } from './pair-sum.ts'
+import { type Manifest, manifestFileName, readCompleteManifest, totalChecksum } from './manifest.ts'
+import type { Pair } from './pair-checksum.ts'
 
 export interface VerifyDeps {
   readonly fs: FileSystem
@@ -16,11 +16,11 @@ export interface VerifyDeps {
 /**
  * Reads and verifies every byte of a complete backup. Does not need a cluster.
  *
- * @throws BackupMissingError, BackupTooNewError; BackupCorruptedError naming the first corrupted file
+ * @throws BackupNotFoundError, BackupTooNewError; BackupCorruptedError naming the first corrupted file
  */
 export async function verifyBackup(deps: VerifyDeps, directory: string, signal?: AbortSignal): Promise<Manifest> {
   const manifest = await readCompleteManifest(deps.fs, directory)
-  const meter = new ProgressMeter(deps, 'verifying', totalSum(manifest).bytes)
+  const meter = new ProgressMeter(deps, 'verifying', totalChecksum(manifest).bytes)
   for await (const pairs of readPairs(deps, directory, manifest)) {
     signal?.throwIfAborted()
     for (const { key, value } of pairs) meter.add(1, key.length + value.length)
@@ -47,7 +47,7 @@ export async function* readPairs(
   for (const [index, entry] of manifest.files.entries()) {
     // File order is checked against the checksummed manifest. `readDataFile` checks that each file matches its entry.
     if (previous !== undefined && compareBytes(entry.firstKey, previous) <= 0) {
-      throw new BackupCorruptedError(`${directory}/${manifestName}`, 0, `${entry.name} overlaps the previous file`)
+      throw new BackupCorruptedError(`${directory}/${manifestFileName}`, 0, `${entry.name} overlaps the previous file`)
     }
     previous = entry.lastKey
     if (from !== undefined && compareBytes(entry.lastKey, from) < 0) continue

@@ -2,13 +2,13 @@ import type { KeyRangeInput } from '@stratakv/client'
 import { StrataError } from '@stratakv/core'
 import { Command } from 'commander'
 import { parseCountFlag, parseSecondsFlag, parseTimestampFlag } from '../backup-flags.ts'
-import type { KeyAccess } from './key-access.ts'
-import { type KeyFormat, keyFormat } from './key-format.ts'
+import type { DataClient } from './data-client.ts'
+import { getKeyFormat, type KeyFormat } from './key-format.ts'
 
 /** Dependencies of the data commands, for a single `stratakv` invocation or a whole shell session. */
 export interface DataDeps {
   /** Calls `work` with a client for the cluster, keyspace and key mode that the flags of `command` select. */
-  run(command: Command, work: (keys: KeyAccess) => Promise<void>): Promise<void>
+  run(command: Command, work: (keys: DataClient) => Promise<void>): Promise<void>
   print(line: string): void
   /** Prints a message that is not part of the result. */
   printNotice(line: string): void
@@ -31,7 +31,7 @@ interface ScanFlags extends FormatFlags {
 /** The key does not exist. Scripts can detect this from the exit code. */
 class KeyNotFoundError extends StrataError {
   readonly code = 'STRATAKV_KEY_NOT_FOUND'
-  constructor(key: string, mode: KeyAccess['mode']) {
+  constructor(key: string, mode: DataClient['mode']) {
     super(
       mode === 'raw' ? `raw key ${key} not found` : `transactional key ${key} not found (it may exist as a raw key)`,
     )
@@ -59,11 +59,11 @@ export function dataCommands(deps: DataDeps): Command[] {
       .option('--at <time>', 'read at this time or TSO timestamp (transactional keys only)')
       .action((key: string, flags: FormatFlags & { at?: string }, command: Command) =>
         run(command, async (keys) => {
-          const format = keyFormat(flags.hex ?? false)
+          const text = getKeyFormat(flags.hex ?? false)
           const at = flags.at === undefined ? undefined : parseAtFlag(keys, flags.at)
-          const value = await keys.get(format.read(key), at)
+          const value = await keys.get(text.parse(key), at)
           if (value === undefined) throw new KeyNotFoundError(key, keys.mode)
-          print(flags.json ? JSON.stringify({ key, value: format.write(value) }) : format.write(value))
+          print(flags.json ? JSON.stringify({ key, value: text.format(value) }) : text.format(value))
         }),
       ),
     createCommand('put', 'Write the value of a key.')
@@ -72,20 +72,20 @@ export function dataCommands(deps: DataDeps): Command[] {
       .option('--ttl <duration>', 'time to live, such as 1h (raw keys only)')
       .action((key: string, value: string, flags: FormatFlags & { ttl?: string }, command: Command) =>
         run(command, async (keys) => {
-          const format = keyFormat(flags.hex ?? false)
+          const text = getKeyFormat(flags.hex ?? false)
           if (flags.ttl !== undefined && keys.mode === 'txn')
             throw new FlagConflictError('--ttl is only supported for raw keys')
           const ttlSeconds = flags.ttl === undefined ? 0 : parseSecondsFlag('--ttl', flags.ttl)
-          await keys.put(format.read(key), format.read(value), ttlSeconds)
+          await keys.put(text.parse(key), text.parse(value), ttlSeconds)
         }),
       ),
     createCommand('delete', 'Delete keys. Missing keys are ignored.')
       .argument('<key...>', keyHelp)
-      .action((all: string[], flags: FormatFlags, command: Command) =>
+      .action((keyArgs: string[], flags: FormatFlags, command: Command) =>
         run(command, async (keys) => {
           // Parse all keys first, so that an invalid one does not leave the deletion half done.
-          const wanted = all.map(keyFormat(flags.hex ?? false).read)
-          for (const key of wanted) await keys.delete(key)
+          const parsedKeys = keyArgs.map(getKeyFormat(flags.hex ?? false).parse)
+          for (const key of parsedKeys) await keys.delete(key)
         }),
       ),
     createCommand('scan', 'Print keys and their values in order.')
@@ -106,17 +106,17 @@ const keyHelp = 'a string; escape binary bytes as \\x00'
 
 async function scan(
   { print, printNotice }: DataDeps,
-  keys: KeyAccess,
+  keys: DataClient,
   prefix: string | undefined,
   flags: ScanFlags,
 ): Promise<void> {
   const { hex = false, json, keysOnly = false, reverse = false } = flags
-  const format = keyFormat(hex)
+  const text = getKeyFormat(hex)
   const limit = parseCountFlag('--limit', flags.limit, maxScanLimit)
   const at = flags.at === undefined ? undefined : parseAtFlag(keys, flags.at)
   let count = 0
-  for await (const { key, value } of keys.scan(toScanRange(format, prefix, flags), { limit, reverse, keysOnly, at })) {
-    const pair = [format.write(key), ...(keysOnly ? [] : [format.write(value)])]
+  for await (const { key, value } of keys.scan(toScanRange(text, prefix, flags), { limit, reverse, keysOnly, at })) {
+    const pair = [text.format(key), ...(keysOnly ? [] : [text.format(value)])]
     print(json ? JSON.stringify({ key: pair[0], value: pair[1] }) : pair.join('\t'))
     count++
   }
@@ -124,19 +124,19 @@ async function scan(
 }
 
 /** @throws FlagConflictError, InvalidEscapeError, FlagValueError */
-function toScanRange(format: KeyFormat, prefix: string | undefined, { start, end }: ScanFlags): KeyRangeInput {
+function toScanRange(text: KeyFormat, prefix: string | undefined, { start, end }: ScanFlags): KeyRangeInput {
   if (prefix === undefined) {
     return {
-      ...(start === undefined ? {} : { start: format.read(start) }),
-      ...(end === undefined ? {} : { end: format.read(end) }),
+      ...(start === undefined ? {} : { start: text.parse(start) }),
+      ...(end === undefined ? {} : { end: text.parse(end) }),
     }
   }
   if (start !== undefined || end !== undefined)
     throw new FlagConflictError('a prefix cannot be combined with --start or --end')
-  return { prefix: format.read(prefix) }
+  return { prefix: text.parse(prefix) }
 }
 
-function parseAtFlag(keys: KeyAccess, format: string): bigint {
+function parseAtFlag(keys: DataClient, text: string): bigint {
   if (keys.mode === 'raw') throw new FlagConflictError('--at is only supported for transactional keys')
-  return parseTimestampFlag(format)
+  return parseTimestampFlag(text)
 }

@@ -22,7 +22,7 @@ export function withDataFlags(command: Command): Command {
 }
 
 /** @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError */
-export function connectData(flags: DataFlags): Promise<TikvClient> {
+export function connectDataClient(flags: DataFlags): Promise<TikvClient> {
   const security = toSecurityOptions(flags)
   return connect({
     pd: parseEndpoints(flags.pd),

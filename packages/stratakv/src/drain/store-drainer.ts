@@ -1,6 +1,13 @@
 import { type Clock, StrataError, sleep } from '@stratakv/core'
-import { drainOf, type PdHttp, type PdRegions, type PdStore, type PdStores, StoreDrains } from '@stratakv/server'
-import { regionsAtRisk, regionsBehind } from './stop-risk.ts'
+import {
+  getStoreDrain,
+  type PdHttpClient,
+  type PdRegions,
+  type PdStore,
+  type PdStores,
+  StoreDrainClient,
+} from '@stratakv/server'
+import { regionsAtRisk, regionsWithLaggingPeer } from './quorum-check.ts'
 
 /** The cluster has no such store. */
 class UnknownStoreError extends StrataError {
@@ -22,7 +29,7 @@ export class DrainWaitError extends StrataError {
 }
 
 export interface StoreDrainerDeps {
-  readonly pd: PdHttp
+  readonly pd: PdHttpClient
   readonly clock: Clock
   /** Called several times per second with a description of what the command is waiting for. */
   readonly onProgress: (text: string) => void
@@ -38,18 +45,18 @@ const minOtherStores = 2
 /** Evicts the leaders from a store before it is stopped, and waits for it to recover. */
 export class StoreDrainer {
   readonly #deps: StoreDrainerDeps
-  readonly #drains: StoreDrains
+  readonly #drains: StoreDrainClient
 
   constructor(deps: StoreDrainerDeps) {
     this.#deps = deps
-    this.#drains = new StoreDrains(deps.pd)
+    this.#drains = new StoreDrainClient(deps.pd)
   }
 
   /**
    * @param idOrAddress the store's ID or address
-   * @throws UnknownStoreError, and any `PdHttp` error
+   * @throws UnknownStoreError, and any `PdHttpClient` error
    */
-  async find(idOrAddress: string): Promise<PdStore> {
+  async findStore(idOrAddress: string): Promise<PdStore> {
     const stores = await this.#stores()
     const found = stores.find(({ store }) => String(store.id) === idOrAddress || store.address === idOrAddress)
     if (found === undefined) throw new UnknownStoreError(idOrAddress, stores)
@@ -59,9 +66,9 @@ export class StoreDrainer {
   /**
    * Starts evicting the store's leaders. Returns `already-evicted` if the store has an `evict-leader-scheduler` entry
    * that was not created by a drain. That entry is left unchanged and does not expire.
-   * @throws UndrainableStoreError, and any `PdHttp` error
+   * @throws UndrainableStoreError, and any `PdHttpClient` error
    */
-  async begin(target: PdStore, seconds: number): Promise<'drained' | 'already-evicted'> {
+  async begin(target: PdStore, durationSeconds: number): Promise<'drained' | 'already-evicted'> {
     const { id, state_name } = target.store
     if (state_name !== 'Up')
       throw new UndrainableStoreError(`store ${id} is ${state_name}: only a running store can be drained`)
@@ -72,14 +79,14 @@ export class StoreDrainer {
         `${others} running: regions would lose quorum without store ${id}. Start more stores first`,
       )
     }
-    if (drainOf(target) === undefined && (await this.#drains.isEvicted(id))) return 'already-evicted'
-    await this.#drains.begin(target, seconds, Math.floor(this.#deps.clock.unixMs() / 1000))
+    if (getStoreDrain(target) === undefined && (await this.#drains.isEvicted(id))) return 'already-evicted'
+    await this.#drains.begin(target, durationSeconds, Math.floor(this.#deps.clock.unixMs() / 1000))
     return 'drained'
   }
 
   /** Ends the drain. Returns false if the store was not drained. */
   async end({ store }: PdStore): Promise<boolean> {
-    if (drainOf(await this.#store(store.id)) === undefined) return false
+    if (getStoreDrain(await this.#store(store.id)) === undefined) return false
     await this.#drains.end(store.id)
     return true
   }
@@ -97,7 +104,7 @@ export class StoreDrainer {
       const upStores = (await this.#stores())
         .filter(({ store }) => store.state_name === 'Up')
         .map(({ store }) => store.id)
-      const atRisk = regionsAtRisk(await this.#regionsOn(id), id, new Set(upStores))
+      const atRisk = regionsAtRisk(await this.#listRegionsOnStore(id), id, new Set(upStores))
       return atRisk.length === 0
         ? undefined
         : `${pluralize(atRisk.length, 'region')} would lose quorum without the store, including region ${atRisk[0]!.id}`
@@ -111,14 +118,14 @@ export class StoreDrainer {
   async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
     await this.#pollUntil(`store ${id} is not back yet`, timeoutMs, async () => {
       const found = await this.#store(id)
-      const drain = drainOf(found)
+      const drain = getStoreDrain(found)
       if (drain !== undefined) {
         if (drain.startTimestamp === (found.store.start_timestamp ?? 0)) return 'it has not restarted yet'
         // A StrataKV store ends its own drain after a restart. A TiKV store does not, so end it here.
         await this.#drains.end(id)
       }
       if (found.store.state_name !== 'Up') return `it is ${found.store.state_name}`
-      const behind = regionsBehind(await this.#regionsOn(id), id)
+      const behind = regionsWithLaggingPeer(await this.#listRegionsOnStore(id), id)
       return behind.length === 0 ? undefined : `${pluralize(behind.length, 'replica')} still catching up`
     })
   }
@@ -131,7 +138,7 @@ export class StoreDrainer {
     return this.#deps.pd.get<PdStore>(`/store/${id}`)
   }
 
-  async #regionsOn(id: number) {
+  async #listRegionsOnStore(id: number) {
     return (await this.#deps.pd.get<PdRegions>(`/regions/store/${id}`)).regions ?? []
   }
 
@@ -139,7 +146,7 @@ export class StoreDrainer {
    * Polls `check` until it returns `undefined` instead of a reason to keep waiting. Failed requests are retried,
    * because a PD leader election may be in progress.
    */
-  async #pollUntil(what: string, timeoutMs: number, check: () => Promise<string | undefined>): Promise<void> {
+  async #pollUntil(description: string, timeoutMs: number, check: () => Promise<string | undefined>): Promise<void> {
     const { clock, onProgress } = this.#deps
     const startedAt = clock.now()
     for (;;) {
@@ -150,8 +157,8 @@ export class StoreDrainer {
       })
       if (reason === undefined) return
       const now = clock.now()
-      if (now - startedAt >= timeoutMs) throw new DrainWaitError(`${what}: ${reason}`)
-      onProgress(`${what}: ${reason}`)
+      if (now - startedAt >= timeoutMs) throw new DrainWaitError(`${description}: ${reason}`)
+      onProgress(`${description}: ${reason}`)
       // Listing the regions of a large store is expensive, so poll less often when the check is slow.
       await sleep(clock, Math.max(pollIntervalMs, 4 * (now - checkedAt)))
     }

@@ -1,6 +1,6 @@
 import { checkLog, type LogCheckReport } from '@stratakv/raft-engine/tools'
 import { Command } from 'commander'
-import { type LogFlags, logExitCodes, mebibytes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
+import { formatMebibytes, type LogFlags, logExitCodes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
 
 /** Defines `stratakv raft-engine check PATH`. */
 export function checkCommand(): Command {
@@ -31,10 +31,10 @@ function formatCheckReport({
   findings,
   holes,
 }: LogCheckReport): string {
-  const countOf = (wanted: string) => findings.filter(({ severity }) => severity === wanted).length
-  const [errors, warnings] = [countOf('error'), countOf('warning')]
+  const countBySeverity = (wanted: string) => findings.filter(({ severity }) => severity === wanted).length
+  const [errors, warnings] = [countBySeverity('error'), countBySeverity('warning')]
   const lines = [
-    `${pluralize(fileCount, 'file')}, ${mebibytes(totalBytes)}, ${pluralize(batchCount, 'batch', 'batches')}, ${pluralize(entryCount, 'entry', 'entries')}, ${pluralize(regionCount, 'region')}`,
+    `${pluralize(fileCount, 'file')}, ${formatMebibytes(totalBytes)}, ${pluralize(batchCount, 'batch', 'batches')}, ${pluralize(entryCount, 'entry', 'entries')}, ${pluralize(regionCount, 'region')}`,
     ...findings.map(
       ({ severity, code, path, offset, detail }) => `${severity}: ${code} ${path} at ${offset}: ${detail}`,
     ),

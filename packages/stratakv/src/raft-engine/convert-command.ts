@@ -1,6 +1,6 @@
 import { convertLog } from '@stratakv/raft-engine/tools'
 import { Command, Option } from 'commander'
-import { type LogFlags, logExitCodes, mebibytes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
+import { formatMebibytes, type LogFlags, logExitCodes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
 
 interface ConvertFlags extends LogFlags {
   readonly formatVersion: '1' | '2'
@@ -30,7 +30,7 @@ export function convertCommand(): Command {
         process.stdout.write(
           flags.json
             ? `${JSON.stringify({ path, target, version, ...report })}\n`
-            : `${target}: version ${version}, ${pluralize(fileCount, 'file')}, ${mebibytes(bytes)}, ${pluralize(batchCount, 'batch', 'batches')}${skipped}; verified against ${path}\n`,
+            : `${target}: version ${version}, ${pluralize(fileCount, 'file')}, ${formatMebibytes(bytes)}, ${pluralize(batchCount, 'batch', 'batches')}${skipped}; verified against ${path}\n`,
         )
         return logExitCodes.ok
       }),

@@ -2,8 +2,8 @@ import type { RegionId } from '@stratakv/core'
 import { type DumpRecord, dumpLog } from '@stratakv/raft-engine/tools'
 import { Command } from 'commander'
 import { FlagValueError } from '../flag-value.ts'
-import { hexOf, type LogFlags, logExitCodes, pluralize, runOnLog, withLogFlags } from './log-command.ts'
-import { TextOutput } from './text-output.ts'
+import { BufferedOutput } from './buffered-output.ts'
+import { type LogFlags, logExitCodes, pluralize, runOnLog, toLowerHex, withLogFlags } from './log-command.ts'
 
 interface DumpFlags extends LogFlags {
   readonly regions?: string
@@ -23,7 +23,7 @@ export function dumpCommand(): Command {
     )
     .action((path: string, flags: DumpFlags) =>
       runOnLog(path, flags, async (deps, options) => {
-        const output = new TextOutput(process.stdout)
+        const output = new BufferedOutput(process.stdout)
         const regions = flags.regions === undefined ? undefined : parseRegionIds(flags.regions)
         let exitCode: number = logExitCodes.ok
         // The printed records already show progress.
@@ -34,8 +34,8 @@ export function dumpCommand(): Command {
           ...(regions === undefined ? {} : { regions }),
         })
         for await (const record of dump) {
-          if (record.type === 'fault') exitCode = logExitCodes.findings
-          await output.write(`${flags.json ? JSON.stringify(record, hexInJson) : formatDumpRecord(record)}\n`)
+          if (record.type === 'corruption') exitCode = logExitCodes.findings
+          await output.write(`${flags.json ? JSON.stringify(record, bytesToHexReplacer) : formatDumpRecord(record)}\n`)
           if (output.isClosed) break
         }
         await output.flush()
@@ -51,8 +51,8 @@ function parseRegionIds(text: string): RegionId[] {
   return ids
 }
 
-function hexInJson(_: string, value: unknown): unknown {
-  return value instanceof Uint8Array ? hexOf(value) : value
+function bytesToHexReplacer(_: string, value: unknown): unknown {
+  return value instanceof Uint8Array ? toLowerHex(value) : value
 }
 
 /** Formats one record as one line. */
@@ -68,22 +68,22 @@ function formatItem(record: Exclude<DumpRecord, { type: 'file' }>): string {
   switch (record.type) {
     case 'entries': {
       const { regionId, firstIndex, count, bytes, compression, payloads = [] } = record
-      const stored = compression === 'none' ? '' : `, ${compression}`
+      const compressionSuffix = compression === 'none' ? '' : `, ${compression}`
       const span = count === 1 ? `entry ${firstIndex}` : `entries ${firstIndex} to ${firstIndex + count - 1}`
-      const hex = payloads.map((payload) => ` ${hexOf(payload)}`).join('')
-      return `region ${regionId}: ${span}, ${pluralize(bytes, 'byte')}${stored}${hex}`
+      const hex = payloads.map((payload) => ` ${toLowerHex(payload)}`).join('')
+      return `region ${regionId}: ${span}, ${pluralize(bytes, 'byte')}${compressionSuffix}${hex}`
     }
     case 'clean':
       return `region ${record.regionId}: clean`
     case 'compact':
       return `region ${record.regionId}: compact to ${record.index}`
     case 'put':
-      return `region ${record.regionId}: put ${hexOf(record.key)} = ${hexOf(record.value)}`
+      return `region ${record.regionId}: put ${toLowerHex(record.key)} = ${toLowerHex(record.value)}`
     case 'delete':
-      return `region ${record.regionId}: delete ${hexOf(record.key)}`
+      return `region ${record.regionId}: delete ${toLowerHex(record.key)}`
     case 'atomic-group':
       return `atomic group ${record.groupId}: ${record.part}`
-    case 'fault':
-      return `FAULT ${record.fault}: ${record.detail}`
+    case 'corruption':
+      return `CORRUPTION ${record.errorKind}: ${record.detail}`
   }
 }

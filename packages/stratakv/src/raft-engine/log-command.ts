@@ -64,19 +64,19 @@ function printFailure(path: string, flags: LogFlags, error: unknown): void {
 /** Formats progress as `read: 12.3 MiB of 45.6 MiB (26%)`. */
 function formatProgress({ phase, doneBytes, totalBytes }: LogToolProgress): string {
   const percent = totalBytes === 0 ? 100 : Math.floor((100 * doneBytes) / totalBytes)
-  return `${phase}: ${mebibytes(doneBytes)} of ${mebibytes(totalBytes)} (${percent}%)`
+  return `${phase}: ${formatMebibytes(doneBytes)} of ${formatMebibytes(totalBytes)} (${percent}%)`
 }
 
-export function mebibytes(bytes: number): string {
+export function formatMebibytes(bytes: number): string {
   return `${(bytes / 1024 ** 2).toFixed(1)} MiB`
 }
 
 /** Formats bytes as lower-case hexadecimal digits. */
-export function hexOf(bytes: Uint8Array): string {
+export function toLowerHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex')
 }
 
 /** Formats a count with its noun: `1 entry`, `2 entries`. */
-export function pluralize(count: number, one: string, more = `${one}s`): string {
-  return `${count} ${count === 1 ? one : more}`
+export function pluralize(count: number, singular: string, plural = `${singular}s`): string {
+  return `${count} ${count === 1 ? singular : plural}`
 }

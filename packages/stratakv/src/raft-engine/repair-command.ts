@@ -55,24 +55,25 @@ Exit codes: 0 repaired, or nothing to repair; 1 repairs are pending or need a ru
         process.stdout.write(
           flags.json ? `${JSON.stringify({ path, ...plan, ...report })}\n` : formatRepair(plan, report),
         )
-        const isDone = isResolved && ((plan.files.length === 0 && plan.setAside.length === 0) || report !== undefined)
+        const isDone =
+          isResolved && ((plan.files.length === 0 && plan.quarantined.length === 0) || report !== undefined)
         return isDone ? logExitCodes.ok : logExitCodes.findings
       }),
     )
 }
 
 /** Formats the plan and its result as human-readable text that ends in a newline. */
-function formatRepair({ files, setAside, unresolved }: RepairPlan, report: RepairReport | undefined): string {
+function formatRepair({ files, quarantined, unresolved }: RepairPlan, report: RepairReport | undefined): string {
   const lines = [
     ...files.flatMap(({ file, actions }) =>
       actions.map((action) => `${file.path} at ${action.offset}: ${formatAction(action)}`),
     ),
-    ...setAside.map(
+    ...quarantined.map(
       ({ path }) => `${path}: rename the file (the next file is missing, or its sequence number is duplicated)`,
     ),
     ...unresolved.map(formatHole),
     ...(report?.changed ?? []).map(({ path, backup }) => `modified ${path}, original saved as ${backup}`),
-    summaryOf(files.length + setAside.length, unresolved.length, report !== undefined),
+    formatSummary(files.length + quarantined.length, unresolved.length, report !== undefined),
   ]
   return `${lines.join('\n')}\n`
 }
@@ -95,7 +96,7 @@ function formatHole({ regionId, lastGoodIndex, nextIndex, path, offset }: LogHol
   return `${path} at ${offset}: region ${regionId} has a hole between indexes ${lastGoodIndex} and ${nextIndex}: add a rule, such as --rule 'hole:drop-incoming regions=${regionId}'`
 }
 
-function summaryOf(fileCount: number, unresolvedCount: number, isApplied: boolean): string {
+function formatSummary(fileCount: number, unresolvedCount: number, isApplied: boolean): string {
   if (unresolvedCount > 0) return `${unresolvedCount} unresolved; nothing was changed`
   if (fileCount === 0) return 'nothing to do'
   return isApplied ? 'done' : `${fileCount} file(s) to modify; run again with --apply`

@@ -13,7 +13,7 @@ import { Command, Option } from 'commander'
 import { runInterruptibly } from '../backup-flags.ts'
 import { FlagValueError } from '../flag-value.ts'
 import { ProgressLine } from '../progress-line.ts'
-import { mebibytes, pluralize } from './log-command.ts'
+import { formatMebibytes, pluralize } from './log-command.ts'
 
 type StressFlags = Readonly<Record<string, string | boolean | undefined>>
 
@@ -83,15 +83,15 @@ function runStress(directory: string, flags: StressFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const fileSystem = createNodeFileSystem()
     const clock = systemClock()
-    const stress = stressOptionsOf(flags)
+    const stress = parseStressOptions(flags)
     checkStressOptions(stress)
-    const engineOptions = engineOptionsOf(flags)
+    const engineOptions = parseEngineOptions(flags)
     if (flags.reuseData !== true && (await containsLog(fileSystem, directory))) throw new LogExistsError(directory)
     await fileSystem.createDirectory(directory)
     const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
     const line = new ProgressLine(process.stderr, clock)
     try {
-      const random = flags.seed === undefined ? systemRandom() : seededRandom(numberOf(flags, 'seed'))
+      const random = flags.seed === undefined ? systemRandom() : seededRandom(getIntegerFlag(flags, 'seed'))
       const report = await stressRaftLog(
         { engine, clock, random },
         {
@@ -111,37 +111,37 @@ function runStress(directory: string, flags: StressFlags): Promise<void> {
 }
 
 /** @throws FlagValueError */
-function stressOptionsOf(flags: StressFlags): StressOptions {
+function parseStressOptions(flags: StressFlags): StressOptions {
   return {
-    timeMs: durationOf(flags, 'time'),
-    ...(flags.batches === undefined ? {} : { maxBatchCount: numberOf(flags, 'batches') }),
-    regionCount: numberOf(flags, 'regions'),
-    writerCount: numberOf(flags, 'writeThreads'),
-    writeRate: numberOf(flags, 'writeOpsPerThread'),
-    readerCount: numberOf(flags, 'readThreads'),
-    readRate: numberOf(flags, 'readOpsPerThread'),
-    entryBytes: sizeOf(flags, 'entrySize'),
-    entryCount: numberOf(flags, 'writeEntryCount'),
-    batchRegionCount: numberOf(flags, 'writeRegionCount'),
+    timeMs: getDurationFlag(flags, 'time'),
+    ...(flags.batches === undefined ? {} : { maxBatchCount: getIntegerFlag(flags, 'batches') }),
+    regionCount: getIntegerFlag(flags, 'regions'),
+    writerCount: getIntegerFlag(flags, 'writeThreads'),
+    writeRate: getIntegerFlag(flags, 'writeOpsPerThread'),
+    readerCount: getIntegerFlag(flags, 'readThreads'),
+    readRate: getIntegerFlag(flags, 'readOpsPerThread'),
+    entryBytes: getSizeFlag(flags, 'entrySize'),
+    entryCount: getIntegerFlag(flags, 'writeEntryCount'),
+    batchRegionCount: getIntegerFlag(flags, 'writeRegionCount'),
     sync: flags.writeWithoutSync !== true,
     payloads: flags.payloads === 'repeated' ? 'repeated' : 'unique',
-    purgeIntervalMs: durationOf(flags, 'purgeInterval'),
-    ...(flags.compactCount === undefined ? {} : { compactCount: numberOf(flags, 'compactCount') }),
-    compactFactor: ratioOf(flags, 'forceCompactFactor'),
+    purgeIntervalMs: getDurationFlag(flags, 'purgeInterval'),
+    ...(flags.compactCount === undefined ? {} : { compactCount: getIntegerFlag(flags, 'compactCount') }),
+    compactFactor: getRatioFlag(flags, 'forceCompactFactor'),
   }
 }
 
 /** @throws FlagValueError */
-function engineOptionsOf(flags: StressFlags) {
-  const isFirstVersion = flags.formatVersion === '1'
+function parseEngineOptions(flags: StressFlags) {
+  const isFormatV1 = flags.formatVersion === '1'
   return {
-    targetFileSize: sizeOf(flags, 'targetFileSize'),
-    purgeThreshold: sizeOf(flags, 'purgeThreshold'),
-    purgeRewriteThreshold: sizeOf(flags, 'purgeRewriteThreshold'),
-    purgeRewriteGarbageRatio: ratioOf(flags, 'purgeRewriteGarbageRatio'),
-    batchCompressionThreshold: sizeOf(flags, 'compressionThreshold'),
-    formatVersion: isFirstVersion ? 1 : 2,
-    enableLogRecycle: !isFirstVersion && flags.logRecycle !== false,
+    targetFileSize: getSizeFlag(flags, 'targetFileSize'),
+    purgeThreshold: getSizeFlag(flags, 'purgeThreshold'),
+    purgeRewriteThreshold: getSizeFlag(flags, 'purgeRewriteThreshold'),
+    purgeRewriteGarbageRatio: getRatioFlag(flags, 'purgeRewriteGarbageRatio'),
+    batchCompressionThreshold: getSizeFlag(flags, 'compressionThreshold'),
+    formatVersion: isFormatV1 ? 1 : 2,
+    enableLogRecycle: !isFormatV1 && flags.logRecycle !== false,
   } as const
 }
 
@@ -150,32 +150,32 @@ async function containsLog(fileSystem: FileSystem, directory: string): Promise<b
   return (await fileSystem.list(directory)).some(({ name }) => parseFileName(name) !== undefined)
 }
 
-function flagOf(name: string): string {
+function toFlagName(name: string): string {
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 }
 
 function parseFlag<T>(flags: StressFlags, name: string, expected: string, parse: (text: string) => T | undefined): T {
   const text = String(flags[name])
   const value = parse(text)
-  if (value === undefined) throw new FlagValueError(flagOf(name), text, expected)
+  if (value === undefined) throw new FlagValueError(toFlagName(name), text, expected)
   return value
 }
 
-function numberOf(flags: StressFlags, name: string): number {
+function getIntegerFlag(flags: StressFlags, name: string): number {
   return parseFlag(flags, name, 'an integer', (text) => (/^\d{1,10}$/.test(text) ? Number(text) : undefined))
 }
 
-function ratioOf(flags: StressFlags, name: string): number {
+function getRatioFlag(flags: StressFlags, name: string): number {
   return parseFlag(flags, name, 'a number such as 0.5', (text) =>
     /^\d+(\.\d+)?$/.test(text) ? Number(text) : undefined,
   )
 }
 
-function sizeOf(flags: StressFlags, name: string): number {
+function getSizeFlag(flags: StressFlags, name: string): number {
   return parseFlag(flags, name, 'a size such as 64MiB', (text) => (/^\d+$/.test(text) ? Number(text) : parseSize(text)))
 }
 
-function durationOf(flags: StressFlags, name: string): number {
+function getDurationFlag(flags: StressFlags, name: string): number {
   return parseFlag(flags, name, 'a duration such as 10s', parseDuration)
 }
 
@@ -184,18 +184,18 @@ function formatStressReport({ elapsedMs, write, read, payloadBytes, writtenBytes
   const seconds = elapsedMs / 1000
   const lines = [
     `${seconds.toFixed(1)} s`,
-    ...sideLines('write', 'batches', write),
-    ...(read.latency.count === 0 ? [] : sideLines('read', 'entries', read)),
-    `payloads  ${mebibytes(payloadBytes)}, ${mebibytes(payloadBytes / seconds)}/s`,
-    `log       ${mebibytes(writtenBytes)}, ${mebibytes(writtenBytes / seconds)}/s`,
+    ...formatRoleStats('write', 'batches', write),
+    ...(read.latency.count === 0 ? [] : formatRoleStats('read', 'entries', read)),
+    `payloads  ${formatMebibytes(payloadBytes)}, ${formatMebibytes(payloadBytes / seconds)}/s`,
+    `log       ${formatMebibytes(writtenBytes)}, ${formatMebibytes(writtenBytes / seconds)}/s`,
     `purge     ${pluralize(purge.count, 'time')}, max ${purge.maxMs.toFixed(1)} ms, ${pluralize(purge.compactedCount, 'compaction')}`,
   ]
   return `${lines.join('\n')}\n`
 }
 
-function sideLines(what: string, unit: string, { latency, perSecond, fairness }: StressRoleStats): string[] {
+function formatRoleStats(role: string, unit: string, { latency, perSecond, fairness }: StressRoleStats): string[] {
   const { minUs, avgUs, p50Us, p90Us, p95Us, p99Us, p999Us, maxUs } = latency
-  const us = Object.entries({
+  const latenciesUs = Object.entries({
     min: minUs,
     avg: avgUs,
     p50: p50Us,
@@ -206,7 +206,7 @@ function sideLines(what: string, unit: string, { latency, perSecond, fairness }:
     max: maxUs,
   })
   return [
-    `${what.padEnd(9)} ${latency.count} ${unit}, ${perSecond.toFixed(0)}/s, fairness ${fairness.toFixed(2)}`,
-    `          us: ${us.map(([name, value]) => `${name} ${value.toFixed(value < 10 ? 1 : 0)}`).join(', ')}`,
+    `${role.padEnd(9)} ${latency.count} ${unit}, ${perSecond.toFixed(0)}/s, fairness ${fairness.toFixed(2)}`,
+    `          us: ${latenciesUs.map(([name, value]) => `${name} ${value.toFixed(value < 10 ? 1 : 0)}`).join(', ')}`,
   ]
 }

@@ -22,17 +22,17 @@ export interface PartialWord {
   readonly typed: string
 }
 
-export function partialWord(line: string): PartialWord {
+export function parsePartialWord(line: string): PartialWord {
   const words = splitWords(line)
   const last = words.at(-1)
   const typed = last === undefined ? '' : line.slice(last.start)
   const isQuoted = /^["']/.test(typed)
-  const isNew = last === undefined || (!isQuoted && /\s$/.test(line))
-  if (isNew) return { kind: last === undefined ? 'command' : 'key', text: '', typed: '' }
+  const isNewWord = last === undefined || (!isQuoted && /\s$/.test(line))
+  if (isNewWord) return { kind: last === undefined ? 'command' : 'key', text: '', typed: '' }
   return { kind: words.length === 1 ? 'command' : 'key', text: last.text, typed }
 }
 
 /** Quotes `text` so that {@link splitWords} parses it as one word. */
-export function quoted(text: string): string {
+export function quoteWord(text: string): string {
   return text === '' || /[\s"']/.test(text) ? `"${text.replaceAll('"', '\\"')}"` : text
 }

@@ -3,10 +3,10 @@ import type { Readable, Writable } from 'node:stream'
 import type { TikvClient } from '@stratakv/client'
 import { fromEscapedText, StrataError, toEscapedText } from '@stratakv/core'
 import { Command, CommanderError } from 'commander'
+import { DataClient, type KeyMode } from '../data/data-client.ts'
 import { dataCommands } from '../data/data-commands.ts'
-import { KeyAccess, type KeyMode } from '../data/key-access.ts'
 import { readHistory, saveHistory } from './shell-history.ts'
-import { partialWord, quoted, splitWords } from './shell-line.ts'
+import { parsePartialWord, quoteWord, splitWords } from './shell-line.ts'
 
 export interface ShellDeps {
   readonly client: TikvClient
@@ -30,14 +30,14 @@ const maxCompletions = 50
 export class Shell {
   readonly #deps: ShellDeps
   readonly #options: ShellOptions
-  #keys: KeyAccess
+  #dataClient: DataClient
   #isExiting = false
   #failureCount = 0
 
   constructor(deps: ShellDeps, options: ShellOptions) {
     this.#deps = deps
     this.#options = options
-    this.#keys = new KeyAccess(deps.client, options.mode)
+    this.#dataClient = new DataClient(deps.client, options.mode)
   }
 
   /** Resolves to the number of lines that failed. */
@@ -58,7 +58,7 @@ export class Shell {
     })
     if (isInteractive) lines.on('history', (newestFirst: string[]) => saveHistory(historyFile, newestFirst))
     const prompt = () => {
-      lines.setPrompt(`${this.#keys.mode}> `)
+      lines.setPrompt(`${this.#dataClient.mode}> `)
       if (isInteractive) lines.prompt()
     }
     prompt()
@@ -95,11 +95,11 @@ export class Shell {
     const { output, errors, client } = this.#deps
     const switchTo = (mode: KeyMode, description: string) =>
       new Command(mode).description(description).action(() => {
-        this.#keys = new KeyAccess(client, mode)
+        this.#dataClient = new DataClient(client, mode)
       })
     const commands = [
       ...dataCommands({
-        run: (_, work) => work(this.#keys),
+        run: (_, work) => work(this.#dataClient),
         print: (line) => output.write(`${line}\n`),
         printNotice: (line) => errors.write(`${line}\n`),
       }),
@@ -122,14 +122,15 @@ export class Shell {
 
   /** Returns the completions for the last word, and that word. */
   async #complete(line: string): Promise<[string[], string]> {
-    const { kind, text, typed } = partialWord(line)
+    const { kind, text, typed } = parsePartialWord(line)
     const names = [...this.#commands().commands.map((command) => command.name()), 'help']
     if (kind === 'command') return [names.filter((name) => name.startsWith(text)).map((name) => `${name} `), typed]
     try {
       const prefix = fromEscapedText(text)
       const scanOptions = { limit: maxCompletions, reverse: false, keysOnly: true }
       const found: string[] = []
-      for await (const { key } of this.#keys.scan({ prefix }, scanOptions)) found.push(`${quoted(toEscapedText(key))} `)
+      for await (const { key } of this.#dataClient.scan({ prefix }, scanOptions))
+        found.push(`${quoteWord(toEscapedText(key))} `)
       return [found, typed]
     } catch {
       // An incomplete escape sequence or an unreachable cluster yields no completions.

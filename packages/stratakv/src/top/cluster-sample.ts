@@ -1,7 +1,7 @@
 import type { Clock, Instant } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
-import { callHttp, type PdHttp, type PdStores } from '@stratakv/server'
-import { readMetrics, type Sample } from './metrics-text.ts'
+import { type PdHttpClient, type PdStores, sendHttpRequest } from '@stratakv/server'
+import { parseMetrics, type Sample } from './metrics-text.ts'
 
 /** One sample of the cluster's state and counters. Rates need two samples. */
 export interface ClusterSample {
@@ -47,7 +47,7 @@ interface PdFlowRegions {
 
 export interface SampleDeps {
   readonly clock: Clock
-  readonly pd: PdHttp
+  readonly pd: PdHttpClient
   readonly security: ChannelSecurityOptions | undefined
 }
 
@@ -93,7 +93,7 @@ async function fetchMetrics(
 ): Promise<Sample[] | string> {
   if (address === '') return 'it has no status port (server.status-addr)'
   try {
-    const { status, text } = await callHttp({
+    const { status, text } = await sendHttpRequest({
       method: 'GET',
       address,
       path: '/metrics',
@@ -101,7 +101,7 @@ async function fetchMetrics(
       signal,
       timeoutMs: requestTimeoutMs,
     })
-    return status === 200 ? readMetrics(text) : `its status port returned HTTP ${status}`
+    return status === 200 ? parseMetrics(text) : `its status port returned HTTP ${status}`
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }

@@ -5,27 +5,27 @@ export interface Sample {
   readonly value: number
 }
 
-const sampleLine = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/
-const labelPair = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g
+const samplePattern = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/
+const labelPattern = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g
 const escapes: Readonly<Record<string, string>> = { '\\n': '\n', '\\"': '"', '\\\\': '\\' }
 
 /** Parses the Prometheus text format, ignoring lines that are not samples. */
-export function readMetrics(text: string): Sample[] {
+export function parseMetrics(text: string): Sample[] {
   return text.split('\n').flatMap((line) => {
-    const [, name, labels = '', value] = sampleLine.exec(line) ?? []
+    const [, name, labels = '', value] = samplePattern.exec(line) ?? []
     if (name === undefined) return []
-    return { name, labels: readLabels(labels), value: numberOf(value!) }
+    return { name, labels: parseLabels(labels), value: parseValue(value!) }
   })
 }
 
-function readLabels(text: string): Record<string, string> {
-  const pairs = [...text.matchAll(labelPair)]
+function parseLabels(text: string): Record<string, string> {
+  const pairs = [...text.matchAll(labelPattern)]
   return Object.fromEntries(
     pairs.map(([, name, value]) => [name!, value!.replace(/\\[n"\\]/g, (escaped) => escapes[escaped]!)]),
   )
 }
 
-function numberOf(text: string): number {
+function parseValue(text: string): number {
   if (/^[+-]?inf$/i.test(text)) return text.startsWith('-') ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
   return Number(text)
 }

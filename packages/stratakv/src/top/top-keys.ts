@@ -19,9 +19,9 @@ export function parseKeys(text: string): string[] {
 /** Applies a key press to the selection. Returns `quit` to exit. Unbound keys have no effect. */
 export function handleKey(selection: TopSelection, key: string): TopSelection | 'quit' {
   const { table, column } = selection
-  const shiftColumn = (by: number) => {
+  const shiftColumn = (delta: number) => {
     const columnCount = columnCountOf(table)
-    return { table, column: (column + by + columnCount) % columnCount }
+    return { table, column: (column + delta + columnCount) % columnCount }
   }
   switch (key) {
     case 'q':

@@ -30,7 +30,7 @@ export interface StoreRow {
   /** The flow control write limit while compaction is behind. Omitted if writes are not throttled. */
   readonly writeLimitBytesPerSecond?: number
   /** Why the store's metrics are unavailable. */
-  readonly problem?: string
+  readonly metricsError?: string
 }
 
 export interface CommandRow {
@@ -39,29 +39,31 @@ export interface CommandRow {
   readonly p99Ms?: number
 }
 
-const duration = 'tikv_grpc_msg_duration_seconds'
+const durationMetric = 'tikv_grpc_msg_duration_seconds'
 
 /** Computes the activity between two samples of the same cluster. */
-export function topView(before: ClusterSample, after: ClusterSample): TopView {
+export function computeTopView(before: ClusterSample, after: ClusterSample): TopView {
   const seconds = (after.takenAt - before.takenAt) / 1000
   const earlier = new Map(before.stores.map((store) => [store.id, store]))
-  const changes = after.stores.map((store) => changeOf(earlier.get(store.id), store))
-  const all = changes.flatMap((change) => change ?? [])
-  const types = new Set(all.filter(({ name }) => name === `${duration}_count`).map(({ labels }) => labels.type ?? ''))
+  const deltasByStore = after.stores.map((store) => computeDeltas(earlier.get(store.id), store))
+  const all = deltasByStore.flatMap((deltas) => deltas ?? [])
+  const types = new Set(
+    all.filter(({ name }) => name === `${durationMetric}_count`).map(({ labels }) => labels.type ?? ''),
+  )
   const commands = [...types]
     .map((type) => ({
       type,
-      ...latency(
+      ...commandStats(
         all.filter(({ labels }) => labels.type === type),
         seconds,
       ),
     }))
     .map(({ commandsPerSecond: perSecond, ...rest }) => ({ perSecond, ...rest }))
     .filter(({ perSecond }) => perSecond > 0)
-  const stores = after.stores.map((store, at) => storeRow(store, changes[at], seconds))
+  const stores = after.stores.map((store, at) => storeRow(store, deltasByStore[at], seconds))
   return {
     seconds,
-    ...latency(all, seconds),
+    ...commandStats(all, seconds),
     failuresPerSecond: sumOf(all, 'tikv_grpc_msg_fail_total') / seconds,
     waitingCount: stores.reduce((sum, { waitingCount = 0 }) => sum + waitingCount, 0),
     ...{ stores, commands, regions: after.regions },
@@ -70,43 +72,50 @@ export function topView(before: ClusterSample, after: ClusterSample): TopView {
 
 function storeRow(
   { metrics, ...store }: StoreSample,
-  change: readonly Sample[] | undefined,
+  deltas: readonly Sample[] | undefined,
   seconds: number,
 ): StoreRow {
-  if (typeof metrics === 'string') return { ...store, problem: metrics }
+  if (typeof metrics === 'string') return { ...store, metricsError: metrics }
   const waiting = metrics.filter(({ name }) => name === 'tikv_lock_manager_wait_table_status')
   const writeLimitBytesPerSecond = sumOf(metrics, 'tikv_scheduler_throttle_flow')
-  const now = {
+  const gauges = {
     ...store,
     waitingCount: waiting.find(({ labels }) => labels.type === 'txns')?.value ?? 0,
     ...(writeLimitBytesPerSecond > 0 ? { writeLimitBytesPerSecond } : {}),
   }
-  if (change === undefined) return now
-  const hasCpu = metrics.some(({ name }) => name === cpuSeconds)
-  return { ...now, ...latency(change, seconds), ...(hasCpu ? { cpu: sumOf(change, cpuSeconds) / seconds } : {}) }
+  if (deltas === undefined) return gauges
+  const hasCpu = metrics.some(({ name }) => name === cpuSecondsMetric)
+  return {
+    ...gauges,
+    ...commandStats(deltas, seconds),
+    ...(hasCpu ? { cpu: sumOf(deltas, cpuSecondsMetric) / seconds } : {}),
+  }
 }
 
-const cpuSeconds = 'process_cpu_seconds_total'
+const cpuSecondsMetric = 'process_cpu_seconds_total'
 
 function sumOf(samples: readonly Sample[], metric: string): number {
   return samples.reduce((sum, { name, value }) => (name === metric ? sum + value : sum), 0)
 }
 
-function latency(change: readonly Sample[], seconds: number): { commandsPerSecond: number; p99Ms?: number } {
-  const p99 = quantile(change, 0.99)
+function commandStats(deltas: readonly Sample[], seconds: number): { commandsPerSecond: number; p99Ms?: number } {
+  const p99 = quantile(deltas, 0.99)
   return {
-    commandsPerSecond: sumOf(change, `${duration}_count`) / seconds,
+    commandsPerSecond: sumOf(deltas, `${durationMetric}_count`) / seconds,
     ...(p99 === undefined ? {} : { p99Ms: p99 * 1000 }),
   }
 }
 
 /** Returns the increase of each metric, or `undefined` if the store returned no metrics or has restarted. */
-function changeOf(before: StoreSample | undefined, after: StoreSample): readonly Sample[] | undefined {
+function computeDeltas(before: StoreSample | undefined, after: StoreSample): readonly Sample[] | undefined {
   if (before === undefined || typeof before.metrics === 'string' || typeof after.metrics === 'string') return undefined
-  const known = new Map(before.metrics.map((sample) => [keyOf(sample), sample.value]))
-  const change = after.metrics.map((sample) => ({ ...sample, value: sample.value - (known.get(keyOf(sample)) ?? 0) }))
+  const previousValues = new Map(before.metrics.map((sample) => [keyOf(sample), sample.value]))
+  const deltas = after.metrics.map((sample) => ({
+    ...sample,
+    value: sample.value - (previousValues.get(keyOf(sample)) ?? 0),
+  }))
   // Counters reset to 0 when the process restarts.
-  return change.some(({ name, value }) => name === `${duration}_count` && value < 0) ? undefined : change
+  return deltas.some(({ name, value }) => name === `${durationMetric}_count` && value < 0) ? undefined : deltas
 }
 
 function keyOf({ name, labels }: Sample): string {
@@ -117,15 +126,15 @@ function keyOf({ name, labels }: Sample): string {
  * Returns a latency quantile in seconds, or `undefined` if there were no commands. As in Prometheus, values are
  * interpolated linearly within a bucket and capped at the highest finite bound.
  */
-function quantile(change: readonly Sample[], share: number): number | undefined {
+function quantile(deltas: readonly Sample[], q: number): number | undefined {
   const counts = new Map<number, number>()
-  for (const { name, labels, value } of change) {
-    if (name !== `${duration}_bucket`) continue
+  for (const { name, labels, value } of deltas) {
+    if (name !== `${durationMetric}_bucket`) continue
     const bound = labels.le === '+Inf' ? Number.POSITIVE_INFINITY : Number(labels.le)
     counts.set(bound, (counts.get(bound) ?? 0) + value)
   }
   const buckets = [...counts].sort(([left], [right]) => left - right)
-  const rank = (buckets.at(-1)?.[1] ?? 0) * share
+  const rank = (buckets.at(-1)?.[1] ?? 0) * q
   if (rank === 0) return undefined
   let [lowerBound, lowerCount] = [0, 0]
   for (const [bound, count] of buckets) {

@@ -46,7 +46,7 @@ export async function startMigratingNode(seed: number, config: Partial<Config> =
   const onUnexpectedError = (path: string, error: unknown) => {
     throw new Error(`${path} failed`, { cause: error })
   }
-  const server = servers.serve(address, tikvService({ node, faultyCalls: undefined, onUnexpectedError }))
+  const server = servers.serve(address, tikvService({ node, rpcFaultInjector: undefined, onUnexpectedError }))
   const rpc = inProcessRpc({ clock }, servers)
   const deps = { rpc, placementDriver, clock, random, telemetry: noTelemetry() }
   const v1 = createClient(deps)

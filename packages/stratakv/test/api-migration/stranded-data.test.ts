@@ -74,7 +74,7 @@ it.each<[string, () => Promise<unknown>]>([
   const { migration, settle } = fixture
   await settle(write())
   await expect(settle(migration.begin())).rejects.toThrow('cannot migrate key')
-  expect((await migration.view()).state.phase).toBe('none')
+  expect((await migration.readView()).state.phase).toBe('none')
 })
 
 it('waits for a transaction that was admitted before the migration', async () => {
@@ -124,7 +124,7 @@ it("rejects a former leader's copy that arrives after verification", async () =>
   ]
   const context = { kv: copiesRegion(), requestSource: 'api-move-copy-1' }
   await expect(settle(node.apiMigration!.requests.batchPut({ context, pairs }))).rejects.toThrow(
-    'predates a leader change',
+    'stale API V2 migration write',
   )
   await finish()
   expect(await settle(v2.get('deleted'))).toBeUndefined()

@@ -1,8 +1,8 @@
 import { composeTimestamp } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { RestoreVersionError } from '../../src/backup/errors.ts'
+import { RestoreApiVersionError } from '../../src/backup/errors.ts'
 import type { BackupMode } from '../../src/backup/manifest.ts'
-import type { Pair } from '../../src/backup/pair-sum.ts'
+import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { withExpiry } from '../../src/backup/raw-expiry.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
@@ -32,7 +32,7 @@ async function backupOf(source: MemoryCluster, mode: BackupMode = 'raw') {
       directory: '/backup',
       journalDirectory: '/backup',
       maxBatchCount: 1,
-      journalBytes: 1,
+      checkpointIntervalBytes: 1,
     })
   return { disk, manifest, restore }
 }
@@ -62,7 +62,7 @@ describe('a backup records its API version', () => {
           () => undefined,
           (error: unknown) => error,
         )
-        if (rejection !== undefined) expect(rejection).toBeInstanceOf(RestoreVersionError)
+        if (rejection !== undefined) expect(rejection).toBeInstanceOf(RestoreApiVersionError)
         expect(target.pairsAt(target.now()).length).toBe(rejection === undefined ? 1 : 0)
         outcomes.push(`${from} -> ${to}: ${rejection === undefined ? 'restored' : 'rejected'}`)
       }

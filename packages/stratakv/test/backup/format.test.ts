@@ -133,7 +133,7 @@ describe('the manifest', () => {
   })
 
   it('with a valid checksum but an invalid field is rejected with the field name', () => {
-    const wrong: [object, RegExp][] = [
+    const invalid: [object, RegExp][] = [
       [{ product: 'other' }, /not a backup manifest/],
       [{ mode: 'both' }, /invalid field mode/],
       [{ ts: 5 }, /invalid field ts/],
@@ -148,10 +148,10 @@ describe('the manifest', () => {
       [{ files: [{ name: '../../etc/passwd' }] }, /invalid field name/],
       [{ files: [{ ...JSON.parse(goldenManifest).files[0], sum: 5 }] }, /a file entry is not an object/],
     ]
-    for (const [changed, says] of wrong) {
+    for (const [changed, message] of invalid) {
       const decode = () => decodeManifest('/b/backup.json', fieldsOf(changed))
       expect(decode, JSON.stringify(changed)).toThrow(BackupCorruptedError)
-      expect(decode).toThrow(says)
+      expect(decode).toThrow(message)
     }
   })
 })

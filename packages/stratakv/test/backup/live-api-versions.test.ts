@@ -6,7 +6,7 @@ import { type KeyRange, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { type Config, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { RestoreVersionError, TtlUnknownError } from '../../src/backup/errors.ts'
+import { RestoreApiVersionError, TtlDetectionError } from '../../src/backup/errors.ts'
 import type { BackupMode } from '../../src/backup/manifest.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
@@ -54,7 +54,7 @@ async function backUp({ pd }: Served, name: string, { mode = 'raw', range = full
     { ...tools, cluster: connection.cluster },
     {
       ...{ directory: join(directory, name), mode, range },
-      ...{ version: '1.2.3', compress: true, maxFileBytes: 40_000, protectSeconds: 600 },
+      ...{ version: '1.2.3', compress: true, maxFileBytes: 40_000, gcTtlSeconds: 600 },
     },
   )
 }
@@ -78,7 +78,7 @@ describe('a backup of values that expire', () => {
     expect(await backUp(source, 'first')).toMatchObject({ apiVersion: 'v1ttl', keyspace: '' })
 
     await using plain = await serve({})
-    await expect(restore(plain, 'first')).rejects.toThrow(RestoreVersionError)
+    await expect(restore(plain, 'first')).rejects.toThrow(RestoreApiVersionError)
 
     await using target = await serve({ 'storage.api-version': 2 })
     await restore(target, 'first', { keyspace: 'DEFAULT' })
@@ -93,7 +93,7 @@ describe('a backup of values that expire', () => {
       apiVersion: 'v2',
       keyspace: 'DEFAULT',
     })
-    await expect(restore(plain, 'second')).rejects.toThrow(RestoreVersionError)
+    await expect(restore(plain, 'second')).rejects.toThrow(RestoreApiVersionError)
   })
 })
 
@@ -112,7 +112,7 @@ describe('an API V1 backup', () => {
   it('of raw keys requires the TTL setting when no store can be queried', async () => {
     await using source = await serve({ 'server.status-addr': '' })
     await source.node.raw.put('k', 'v')
-    await expect(backUp(source, 'raw')).rejects.toThrow(TtlUnknownError)
+    await expect(backUp(source, 'raw')).rejects.toThrow(TtlDetectionError)
     expect(await backUp(source, 'explicit', { ttl: false })).toMatchObject({ apiVersion: 'v1' })
   })
 })

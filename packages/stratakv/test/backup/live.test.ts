@@ -10,8 +10,8 @@ import { StorageNode } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ClientCluster } from '../../src/backup/client-cluster.ts'
-import { totalSum } from '../../src/backup/manifest.ts'
-import type { Pair } from '../../src/backup/pair-sum.ts'
+import { totalChecksum } from '../../src/backup/manifest.ts'
+import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import { readPairs, verifyBackup } from '../../src/backup/verify-backup.ts'
@@ -65,7 +65,7 @@ const backupOptions = () => ({
   version: '1.2.3',
   compress: true,
   maxFileBytes: 40_000,
-  protectSeconds: 600,
+  gcTtlSeconds: 600,
 })
 const restoreOptions = () => ({ ...defaultRestoreOptions, directory, journalDirectory: directory })
 
@@ -170,8 +170,8 @@ describe('a live cluster', () => {
   it('is not backed up when PD ignores a service safe point that is set too late', async () => {
     await using source = await serve()
     const { cluster, placementDriver } = source
-    const protect = cluster.protect.bind(cluster)
-    cluster.protect = async (name, ts, ttlSeconds) => {
+    const protect = cluster.updateServiceSafePoint.bind(cluster)
+    cluster.updateServiceSafePoint = async (name, ts, ttlSeconds) => {
       await placementDriver.updateServiceSafePoint('gc_worker', ts + 1n, Number.POSITIVE_INFINITY)
       return protect(name, ts, ttlSeconds)
     }
@@ -192,7 +192,7 @@ describe('a live cluster', () => {
       { fs, clock, random, checksum, cluster: source.cluster },
       { ...backupOptions(), mode: 'raw' },
     )
-    const { count, bytes, crc64Xor } = totalSum(manifest)
+    const { count, bytes, crc64Xor } = totalChecksum(manifest)
     expect(await source.client.raw.checksum({})).toEqual({ pairCount: count, totalBytes: bytes, crc64Xor })
     await restoreBackup({ fs, clock, checksum, cluster: target.cluster }, restoreOptions())
     expect(await target.client.raw.checksum({})).toEqual({ pairCount: count, totalBytes: bytes, crc64Xor })

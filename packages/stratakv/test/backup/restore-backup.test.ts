@@ -3,7 +3,7 @@ import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { BackupProgress } from '../../src/backup/backup-progress.ts'
 import { BackupCorruptedError, RestoreMismatchError, TargetNotEmptyError } from '../../src/backup/errors.ts'
-import { RateLimit } from '../../src/backup/rate-limit.ts'
+import { RateLimiter } from '../../src/backup/rate-limiter.ts'
 import { defaultRestoreOptions, restoreBackup } from '../../src/backup/restore-backup.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import {
@@ -22,7 +22,7 @@ const options = {
   directory: '/backup',
   journalDirectory: '/backup',
   maxBatchCount: 10,
-  journalBytes: 3000,
+  checkpointIntervalBytes: 3000,
 } as const
 
 let disk: ReturnType<typeof newDisk>
@@ -107,17 +107,17 @@ describe('a restore', () => {
   })
 
   it('detects a concurrent write to the target range and reports the key', async () => {
-    for (const what of ['missing', 'different', 'extra'] as const) {
+    for (const kind of ['missing', 'different', 'extra'] as const) {
       const target = new MemoryCluster(8n)
       const write = target.write.bind(target)
-      const key = what === 'extra' ? Uint8Array.of(0) : source.pairsAt(source.now())[0]!.key
+      const key = kind === 'extra' ? Uint8Array.of(0) : source.pairsAt(source.now())[0]!.key
       target.write = async (mode, pairs) => {
         await write(mode, pairs)
-        target.put(key, what === 'missing' ? undefined : Uint8Array.of(0xee))
+        target.put(key, kind === 'missing' ? undefined : Uint8Array.of(0xee))
       }
       const rejection = restore(target)
       await expect(rejection).rejects.toThrow(RestoreMismatchError)
-      await expect(rejection).rejects.toMatchObject({ key, what })
+      await expect(rejection).rejects.toMatchObject({ key, kind })
       // Follow the advice in the error message.
       target.write = write
       await restore(target, { overwrite: true })
@@ -130,7 +130,7 @@ describe('a restore', () => {
     await restore(new MemoryCluster(8n), {}, { onProgress: (progress: BackupProgress) => seen.push(progress) })
     const ends = seen.filter(({ isDone }) => isDone)
     expect(ends.map(({ phase }) => phase)).toEqual(['verifying', 'restoring', 'comparing'])
-    for (const { bytes, bytesTotal } of ends) expect(bytes).toBe(bytesTotal)
+    for (const { bytes, totalBytes } of ends) expect(bytes).toBe(totalBytes)
   })
 
   it('respects the rate limit', async () => {
@@ -142,25 +142,25 @@ describe('a restore', () => {
   })
 })
 
-describe('RateLimit', () => {
+describe('RateLimiter', () => {
   it('delays each caller by the bytes consumed before it', () => {
-    const rate = new RateLimit(1000)
-    expect(rate.take(500, 0)).toBe(0)
-    expect(rate.take(500, 0)).toBe(400)
-    expect(rate.take(500, 0)).toBe(900)
-    expect(rate.take(100, 1000)).toBe(400)
+    const rate = new RateLimiter(1000)
+    expect(rate.consume(500, 0)).toBe(0)
+    expect(rate.consume(500, 0)).toBe(400)
+    expect(rate.consume(500, 0)).toBe(900)
+    expect(rate.consume(100, 1000)).toBe(400)
   })
 
   it('accumulates at most 100 ms of budget', () => {
-    const rate = new RateLimit(1000)
-    rate.take(100, 0)
-    expect(rate.take(100, 1_000_000)).toBe(0)
-    expect(rate.take(1, 1_000_000)).toBe(0)
-    expect(rate.take(1, 1_000_000)).toBe(1)
+    const rate = new RateLimiter(1000)
+    rate.consume(100, 0)
+    expect(rate.consume(100, 1_000_000)).toBe(0)
+    expect(rate.consume(1, 1_000_000)).toBe(0)
+    expect(rate.consume(1, 1_000_000)).toBe(1)
   })
 
   it('never delays when unlimited', () => {
-    const rate = new RateLimit(Number.POSITIVE_INFINITY)
-    for (let index = 0; index < 10; index++) expect(rate.take(1e9, 0)).toBe(0)
+    const rate = new RateLimiter(Number.POSITIVE_INFINITY)
+    for (let index = 0; index < 10; index++) expect(rate.consume(1e9, 0)).toBe(0)
   })
 })

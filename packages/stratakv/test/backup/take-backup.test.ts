@@ -4,13 +4,13 @@ import { forSeeds, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import {
   BackupDirectoryError,
-  BackupMissingError,
+  BackupNotFoundError,
   BackupResumeError,
   ScanOrderError,
-  SnapshotLostError,
+  SnapshotBelowSafePointError,
 } from '../../src/backup/errors.ts'
-import { readCompleteManifest, totalSum } from '../../src/backup/manifest.ts'
-import { PairChecksummer } from '../../src/backup/pair-sum.ts'
+import { readCompleteManifest, totalChecksum } from '../../src/backup/manifest.ts'
+import { PairChecksummer } from '../../src/backup/pair-checksum.ts'
 import { takeBackup } from '../../src/backup/take-backup.ts'
 import {
   backupDeps,
@@ -42,7 +42,7 @@ describe('a backup', () => {
       expect(linesOf(await pairsInBackup(disk))).toBe(linesOf(expected))
       const summer = new PairChecksummer(checksum)
       for (const pair of expected) summer.add(pair)
-      expect(totalSum(manifest)).toEqual(summer.sum)
+      expect(totalChecksum(manifest)).toEqual(summer.sum)
       expect(manifest.files.length).toBeGreaterThan(3)
       expect(linesOf(cluster.pairsAt(cluster.now()))).not.toBe(linesOf(expected))
     }))
@@ -105,7 +105,7 @@ describe('an interrupted backup', () => {
           break
         } catch (error) {
           if (!(error instanceof ClusterGoneError)) throw error
-          await expect(pairsInBackup(disk)).rejects.toThrow(BackupMissingError)
+          await expect(pairsInBackup(disk)).rejects.toThrow(BackupNotFoundError)
           ts ??= [...cluster.protections.values()][0]!
           writeAtRandom(cluster, random, 30)
         }
@@ -121,7 +121,7 @@ describe('an interrupted backup', () => {
     const random = seededRandom(5)
     const cuts: MemoryDisk[] = []
     disk.onSync(() => {
-      for (let cut = 0; cut < 2; cut++) cuts.push(disk.clonePowerCut(random))
+      for (let cut = 0; cut < 2; cut++) cuts.push(disk.cloneAfterPowerFailure(random))
     })
     const { ts } = await takeBackup(backupDeps(disk, cluster), smallBackup)
     const expected = cluster.pairsAt(ts)
@@ -183,7 +183,7 @@ describe('an interrupted backup', () => {
     const { cluster, disk } = await interruptedBackup()
     cluster.protections.clear()
     cluster.safePoint = cluster.now()
-    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotLostError)
+    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotBelowSafePointError)
   })
 })
 
@@ -197,7 +197,7 @@ describe('the service safe point', () => {
     expect(calls[0]).toEqual({ ts: manifest.ts, ttlSeconds: 3600 })
     expect(calls.at(-1)).toEqual({ ts: manifest.ts, ttlSeconds: 0 })
     // At 250 s per batch and a renewal every 1200 s, it is renewed every fifth batch.
-    const batchCount = Math.ceil(totalSum(manifest).count / cluster.scanBatchCount)
+    const batchCount = Math.ceil(totalChecksum(manifest).count / cluster.scanBatchCount)
     expect(calls.length).toBeGreaterThanOrEqual(2 + Math.floor(batchCount / 5))
     expect(cluster.protections.size).toBe(0)
   })
@@ -209,7 +209,7 @@ describe('the service safe point', () => {
       cluster.protections.clear()
       cluster.safePoint = cluster.now()
     }
-    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotLostError)
+    await expect(takeBackup(backupDeps(disk, cluster), smallBackup)).rejects.toThrow(SnapshotBelowSafePointError)
     await expect(readCompleteManifest(disk, '/backup')).rejects.toThrow(/contains an interrupted backup/)
   })
 
@@ -236,7 +236,7 @@ describe('a backup directory', () => {
     const rejection = takeBackup(backupDeps(disk, cluster), { ...smallBackup, directory: '/home' })
     await expect(rejection).rejects.toThrow(BackupDirectoryError)
     await expect(rejection).rejects.toThrow(/letter\.txt/)
-    await expect(readCompleteManifest(disk, '/home')).rejects.toThrow(BackupMissingError)
+    await expect(readCompleteManifest(disk, '/home')).rejects.toThrow(BackupNotFoundError)
   })
 
   it('allows only one backup at a time', async () => {

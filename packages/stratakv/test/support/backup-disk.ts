@@ -3,7 +3,7 @@ import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'
 import type { Cluster } from '../../src/backup/cluster.ts'
-import type { Pair } from '../../src/backup/pair-sum.ts'
+import type { Pair } from '../../src/backup/pair-checksum.ts'
 import { readPairs, verifyBackup } from '../../src/backup/verify-backup.ts'
 
 export const checksum = createChecksum({ kernels: createKernels() })
@@ -22,7 +22,7 @@ export const smallBackup = {
   version: '1.2.3',
   compress: false,
   maxFileBytes: 1500,
-  protectSeconds: 3600,
+  gcTtlSeconds: 3600,
 } as const
 
 export function newDisk(): MemoryDisk {

@@ -1,7 +1,7 @@
 import { compareBytes, type Random, type Timestamp, toHex } from '@stratakv/core'
 import type { Cluster, ScanRequest } from '../../src/backup/cluster.ts'
 import type { BackupMode } from '../../src/backup/manifest.ts'
-import type { Pair } from '../../src/backup/pair-sum.ts'
+import type { Pair } from '../../src/backup/pair-checksum.ts'
 
 interface Version {
   readonly ts: Timestamp
@@ -66,7 +66,7 @@ export class MemoryCluster implements Cluster {
     return Promise.resolve(this.now())
   }
 
-  protect(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
+  updateServiceSafePoint(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
     this.protectCalls.push({ ts, ttlSeconds })
     if (ttlSeconds === 0) this.protections.delete(name)
     else if (ts >= this.safePoint) this.protections.set(name, ts)

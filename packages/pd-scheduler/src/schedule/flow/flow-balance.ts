@@ -1,22 +1,22 @@
 import type { RegionId, StoreId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
+import { caughtUpFollowers, createTransferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { isHealthyAndReplicated } from '../region-health.ts'
-import { replicaMove, replicaTargets } from '../replica-move.ts'
+import { createMovePeerPlan, replicaTargets } from '../replica-move.ts'
 import { storesOf } from '../store-filters.ts'
 import type { Flow, FlowKind, FlowRole, HotRegion } from './region-flows.ts'
 
-export type FlowMeasure = keyof Flow
+export type FlowDimension = keyof Flow
 
 /** Thresholds that decide when stores are imbalanced and which moves are worthwhile. */
 export interface FlowBalanceOptions {
   /**
    * The primary dimension, which must become more balanced, and the secondary dimension, which must not get much worse.
    */
-  readonly priorities: readonly [FlowMeasure, FlowMeasure]
+  readonly priorities: readonly [FlowDimension, FlowDimension]
   /** Minimum per-second flow that justifies a move. */
   readonly minFlow: Flow
   /** A store is a source if its load exceeds the mean times this ratio. */
@@ -33,7 +33,7 @@ export interface FlowBalanceOptions {
   readonly maxRatio: number
   /** Like `maxRatio`, for the secondary dimension. */
   readonly maxSecondRatio: number
-  readonly minHitCount: number
+  readonly minHotDegree: number
   /** Maximum number of regions considered per store, hottest first. */
   readonly maxRegionCount: number
 }
@@ -65,46 +65,53 @@ export function balanceFlow(
   kind: FlowKind,
   role: FlowRole,
   options: FlowBalanceOptions,
-  moving: readonly HotMove[],
+  inflightMoves: readonly HotMove[],
   isExcluded: (id: RegionId) => boolean,
 ): PlannedHotMove | undefined {
   const stores = view.stores.filter(({ state }) => state === 'Up')
-  const loads = loadsOf(view, stores, kind, role, moving)
-  const [first, second] = options.priorities
-  const mean = { bytes: meanOf(loads, 'bytes'), keys: meanOf(loads, 'keys') }
-  const exceedsTolerance = (test: (measure: FlowMeasure) => boolean) =>
-    test(first) && (!options.isStrict || test(second))
+  const loads = computeLoads(view, stores, kind, role, inflightMoves)
+  const [primary, secondary] = options.priorities
+  const mean = { bytes: meanLoad(loads, 'bytes'), keys: meanLoad(loads, 'keys') }
+  const exceedsTolerance = (test: (dimension: FlowDimension) => boolean) =>
+    test(primary) && (!options.isStrict || test(secondary))
   const isSource = ({ id }: StoreView) =>
-    exceedsTolerance((measure) => loads.get(id)![measure] > mean[measure] * options.sourceTolerance)
+    exceedsTolerance((dimension) => loads.get(id)![dimension] > mean[dimension] * options.sourceTolerance)
   const isTarget = ({ id }: StoreView) =>
-    exceedsTolerance((measure) => loads.get(id)![measure] * options.targetTolerance < mean[measure])
-  const sources = stores.filter(isSource).sort((a, b) => loads.get(b.id)![first] - loads.get(a.id)![first])
+    exceedsTolerance((dimension) => loads.get(id)![dimension] * options.targetTolerance < mean[dimension])
+  const sources = stores.filter(isSource).sort((a, b) => loads.get(b.id)![primary] - loads.get(a.id)![primary])
   if (sources.length === 0 || !stores.some(isTarget)) return undefined
   const leadersOnly = role === 'leader' || kind === 'read'
-  const hot = view.flows.hot(kind, options.minHitCount).sort((a, b) => b.flow[first] - a.flow[first])
+  const hot = view.flows.hot(kind, options.minHotDegree).sort((a, b) => b.flow[primary] - a.flow[primary])
   for (const source of sources) {
-    for (const region of onStore(view, hot, source.id, leadersOnly, options.maxRegionCount)) {
+    for (const region of hotRegionsOnStore(view, hot, source.id, leadersOnly, options.maxRegionCount)) {
       const { state, flow } = region
-      if (isExcluded(state.region.id) || flow[first] < options.minFlow[first]) continue
-      const isBetter = ({ id }: StoreView) => {
+      if (isExcluded(state.region.id) || flow[primary] < options.minFlow[primary]) continue
+      const improvesBalance = ({ id }: StoreView) => {
         const [from, to] = [loads.get(source.id)!, loads.get(id)!]
-        const isEven = (measure: FlowMeasure, max: number) => to[measure] + flow[measure] <= from[measure] * max
-        if (!isEven(first, options.maxRatio)) return false
-        return flow[second] < options.minFlow[second] || isEven(second, options.maxSecondRatio)
+        const isWithinRatio = (dimension: FlowDimension, max: number) =>
+          to[dimension] + flow[dimension] <= from[dimension] * max
+        if (!isWithinRatio(primary, options.maxRatio)) return false
+        return flow[secondary] < options.minFlow[secondary] || isWithinRatio(secondary, options.maxSecondRatio)
       }
-      const [target] = targetsOf(view, state, source, role)
-        .filter((store) => isTarget(store) && isBetter(store))
-        .sort((a, b) => loads.get(a.id)![first] - loads.get(b.id)![first])
+      const [target] = findTargets(view, state, source, role)
+        .filter((store) => isTarget(store) && improvesBalance(store))
+        .sort((a, b) => loads.get(a.id)![primary] - loads.get(b.id)![primary])
       if (target === undefined) continue
       const move: HotMove = { regionId: state.region.id, kind, role, source: source.id, target: target.id, flow }
-      return { plan: planOf(view, state, source, target, move), move }
+      return { plan: createPlan(view, state, source, target, move), move }
     }
   }
   return undefined
 }
 
 /** The hottest regions on a store. @param leadersOnly only regions whose leader is on the store */
-function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, leadersOnly: boolean, maxCount: number) {
+function* hotRegionsOnStore(
+  view: ClusterView,
+  hot: readonly HotRegion[],
+  id: StoreId,
+  leadersOnly: boolean,
+  maxCount: number,
+) {
   let count = 0
   for (const { regionId, flow } of hot) {
     const state = view.regions.byId(regionId)
@@ -115,7 +122,7 @@ function* onStore(view: ClusterView, hot: readonly HotRegion[], id: StoreId, lea
   }
 }
 
-function targetsOf(view: ClusterView, state: RegionState, source: StoreView, role: FlowRole): StoreView[] {
+function findTargets(view: ClusterView, state: RegionState, source: StoreView, role: FlowRole): StoreView[] {
   if (role === 'peer') return replicaTargets(view, state, source)
   if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id) || !view.hasLeaderStream(state))
     return []
@@ -125,26 +132,27 @@ function targetsOf(view: ClusterView, state: RegionState, source: StoreView, rol
   return storesOf(view, followers)
 }
 
-function planOf(
+function createPlan(
   view: ClusterView,
   state: RegionState,
   source: StoreView,
   target: StoreView,
   { kind, role }: HotMove,
 ): OperatorPlan {
-  if (role === 'leader') return { ...transferPlan(state, target.id, `transfer-hot-${kind}-leader`), kind: 'hot-region' }
-  return replicaMove(view, state, source, target, { reason: `move-hot-${kind}-peer`, kind: 'hot-region' })
+  if (role === 'leader')
+    return { ...createTransferPlan(state, target.id, `transfer-hot-${kind}-leader`), kind: 'hot-region' }
+  return createMovePeerPlan(view, state, source, target, { reason: `move-hot-${kind}-peer`, kind: 'hot-region' })
 }
 
-function loadsOf(
+function computeLoads(
   view: ClusterView,
   stores: readonly StoreView[],
   kind: FlowKind,
   role: FlowRole,
-  moving: readonly HotMove[],
+  inflightMoves: readonly HotMove[],
 ): ReadonlyMap<StoreId, Flow> {
   const loads = new Map(stores.map(({ id }) => [id, { ...view.flows.load(kind, role, id) }]))
-  for (const move of moving) {
+  for (const move of inflightMoves) {
     // Writes go to all replicas, but reads only to leaders, so a move of either role shifts read load.
     if (move.kind !== kind || (kind === 'write' && move.role !== role)) continue
     for (const [id, sign] of [
@@ -160,6 +168,6 @@ function loadsOf(
   return loads
 }
 
-function meanOf(loads: ReadonlyMap<StoreId, Flow>, measure: FlowMeasure): number {
-  return [...loads.values()].reduce((sum, load) => sum + load[measure], 0) / Math.max(1, loads.size)
+function meanLoad(loads: ReadonlyMap<StoreId, Flow>, dimension: FlowDimension): number {
+  return [...loads.values()].reduce((sum, load) => sum + load[dimension], 0) / Math.max(1, loads.size)
 }

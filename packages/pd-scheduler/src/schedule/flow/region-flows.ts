@@ -18,15 +18,15 @@ export interface HotRegion {
   /** Exponential moving average of the measurements. */
   readonly flow: Flow
   /** Number of consecutive hot measurements. */
-  readonly hitCount: number
+  readonly hotDegree: number
 }
 
 /** Traffic statistics of regions and stores, from region heartbeats. */
 export interface FlowStats {
-  /** Regions with at least `minHitCount` consecutive hot measurements, unordered. */
-  hot(kind: FlowKind, minHitCount: number): HotRegion[]
+  /** Regions with at least `minHotDegree` consecutive hot measurements, unordered. */
+  hot(kind: FlowKind, minHotDegree: number): HotRegion[]
   /** True if the region is write-hot or read-hot. Only the hot region scheduler balances such regions. */
-  isHot(id: RegionId, minHitCount: number): boolean
+  isHot(id: RegionId, minHotDegree: number): boolean
   /** The flow of all regions on a store. */
   load(kind: FlowKind, role: FlowRole, id: StoreId): Flow
 }
@@ -46,7 +46,7 @@ const hotRatio = 1.5
  * Minimum length of one measurement window. Heartbeats are accumulated until they cover it. Regions report every 60 s,
  * but also immediately on a change, and such short intervals are noisy.
  */
-const measureSeconds = 30
+const minMeasurementSeconds = 30
 /**
  * Number of consecutive cold measurements after which a region is no longer hot. A single cold measurement may be
  * noise.
@@ -64,7 +64,7 @@ interface Entry {
   keys: number
   seconds: number
   flow: Flow
-  hitCount: number
+  hotDegree: number
   coldCount: number
   leader: StoreId
   peers: readonly StoreId[]
@@ -104,12 +104,12 @@ export class RegionFlows implements FlowStats {
     }
   }
 
-  hot(kind: FlowKind, minHitCount: number): HotRegion[] {
-    return [...this.#hot[kind]].filter(({ hitCount }) => hitCount >= minHitCount)
+  hot(kind: FlowKind, minHotDegree: number): HotRegion[] {
+    return [...this.#hot[kind]].filter(({ hotDegree }) => hotDegree >= minHotDegree)
   }
 
-  isHot(id: RegionId, minHitCount: number): boolean {
-    return kinds.some((kind) => (this.#entries[kind].get(id)?.hitCount ?? 0) >= minHitCount)
+  isHot(id: RegionId, minHotDegree: number): boolean {
+    return kinds.some((kind) => (this.#entries[kind].get(id)?.hotDegree ?? 0) >= minHotDegree)
   }
 
   load(kind: FlowKind, role: FlowRole, id: StoreId): Flow {
@@ -122,7 +122,7 @@ export class RegionFlows implements FlowStats {
       if ((bytes === 0 && keys === 0) || flowSeconds <= 0) return
       entry = {
         ...{ regionId: region.id, kind, bytes: 0, keys: 0, seconds: 0, flow: noFlow },
-        ...{ hitCount: 0, coldCount: 0, leader: 0, peers: [] },
+        ...{ hotDegree: 0, coldCount: 0, leader: 0, peers: [] },
       }
       this.#entries[kind].set(region.id, entry)
     }
@@ -134,8 +134,8 @@ export class RegionFlows implements FlowStats {
       entry.keys += keys
       entry.seconds += flowSeconds
     }
-    if (entry.seconds >= measureSeconds) this.#measure(entry)
-    if (entry.hitCount === 0 && entry.seconds === 0 && entry.flow.bytes < 1 && entry.flow.keys < 1) {
+    if (entry.seconds >= minMeasurementSeconds) this.#measure(entry)
+    if (entry.hotDegree === 0 && entry.seconds === 0 && entry.flow.bytes < 1 && entry.flow.keys < 1) {
       this.#entries[kind].delete(region.id)
       return
     }
@@ -144,22 +144,22 @@ export class RegionFlows implements FlowStats {
 
   #measure(entry: Entry): void {
     const measured = { bytes: entry.bytes / entry.seconds, keys: entry.keys / entry.seconds }
-    const isFirst = entry.flow === noFlow
-    entry.flow = isFirst
+    const isFirstMeasurement = entry.flow === noFlow
+    entry.flow = isFirstMeasurement
       ? measured
       : { bytes: (entry.flow.bytes + measured.bytes) / 2, keys: (entry.flow.keys + measured.keys) / 2 }
     entry.bytes = 0
     entry.keys = 0
     entry.seconds = 0
-    const [floor, total] = [minHotFlows[entry.kind], this.#totals[entry.kind]]
+    const [minFlow, total] = [minHotFlows[entry.kind], this.#totals[entry.kind]]
     const share = hotRatio / Math.max(1, this.#regionCount())
     const exceedsThreshold = (measure: keyof Flow) =>
-      measured[measure] >= Math.max(floor[measure], (total[measure] + entry.flow[measure]) * share)
+      measured[measure] >= Math.max(minFlow[measure], (total[measure] + entry.flow[measure]) * share)
     const isHot = exceedsThreshold('bytes') || exceedsThreshold('keys')
     entry.coldCount = isHot ? 0 : entry.coldCount + 1
-    if (isHot) entry.hitCount++
-    else if (entry.coldCount >= maxColdCount) entry.hitCount = 0
-    if (entry.hitCount > 0) this.#hot[entry.kind].add(entry)
+    if (isHot) entry.hotDegree++
+    else if (entry.coldCount >= maxColdCount) entry.hotDegree = 0
+    if (entry.hotDegree > 0) this.#hot[entry.kind].add(entry)
     else this.#hot[entry.kind].delete(entry)
   }
 

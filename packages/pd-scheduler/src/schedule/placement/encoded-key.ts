@@ -5,7 +5,7 @@ const groupBytes = 8
  * transactional keys, consists of 8-byte groups, each followed by 255 minus its number of padding bytes. Trailing bytes
  * after the last group are allowed.
  */
-export function encodingProblem(key: Uint8Array): string | undefined {
+export function checkMemcomparable(key: Uint8Array): string | undefined {
   for (let at = 0; ; at += groupBytes + 1) {
     const marker = key[at + groupBytes]
     if (marker === undefined) return 'insufficient bytes to decode value'

@@ -3,15 +3,15 @@ import type { RegionState } from '../../region-state.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { canBeLeaderTarget, distinctScore, isIsolated, storesOf } from '../store-filters.ts'
 import { allowsStore } from './placement-rule.ts'
-import { fitRegion, isAsGood } from './region-fit.ts'
+import { fitRegion, isAtLeastAsGood } from './region-fit.ts'
 
 /**
  * True if moving a peer does not worsen the region's fit: the target store matches the peer's rule, and is at least as
  * isolated from the rule's other peers.
  */
-export function mayMovePeer(state: RegionState, from: StoreId, to: StoreId, view: ClusterView): boolean {
+export function canMovePeer(state: RegionState, from: StoreId, to: StoreId, view: ClusterView): boolean {
   const [source, target] = [view.store(from), view.store(to)]
-  const rules = view.rules.of(state.region) ?? []
+  const rules = view.rules.forRegion(state.region) ?? []
   if (source === undefined || target === undefined) return false
   // This runs for many regions and stores, so do the cheap checks before computing the region fit.
   if (!rules.some((rule) => allowsStore(rule, target.labels))) return false
@@ -37,9 +37,9 @@ export function canBecomeLeader(state: RegionState, storeId: StoreId, view: Clus
 /** True if making the peer on this store the leader does not worsen the region's fit. */
 export function rulesAllowLeader(state: RegionState, storeId: StoreId, view: ClusterView): boolean {
   const peer = state.region.peers.find((each) => each.storeId === storeId)
-  const rules = view.rules.of(state.region)
+  const rules = view.rules.forRegion(state.region)
   if (peer === undefined || peer.role !== 'voter' || rules === undefined) return false
   // Most regions have no leader or follower rule, so any voter may become the leader.
   if (rules.every(({ role }) => role === 'voter' || role === 'learner')) return true
-  return isAsGood(fitRegion({ ...state, leader: peer }, rules, view), fitRegion(state, rules, view))
+  return isAtLeastAsGood(fitRegion({ ...state, leader: peer }, rules, view), fitRegion(state, rules, view))
 }

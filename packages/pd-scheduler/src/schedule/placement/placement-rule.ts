@@ -54,11 +54,11 @@ const exclusiveLabels: readonly string[] = ['engine', 'exclusive']
 
 /** True when the rule allows its peers on a store with these labels (pd v6.1.0, server/schedule/placement/label_constraint.go). */
 export function allowsStore({ constraints }: PlacementRule, labels: readonly StoreLabel[]): boolean {
-  const isOpen = labels.every(({ key }) => {
+  const matchesExclusiveLabels = labels.every(({ key }) => {
     const isExclusive = key.startsWith('$') || exclusiveLabels.includes(key)
     return !isExclusive || constraints.some((constraint) => constraint.key === key)
   })
-  return isOpen && constraints.every((constraint) => matchesConstraint(labels, constraint))
+  return matchesExclusiveLabels && constraints.every((constraint) => matchesConstraint(labels, constraint))
 }
 
 function matchesConstraint(labels: readonly StoreLabel[], { key, op, values }: LabelConstraint): boolean {

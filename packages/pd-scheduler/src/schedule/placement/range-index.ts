@@ -22,7 +22,7 @@ export class RangeIndex<T> {
       .filter((key, at) => at === 0 || compareBytes(key, boundaries[at - 1]!) !== 0)
     const segments = startKeys.map((startKey) => ({ startKey, items: [] as T[] }))
     for (const { range, item } of items) {
-      const first = lastUpTo(segments, range.startKey)
+      const first = findSegmentIndex(segments, range.startKey)
       for (let at = first; at < segments.length && isBefore(segments[at]!.startKey, range.endKey); at++)
         segments[at]!.items.push(item)
     }
@@ -40,12 +40,12 @@ export class RangeIndex<T> {
 
   /** The items whose ranges contain the key. */
   at(key: Uint8Array): readonly T[] {
-    return this.#segments[lastUpTo(this.#segments, key)]?.items ?? []
+    return this.#segments[findSegmentIndex(this.#segments, key)]?.items ?? []
   }
 
   /** The items whose ranges contain all of `range`. `undefined` if `range` crosses a boundary. */
   covering({ startKey, endKey }: RegionRange): readonly T[] | undefined {
-    const at = lastUpTo(this.#segments, startKey)
+    const at = findSegmentIndex(this.#segments, startKey)
     const next = this.#segments[at + 1]
     if (next !== undefined && isBefore(next.startKey, endKey)) return undefined
     return this.#segments[at]?.items ?? []
@@ -54,7 +54,7 @@ export class RangeIndex<T> {
   /** The boundaries inside `range`, in key order, excluding its start key. */
   boundaries({ startKey, endKey }: RegionRange): Uint8Array[] {
     const found: Uint8Array[] = []
-    for (let at = lastUpTo(this.#segments, startKey) + 1; at < this.#segments.length; at++) {
+    for (let at = findSegmentIndex(this.#segments, startKey) + 1; at < this.#segments.length; at++) {
       const boundary = this.#segments[at]!.startKey
       if (!isBefore(boundary, endKey)) break
       found.push(boundary)
@@ -64,7 +64,7 @@ export class RangeIndex<T> {
 }
 
 /** Index of the last segment that begins at `key` or before it; -1 when there is none. */
-function lastUpTo(segments: readonly Segment<unknown>[], key: Uint8Array): number {
+function findSegmentIndex(segments: readonly Segment<unknown>[], key: Uint8Array): number {
   let [low, high] = [0, segments.length]
   while (low < high) {
     const middle = (low + high) >>> 1

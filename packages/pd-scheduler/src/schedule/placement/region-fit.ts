@@ -1,7 +1,7 @@
 import type { Peer, PeerId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { isPeerHealthy, peerFailure } from '../peer-health.ts'
+import { isPeerHealthy, replacementReason } from '../peer-health.ts'
 import { distinctScore } from '../store-filters.ts'
 import { allowsStore, hasRole, type PlacementRule } from './placement-rule.ts'
 
@@ -41,7 +41,7 @@ export function fitRegion(state: RegionState, rules: readonly PlacementRule[], v
     (peer): FitPeer => ({
       peer,
       store: view.store(peer.storeId),
-      needsReplacement: peerFailure(state, peer, view) !== undefined,
+      needsReplacement: replacementReason(state, peer, view) !== undefined,
       isHealthy: isPeerHealthy(state, peer, view),
     }),
   )
@@ -59,7 +59,7 @@ export function isRuleSatisfied({ rule, peers, peersWithWrongRole }: RuleFit): b
 }
 
 /** True when `left` is at least as good as `right`. */
-export function isAsGood({ score: left }: RegionFit, { score: right }: RegionFit): boolean {
+export function isAtLeastAsGood({ score: left }: RegionFit, { score: right }: RegionFit): boolean {
   const at = left.findIndex((value, index) => value !== right[index])
   return at < 0 || left[at]! > right[at]!
 }
@@ -78,22 +78,22 @@ function bestFit(
   let best: RegionFit | undefined
   const isPerfect = () => best !== undefined && !needsIsolation && best.score.every((value) => value === 0)
 
-  const choose = (chosen: readonly (readonly FitPeer[])[], free: readonly FitPeer[]): void => {
+  const choose = (chosen: readonly (readonly FitPeer[])[], unassigned: readonly FitPeer[]): void => {
     const rule = rules[chosen.length]
     if (rule === undefined) {
-      const fit = fitOf(chosen, free, rules, leaderId)
-      if (best === undefined || !isAsGood(best, fit)) best = fit
+      const fit = buildRegionFit(chosen, unassigned, rules, leaderId)
+      if (best === undefined || !isAtLeastAsGood(best, fit)) best = fit
       return
     }
-    const allowed = free.filter(({ store }) => store !== undefined && allowsStore(rule, store.labels))
+    const allowed = unassigned.filter(({ store }) => store !== undefined && allowsStore(rule, store.labels))
     // Try peers with the right role first. For a region that already satisfies its rules, the first choice is then the
     // best.
     const hasRightRole = ({ peer }: FitPeer) => hasRole(rule, peer, leaderId)
-    const fitting = [...allowed.filter(hasRightRole), ...allowed.filter((each) => !hasRightRole(each))]
-    for (const some of subsets(fitting, Math.min(rule.count, fitting.length))) {
+    const candidates = [...allowed.filter(hasRightRole), ...allowed.filter((each) => !hasRightRole(each))]
+    for (const subset of subsets(candidates, Math.min(rule.count, candidates.length))) {
       choose(
-        [...chosen, some],
-        free.filter((each) => !some.includes(each)),
+        [...chosen, subset],
+        unassigned.filter((each) => !subset.includes(each)),
       )
       if (isPerfect()) return
     }
@@ -102,7 +102,7 @@ function bestFit(
   return best!
 }
 
-function fitOf(
+function buildRegionFit(
   chosen: readonly (readonly FitPeer[])[],
   orphanPeers: readonly FitPeer[],
   rules: readonly PlacementRule[],
@@ -141,6 +141,6 @@ function* subsets<T>(items: readonly T[], size: number): Generator<readonly T[]>
     return
   }
   const [first, ...rest] = items
-  for (const some of subsets(rest, size - 1)) yield [first!, ...some]
+  for (const subset of subsets(rest, size - 1)) yield [first!, ...subset]
   yield* subsets(rest, size)
 }

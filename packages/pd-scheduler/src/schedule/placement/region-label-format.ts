@@ -30,11 +30,11 @@ export interface RegionLabelRuleJson {
 }
 
 export function regionLabelRuleJson({ id, index, labels, ranges }: RegionLabelRule): RegionLabelRuleJson {
-  const timed = ({ ttl, startedAtMs }: RegionLabel) => ttl !== '' && { ttl, start_at: unixDate(startedAtMs) }
+  const ttlFields = ({ ttl, startedAtMs }: RegionLabel) => ttl !== '' && { ttl, start_at: formatUnixDate(startedAtMs) }
   return {
     id,
     index,
-    labels: labels.map((label) => ({ key: label.key, value: label.value, ...timed(label) })),
+    labels: labels.map((label) => ({ key: label.key, value: label.value, ...ttlFields(label) })),
     rule_type: 'key-range',
     data: ranges.map(rangeJson),
   }
@@ -53,7 +53,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
   if (typeof id !== 'string' || id === '') return reject('empty rule id')
   if (!Number.isSafeInteger(index)) return reject('the index should be an integer')
   if (!Array.isArray(labels) || labels.length === 0) return reject('no region labels')
-  const read = labels.map((label: RegionLabelRuleJson['labels'][number] | null): RegionLabel => {
+  const parsed = labels.map((label: RegionLabelRuleJson['labels'][number] | null): RegionLabel => {
     const { key, value, ttl = '', start_at: startAt = '' } = label ?? { key: '', value: '' }
     if (typeof key !== 'string' || key === '') return reject('empty region label key')
     if (typeof value !== 'string' || value === '') return reject('empty region label value')
@@ -64,7 +64,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
     }
     return { key, value, ttl: String(ttl), startedAtMs, expiresAtMs: startedAtMs + ttlMs }
   })
-  const valid = read.filter(({ expiresAtMs }) => expiresAtMs >= unixMs)
+  const valid = parsed.filter(({ expiresAtMs }) => expiresAtMs >= unixMs)
   if (valid.length === 0) return reject('region label with expired ttl')
   if (type !== 'key-range') return reject(`invalid rule type: ${type ?? ''}`)
   if (!Array.isArray(data) || data.length === 0) return reject('no key ranges')
@@ -77,7 +77,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
 }
 
 /** Formats a time in Go's `time.UnixDate` layout: `Wed Dec  3 12:00:00 UTC 2026`. */
-function unixDate(unixMs: number): string {
+function formatUnixDate(unixMs: number): string {
   const [weekday, day, month, year, time] = new Date(unixMs).toUTCString().replace(',', '').split(' ')
   return `${weekday} ${month} ${String(Number(day)).padStart(2)} ${time} UTC ${year}`
 }

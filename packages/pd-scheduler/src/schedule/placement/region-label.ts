@@ -26,21 +26,21 @@ export interface RegionLabels {
   /**
    * Returns the labels of a region. A region that crosses a label rule boundary has no labels until it is split there.
    */
-  of(region: RegionRange): ReadonlyMap<string, string>
+  forRegion(region: RegionRange): ReadonlyMap<string, string>
   /** The label rule boundaries within a range. Regions are split there, and are not merged across them. */
   boundaries(range: RegionRange): Uint8Array[]
 }
 
-const none: ReadonlyMap<string, string> = new Map()
+const noLabels: ReadonlyMap<string, string> = new Map()
 
-export const noRegionLabels: RegionLabels = { of: () => none, boundaries: () => [] }
+export const noRegionLabels: RegionLabels = { forRegion: () => noLabels, boundaries: () => [] }
 
 /** True for a region with the label `schedule=deny`. Schedulers and checkers skip it. */
 export function isSchedulingDenied(region: RegionRange, labels: RegionLabels): boolean {
-  return labels.of(region).get('schedule')?.toLowerCase() === 'deny'
+  return labels.forRegion(region).get('schedule')?.toLowerCase() === 'deny'
 }
 
 /** True for a region with the label `merge_option=deny`. It is not merged. */
 export function isMergeDenied(region: RegionRange, labels: RegionLabels): boolean {
-  return labels.of(region).get('merge_option') === 'deny'
+  return labels.forRegion(region).get('merge_option') === 'deny'
 }

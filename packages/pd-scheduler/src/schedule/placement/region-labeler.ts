@@ -63,9 +63,9 @@ export class RegionLabeler implements RegionLabels {
     return this.#rules.get(id)
   }
 
-  of(region: RegionRange): ReadonlyMap<string, string> {
+  forRegion(region: RegionRange): ReadonlyMap<string, string> {
     this.#refresh()
-    if (this.#index.isEmpty) return noRegionLabels.of(region)
+    if (this.#index.isEmpty) return noRegionLabels.forRegion(region)
     const rules = [...(this.#index.covering(region) ?? [])].sort((left, right) => left.index - right.index)
     return new Map(rules.flatMap(({ labels }) => labels.map(({ key, value }) => [key, value] as const)))
   }
@@ -76,7 +76,7 @@ export class RegionLabeler implements RegionLabels {
   }
 
   /** Parses a label rule from PD's JSON format. @throws InvalidRegionLabelError, InvalidHexKeyError */
-  read(json: unknown): RegionLabelRule {
+  parse(json: unknown): RegionLabelRule {
     return readRegionLabelRule(json, this.#deps.clock.unixMs())
   }
 
@@ -98,18 +98,18 @@ export class RegionLabeler implements RegionLabels {
   async changeInQueue(
     put: readonly RegionLabelRule[],
     removed: readonly string[],
-    others: readonly MetadataChange[],
+    extraChanges: readonly MetadataChange[],
   ): Promise<void> {
     const rules = new Map(this.#rules)
     for (const id of removed) rules.delete(id)
     for (const rule of put) rules.set(rule.id, rule)
     if (rules.size > maxRules) throw new PdLimitError('region label rules', maxRules, rules.size)
     const ids = new Set([...removed, ...put.map(({ id }) => id)])
-    const commit = [...ids].map((id) => {
+    const changes = [...ids].map((id) => {
       const rule = rules.get(id)
       return { key: metadataKeys.regionLabel(id), value: rule && encodeJson(regionLabelRuleJson(rule)) }
     })
-    if (commit.length + others.length > 0) await this.#deps.metadata.commit([...commit, ...others])
+    if (changes.length + extraChanges.length > 0) await this.#deps.metadata.commit([...changes, ...extraChanges])
     if (ids.size === 0) return
     this.#rules = rules
     this.#index = this.#rebuildIndex()

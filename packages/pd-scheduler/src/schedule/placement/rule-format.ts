@@ -86,38 +86,42 @@ const operators: readonly string[] = ['in', 'notIn', 'exists', 'notExists'] sati
  * @param expectedGroupId the group that the rule must belong to; also the default if the rule specifies no group
  * @throws InvalidPlacementRuleError, InvalidHexKeyError
  */
-export function readRule(json: unknown, inGroup = ''): PlacementRule {
-  const fields = new Fields(json)
+export function readRule(json: unknown, expectedGroupId = ''): PlacementRule {
+  const fields = new JsonFieldReader(json)
   const range = readRange(fields.string('start_key'), fields.string('end_key'))
   if (range === undefined) throw new InvalidPlacementRuleError('endKey should be greater than startKey')
   const reject = (reason: string): never => {
     throw new InvalidPlacementRuleError(reason)
   }
-  const [named, id, role, count] = [
+  const [requestedGroupId, id, role, count] = [
     fields.string('group_id'),
     fields.string('id'),
     fields.string('role'),
     fields.integer('count'),
   ]
-  if (inGroup !== '' && named !== '' && named !== inGroup)
-    reject(`rule group ${named} does not match group ID ${inGroup}`)
-  const groupId = named || inGroup
+  if (expectedGroupId !== '' && requestedGroupId !== '' && requestedGroupId !== expectedGroupId)
+    reject(`rule group ${requestedGroupId} does not match group ID ${expectedGroupId}`)
+  const groupId = requestedGroupId || expectedGroupId
   if (groupId === '') reject('group ID should not be empty')
   if (id === '') reject('ID should not be empty')
   if (!roles.includes(role)) reject(`invalid role ${role}`)
   if (count <= 0) reject(`invalid count ${count}`)
   if (role === 'leader' && count > 1) reject(`define multiple leaders by count ${count}`)
   const constraints = fields.list('label_constraints').map((constraint): LabelConstraint => {
-    const given = new Fields(constraint)
-    const op = given.string('op')
+    const constraintFields = new JsonFieldReader(constraint)
+    const op = constraintFields.string('op')
     if (!operators.includes(op)) reject(`invalid op ${op}`)
-    return { key: given.string('key'), op: op as LabelConstraint['op'], values: given.strings('values') }
+    return {
+      key: constraintFields.string('key'),
+      op: op as LabelConstraint['op'],
+      values: constraintFields.strings('values'),
+    }
   })
   return {
     groupId,
     id,
     index: fields.integer('index'),
-    override: fields.flag('override'),
+    override: fields.boolean('override'),
     ...range,
     role: role as RuleRole,
     count,
@@ -131,8 +135,8 @@ export function readRule(json: unknown, inGroup = ''): PlacementRule {
 
 /** @throws InvalidPlacementRuleError */
 export function readGroup(json: unknown): RuleGroup {
-  const fields = new Fields(json)
-  return { id: fields.string('id'), index: fields.integer('index'), override: fields.flag('override') }
+  const fields = new JsonFieldReader(json)
+  return { id: fields.string('id'), index: fields.integer('index'), override: fields.boolean('override') }
 }
 
 /** Parses two hex keys. Returns `undefined` if the end is not greater than the start. @throws InvalidHexKeyError */
@@ -150,7 +154,7 @@ function readHex(string: string): Uint8Array {
 }
 
 /** Reads typed fields from a JSON object. A missing field has its zero value, as in Go. */
-export class Fields {
+export class JsonFieldReader {
   readonly #fields: Readonly<Record<string, unknown>>
 
   /** @throws InvalidPlacementRuleError if `json` is not an object */
@@ -168,7 +172,7 @@ export class Fields {
     return this.#read(name, 0, 'an integer', Number.isSafeInteger)
   }
 
-  flag(name: string): boolean {
+  boolean(name: string): boolean {
     return this.#read(name, false, 'true or false', (value) => typeof value === 'boolean')
   }
 
@@ -181,9 +185,9 @@ export class Fields {
     return this.#read(name, [], 'a list of strings', isStrings)
   }
 
-  #read<T>(name: string, empty: T, expected: string, allows: (value: unknown) => boolean): T {
-    const value = this.#fields[name] ?? empty
-    if (!allows(value)) throw new InvalidPlacementRuleError(`${name} should be ${expected}`)
+  #read<T>(name: string, zeroValue: T, expected: string, isValid: (value: unknown) => boolean): T {
+    const value = this.#fields[name] ?? zeroValue
+    if (!isValid(value)) throw new InvalidPlacementRuleError(`${name} should be ${expected}`)
     return value as T
   }
 }

@@ -6,7 +6,7 @@ import type { SerialQueue } from '../../serial-queue.ts'
 import type { StoreRecord } from '../../stores.ts'
 import type { PlacementConfig } from '../placement-config.ts'
 import type { PlacementSettings } from '../placement-settings.ts'
-import { encodingProblem } from './encoded-key.ts'
+import { checkMemcomparable } from './encoded-key.ts'
 import { allowsStore, type PlacementRule } from './placement-rule.ts'
 import {
   groupJson,
@@ -107,7 +107,7 @@ export class RuleManager {
     const rule = requested.rules.get(defaultKey)
     // Change the options first. After a crash between the two writes, the default rule is still consistent with the
     // options, because it is derived from them.
-    if (rule !== undefined && !isSame(configuredFields(rule), configuredFields(defaultRule(settings.current)))) {
+    if (rule !== undefined && !isJsonEqual(mirroredFields(rule), mirroredFields(defaultRule(settings.current)))) {
       const { count: maxReplicas, locationLabels, isolationLevel } = rule
       await settings.change({ maxReplicas, locationLabels, isolationLevel })
     }
@@ -123,7 +123,7 @@ export class RuleManager {
     const keys = new Set([...before.rules.keys(), ...rules.keys()])
     const changed = [...keys].filter((key) => before.rules.get(key) !== rules.get(key))
     const isDefaultRemoved = !rules.has(defaultKey)
-    const commit = changed.map((key): MetadataChange => {
+    const changes = changed.map((key): MetadataChange => {
       const rule = rules.get(key)
       const removed: RemovedRule | undefined = key === defaultKey ? { isRemoved: true } : undefined
       const value = rule === undefined ? removed : ruleJson(rule)
@@ -132,21 +132,21 @@ export class RuleManager {
     })
     for (const id of new Set([...before.groups.keys(), ...requested.groups.keys()])) {
       const group = requested.groups.get(id)
-      if (isSame(group, before.groups.get(id))) continue
-      commit.push({ key: metadataKeys.ruleGroup(id), value: group && encodeJson(groupJson(group)) })
+      if (isJsonEqual(group, before.groups.get(id))) continue
+      changes.push({ key: metadataKeys.ruleGroup(id), value: group && encodeJson(groupJson(group)) })
     }
-    if (commit.length > 0) await this.#deps.metadata.commit(commit)
+    if (changes.length > 0) await this.#deps.metadata.commit(changes)
     this.#saved = { rules, groups: requested.groups }
     this.#isDefaultRemoved = isDefaultRemoved
     this.#effective = undefined
-    this.#deps.onChange(firstKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
+    this.#deps.onChange(minStartKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
   }
 
   /** Returns the old rule if nothing has changed, otherwise the new one with its version and creation time set. */
   #withVersion(rule: PlacementRule, old: PlacementRule | undefined): PlacementRule {
     if (old === undefined) return { ...rule, version: 0, createdAt: Math.floor(this.#deps.clock.unixMs() / 1000) }
     const { version, createdAt } = old
-    return isSame(ruleJson({ ...rule, version, createdAt }), ruleJson(old))
+    return isJsonEqual(ruleJson({ ...rule, version, createdAt }), ruleJson(old))
       ? old
       : { ...rule, version: version + 1, createdAt }
   }
@@ -161,7 +161,7 @@ export class RuleManager {
   #checkRule(rule: PlacementRule): void {
     const { keyType } = this.#deps.settings.current
     for (const [name, key] of [['start', rule.startKey] as const, ['end', rule.endKey] as const]) {
-      const problem = keyType === 'raw' || key.length === 0 ? undefined : encodingProblem(key)
+      const problem = keyType === 'raw' || key.length === 0 ? undefined : checkMemcomparable(key)
       if (problem !== undefined)
         throw new InvalidPlacementRuleError(`${name} key should be encoded in ${keyType} mode: ${problem}`)
     }
@@ -177,12 +177,12 @@ export class RuleManager {
     if (this.#effective?.config !== config) {
       const defaults = defaultRule(config)
       const rules = new Map(this.#saved.rules)
-      const rule = { ...(rules.get(defaultKey) ?? defaults), ...configuredFields(defaults) }
+      const rule = { ...(rules.get(defaultKey) ?? defaults), ...mirroredFields(defaults) }
       // The options change independently of the rules, also between restarts, and must never make the rules invalid.
       if (!this.#isDefaultRemoved) rules.set(defaultKey, rule.role === 'leader' ? { ...rule, count: 1 } : rule)
       const set = { rules, groups: this.#saved.groups }
-      const only = { rules: new Map([[defaultKey, defaults]]), groups: new Map() }
-      this.#effective = { config, set, index: new RuleIndex(config.enablePlacementRules ? set : only) }
+      const defaultOnly = { rules: new Map([[defaultKey, defaults]]), groups: new Map() }
+      this.#effective = { config, set, index: new RuleIndex(config.enablePlacementRules ? set : defaultOnly) }
     }
     return this.#effective
   }
@@ -204,16 +204,16 @@ export function defaultRule({ maxReplicas, locationLabels, isolationLevel }: Pla
 }
 
 /** The fields of the default rule that mirror the options. */
-function configuredFields({ count, locationLabels, isolationLevel }: PlacementRule) {
+function mirroredFields({ count, locationLabels, isolationLevel }: PlacementRule) {
   return { count, locationLabels, isolationLevel }
 }
 
 /** The lowest start key of the rules. If there are none, only groups have changed, and the empty key is returned. */
-function firstKey(rules: readonly (PlacementRule | undefined)[]): Uint8Array {
+function minStartKey(rules: readonly (PlacementRule | undefined)[]): Uint8Array {
   const [first] = rules.flatMap((rule) => (rule === undefined ? [] : [rule.startKey])).sort(compareBytes)
   return first ?? new Uint8Array(0)
 }
 
-function isSame(left: unknown, right: unknown): boolean {
+function isJsonEqual(left: unknown, right: unknown): boolean {
   return JSON.stringify(left) === JSON.stringify(right)
 }

@@ -38,10 +38,10 @@ export function sortedGroups(set: RuleSet): RuleGroup[] {
 
 /** All rules in the order in which they apply. */
 export function sortedRules(set: RuleSet): PlacementRule[] {
-  const place = new Map(sortedGroups(set).map(({ id }, at) => [id, at]))
+  const groupOrder = new Map(sortedGroups(set).map(({ id }, at) => [id, at]))
   return [...set.rules.values()].sort(
     (left, right) =>
-      place.get(left.groupId)! - place.get(right.groupId)! ||
+      groupOrder.get(left.groupId)! - groupOrder.get(right.groupId)! ||
       left.index - right.index ||
       compareText(left.id, right.id),
   )
@@ -75,13 +75,13 @@ export class RuleIndex {
   }
 
   /** The rules that apply to a region. `undefined` if the region crosses a rule boundary and must be split there. */
-  of(region: RegionRange): readonly PlacementRule[] | undefined {
+  forRegion(region: RegionRange): readonly PlacementRule[] | undefined {
     return this.#applied.covering(region)
   }
 
   /** Number of peers that a region should have. @param role counts only voters or only learners */
   peerCount(region: RegionRange, role?: 'voter' | 'learner'): number {
-    const rules = this.of(region) ?? []
+    const rules = this.forRegion(region) ?? []
     const matches = (rule: PlacementRule) => role === undefined || (rule.role === 'learner') === (role === 'learner')
     return rules.filter(matches).reduce((sum, { count }) => sum + count, 0)
   }
@@ -95,17 +95,17 @@ export class RuleIndex {
 /** Returns the rules of one segment, excluding overridden rules (pd v6.1.0, server/schedule/placement/rule.go). */
 function appliedRules(rules: readonly PlacementRule[], set: RuleSet): PlacementRule[] {
   let applied: PlacementRule[] = []
-  let ofGroup: PlacementRule[] = []
+  let groupRules: PlacementRule[] = []
   for (const [at, rule] of rules.entries()) {
-    const isFirst = at === 0 || rules[at - 1]!.groupId !== rule.groupId
-    if (isFirst) {
-      applied = groupOf(set, rule.groupId).override ? [] : [...applied, ...ofGroup]
-      ofGroup = []
+    const isFirstInGroup = at === 0 || rules[at - 1]!.groupId !== rule.groupId
+    if (isFirstInGroup) {
+      applied = groupOf(set, rule.groupId).override ? [] : [...applied, ...groupRules]
+      groupRules = []
     }
-    if (rule.override) ofGroup = []
-    ofGroup.push(rule)
+    if (rule.override) groupRules = []
+    groupRules.push(rule)
   }
-  return [...applied, ...ofGroup]
+  return [...applied, ...groupRules]
 }
 
 function checkRules(rules: readonly PlacementRule[], { startKey, endKey }: RegionRange): void {

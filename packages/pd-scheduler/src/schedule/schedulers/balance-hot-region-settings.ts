@@ -1,10 +1,10 @@
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { SchedulerSettings } from '../cluster-scheduler.ts'
-import type { FlowBalanceOptions, FlowMeasure } from '../flow/flow-balance.ts'
+import type { FlowBalanceOptions, FlowDimension } from '../flow/flow-balance.ts'
 
-export const hotRegionName = 'balance-hot-region-scheduler'
+export const hotRegionSchedulerName = 'balance-hot-region-scheduler'
 
-type Options = Omit<FlowBalanceOptions, 'minHitCount'>
+type Options = Omit<FlowBalanceOptions, 'minHotDegree'>
 
 export interface HotRegionSettings {
   /** Options for write-hot leader moves, write-hot peer moves, and all read-hot moves. */
@@ -17,7 +17,7 @@ export interface HotRegionSettings {
  * PD's fields and defaults (pd v6.1.0, server/schedulers/hot_region_config.go), split into those that take effect and
  * those that are ignored.
  */
-const numbers = {
+const numberDefaults = {
   'min-hot-byte-rate': 100,
   'min-hot-key-rate': 10,
   'max-peer-number': 1000,
@@ -26,7 +26,7 @@ const numbers = {
   'src-tolerance-ratio': 1.05,
   'dst-tolerance-ratio': 1.05,
 }
-const ignoredNumbers = {
+const ignoredNumberDefaults = {
   'min-hot-query-rate': 10,
   'max-zombie-rounds': 3,
   'byte-rate-rank-step-ratio': 0.05,
@@ -40,36 +40,37 @@ const priorities = {
   'write-leader-priorities': ['key', 'byte'],
   'write-peer-priorities': ['byte', 'key'],
 }
-const flags = { 'strict-picking-store': 'true', 'enable-for-tiflash': 'true' }
+const flagDefaults = { 'strict-picking-store': 'true', 'enable-for-tiflash': 'true' }
 
 /**
  * Parses the settings. Omitted fields have PD's defaults. @throws InvalidSchedulerError with PD's messages, on which
  * tools may match
  */
-export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
-  const defaults = { ...numbers, ...ignoredNumbers, ...priorities, ...flags }
-  for (const field of Object.keys(given)) if (!(field in defaults)) throw invalid('config item not found')
-  const number = (field: keyof typeof numbers | keyof typeof ignoredNumbers): number => {
-    const value = given[field] ?? defaults[field]
-    if (typeof value !== 'number' || !(value >= 0)) throw invalid(`${field} should be a non-negative number`)
+export function hotRegionSettings(input: SchedulerSettings): HotRegionSettings {
+  const defaults = { ...numberDefaults, ...ignoredNumberDefaults, ...priorities, ...flagDefaults }
+  for (const field of Object.keys(input)) if (!(field in defaults)) throw invalidSettingsError('config item not found')
+  const number = (field: keyof typeof numberDefaults | keyof typeof ignoredNumberDefaults): number => {
+    const value = input[field] ?? defaults[field]
+    if (typeof value !== 'number' || !(value >= 0))
+      throw invalidSettingsError(`${field} should be a non-negative number`)
     return value
   }
-  const flag = (field: keyof typeof flags): string => {
-    const value = String(given[field] ?? defaults[field])
-    if (value !== 'true' && value !== 'false') throw invalid(`${field} should be true or false`)
+  const flag = (field: keyof typeof flagDefaults): string => {
+    const value = String(input[field] ?? defaults[field])
+    if (value !== 'true' && value !== 'false') throw invalidSettingsError(`${field} should be true or false`)
     return value
   }
   const json = {
-    ...eachOf(numbers, (field) => number(field)),
-    ...eachOf(ignoredNumbers, (field) => number(field)),
-    ...eachOf(priorities, (field) => prioritiesIn(given[field], priorities[field])),
-    ...eachOf(flags, (field) => flag(field)),
+    ...mapFields(numberDefaults, (field) => number(field)),
+    ...mapFields(ignoredNumberDefaults, (field) => number(field)),
+    ...mapFields(priorities, (field) => parsePriorities(input[field], priorities[field])),
+    ...mapFields(flagDefaults, (field) => flag(field)),
   }
   const ratios = ['great-dec-ratio', 'minor-dec-ratio'] as const
   // With a ratio of 1 or more, the next operator could undo a move.
-  for (const field of ratios) if (json[field] >= 1) throw invalid(`${field} should be less than 1`)
+  for (const field of ratios) if (json[field] >= 1) throw invalidSettingsError(`${field} should be less than 1`)
   const options = (field: keyof typeof priorities): Options => ({
-    priorities: json[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowMeasure, FlowMeasure],
+    priorities: json[field].map((name) => (name === 'key' ? 'keys' : 'bytes')) as [FlowDimension, FlowDimension],
     minFlow: { bytes: json['min-hot-byte-rate'], keys: json['min-hot-key-rate'] },
     sourceTolerance: json['src-tolerance-ratio'],
     targetTolerance: json['dst-tolerance-ratio'],
@@ -92,18 +93,18 @@ export function hotRegionSettings(given: SchedulerSettings): HotRegionSettings {
  * Parses a priority list. Stores do not report query counts, so a list that contains `query` falls back to the default,
  * as in PD.
  */
-function prioritiesIn(value: unknown, defaultPriorities: readonly string[]): readonly string[] {
+function parsePriorities(value: unknown, defaultPriorities: readonly string[]): readonly string[] {
   if (value === undefined) return defaultPriorities
   const isList = Array.isArray(value) && value.length === 2 && value[0] !== value[1]
   if (!isList || !value.every((name) => ['byte', 'key', 'query'].includes(name)))
-    throw invalid('priorities should be two of byte, key and query')
+    throw invalidSettingsError('priorities should be two of byte, key and query')
   return value.includes('query') ? defaultPriorities : value
 }
 
-function eachOf<K extends string, V>(fields: Readonly<Record<K, unknown>>, read: (field: K) => V): Record<K, V> {
+function mapFields<K extends string, V>(fields: Readonly<Record<K, unknown>>, read: (field: K) => V): Record<K, V> {
   return Object.fromEntries((Object.keys(fields) as K[]).map((field) => [field, read(field)])) as Record<K, V>
 }
 
-function invalid(reason: string): InvalidSchedulerError {
-  return new InvalidSchedulerError(hotRegionName, reason)
+function invalidSettingsError(reason: string): InvalidSchedulerError {
+  return new InvalidSchedulerError(hotRegionSchedulerName, reason)
 }

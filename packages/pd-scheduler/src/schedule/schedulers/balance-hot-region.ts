@@ -9,7 +9,7 @@ import type {
 import type { ClusterView } from '../cluster-view.ts'
 import { balanceFlow, type HotMove } from '../flow/flow-balance.ts'
 import type { FlowKind, FlowRole } from '../flow/region-flows.ts'
-import { type HotRegionSettings, hotRegionName, hotRegionSettings } from './balance-hot-region-settings.ts'
+import { type HotRegionSettings, hotRegionSchedulerName, hotRegionSettings } from './balance-hot-region-settings.ts'
 
 /**
  * Bounds of the run interval. It resets to the minimum after an operator is planned, and grows by 50% after each idle
@@ -24,20 +24,20 @@ const peerMoveProbability = 0.66
 
 /** Spreads hot regions over the stores to balance their traffic. */
 export const balanceHotRegionScheduler: SchedulerType = {
-  name: hotRegionName,
+  name: hotRegionSchedulerName,
   isDefault: true,
-  create(given): ClusterScheduler {
-    const settings = hotRegionSettings(given)
-    return new HotRegionBalance(settings)
+  create(input): ClusterScheduler {
+    const settings = hotRegionSettings(input)
+    return new HotRegionScheduler(settings)
   },
 }
 
-class HotRegionBalance implements ClusterScheduler {
-  readonly name = hotRegionName
+class HotRegionScheduler implements ClusterScheduler {
+  readonly name = hotRegionSchedulerName
   readonly kind = 'hot-region'
   readonly settings: SchedulerSettings
   readonly #options: HotRegionSettings['options']
-  #moving: readonly HotMove[] = []
+  #inflightMoves: readonly HotMove[] = []
   readonly #movedAt = new Map<RegionId, Instant>()
   #intervalMs = minIntervalMs
 
@@ -47,15 +47,15 @@ class HotRegionBalance implements ClusterScheduler {
   }
 
   plan(view: ClusterView, { now, random }: ScheduleContext): ScheduleResult {
-    this.#moving = this.#moving.filter(({ regionId }) => view.hasOperator(regionId))
+    this.#inflightMoves = this.#inflightMoves.filter(({ regionId }) => view.hasOperator(regionId))
     for (const [id, at] of this.#movedAt) if (now - at >= cooldownMs) this.#movedAt.delete(id)
     const kinds: readonly FlowKind[] = randomFraction(random) < 0.5 ? ['write', 'read'] : ['read', 'write']
     for (const kind of kinds) {
       const isReplicaFirst = kind === 'write' && randomFraction(random) < peerMoveProbability
       for (const role of isReplicaFirst ? (['peer', 'leader'] as const) : (['leader', 'peer'] as const)) {
-        const found = this.#find(view, kind, role)
+        const found = this.#findMove(view, kind, role)
         if (found === undefined) continue
-        this.#moving = [...this.#moving, found.move]
+        this.#inflightMoves = [...this.#inflightMoves, found.move]
         this.#movedAt.set(found.move.regionId, now)
         this.#intervalMs = minIntervalMs
         return { plans: [found.plan], nextRunMs: minIntervalMs, hasFixedInterval: true }
@@ -64,22 +64,22 @@ class HotRegionBalance implements ClusterScheduler {
     this.#intervalMs = Math.min(maxIntervalMs, this.#intervalMs * 1.5)
     return {
       plans: [],
-      pendingMoves: 0,
-      explanation: this.#explain(view),
+      pendingOperatorCount: 0,
+      explanation: this.#describeIdle(view),
       nextRunMs: this.#intervalMs,
       hasFixedInterval: true,
     }
   }
 
-  #find(view: ClusterView, kind: FlowKind, role: FlowRole) {
-    const minHitCount = view.config.hotRegionCacheHitsThreshold
-    const options = { ...this.#options[kind === 'read' ? 'read' : role], minHitCount }
-    return balanceFlow(view, kind, role, options, this.#moving, (id) => this.#movedAt.has(id))
+  #findMove(view: ClusterView, kind: FlowKind, role: FlowRole) {
+    const minHotDegree = view.config.hotRegionCacheHitsThreshold
+    const options = { ...this.#options[kind === 'read' ? 'read' : role], minHotDegree }
+    return balanceFlow(view, kind, role, options, this.#inflightMoves, (id) => this.#movedAt.has(id))
   }
 
-  #explain(view: ClusterView): string {
-    const minHitCount = view.config.hotRegionCacheHitsThreshold
-    const count = view.flows.hot('write', minHitCount).length + view.flows.hot('read', minHitCount).length
+  #describeIdle(view: ClusterView): string {
+    const minHotDegree = view.config.hotRegionCacheHitsThreshold
+    const count = view.flows.hot('write', minHotDegree).length + view.flows.hot('read', minHotDegree).length
     if (count === 0) return 'there are no hot regions'
     return `${count} ${count === 1 ? 'region is' : 'regions are'} hot, and no move would improve the balance`
   }

@@ -2,7 +2,12 @@ import type { KeyRange, StoreId } from '@stratakv/core'
 import type { ScheduleContext, ScheduleResult } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { LeaderLoads } from '../leader-loads.ts'
-import { type LeaderMove, leadersToMove, planLeaderMoves, planOf } from '../leader-moves.ts'
+import {
+  countNeededTransfers,
+  type PlannedLeaderTransfer,
+  planLeaderTransfers,
+  revalidateTransfer,
+} from '../leader-transfer-planner.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
 import { type SlowStore, TransferWindow } from '../transfer-window.ts'
@@ -23,13 +28,13 @@ const maxIdleMs = 5000
  *
  * In contrast, PD 6.1 scans the cluster for each batch of four, and is bound by three separate limits.
  */
-export class AdaptiveLeaderBalance {
+export class AdaptiveLeaderBalancer {
   readonly #ranges: readonly KeyRange[]
   readonly #window = new TransferWindow()
   /** Planned transfers by target store. */
-  readonly #queues = new Map<StoreId, LeaderMove[]>()
+  readonly #queues = new Map<StoreId, PlannedLeaderTransfer[]>()
   /** Transfers needed at the last scan, minus those started since. */
-  #pendingMoves = 0
+  #pendingOperatorCount = 0
   #nextScanAt = 0
   #idleIntervalMs = minIdleMs
   #observedAt = Number.NEGATIVE_INFINITY
@@ -55,10 +60,16 @@ export class AdaptiveLeaderBalance {
       this.#scan(view, context, plans)
       plans = [...plans, ...this.#dequeue(view, context.freeSlots - plans.length, plans)]
     }
-    const pendingMoves = this.#pendingMoves
-    this.#pendingMoves = Math.max(0, pendingMoves - plans.length)
-    const explanation = this.#explain(view, pendingMoves, plans.length)
-    return { plans, pendingMoves, ...(explanation !== undefined && { explanation }), nextRunMs: minIdleMs, hasScanned }
+    const pendingOperatorCount = this.#pendingOperatorCount
+    this.#pendingOperatorCount = Math.max(0, pendingOperatorCount - plans.length)
+    const explanation = this.#describeStatus(view, pendingOperatorCount, plans.length)
+    return {
+      plans,
+      pendingOperatorCount,
+      ...(explanation !== undefined && { explanation }),
+      nextRunMs: minIdleMs,
+      hasScanned,
+    }
   }
 
   /** Rescans immediately when a store becomes available or unavailable, because that changes what can move. */
@@ -75,18 +86,18 @@ export class AdaptiveLeaderBalance {
 
   /** Scans the cluster and queues the next transfers. */
   #scan(view: ClusterView, { now, random }: ScheduleContext, started: readonly OperatorPlan[]): void {
-    this.#pendingMoves = leadersToMove(view, this.#pendingMoves > 0)
-    if (this.#pendingMoves === 0) {
+    this.#pendingOperatorCount = countNeededTransfers(view, this.#pendingOperatorCount > 0)
+    if (this.#pendingOperatorCount === 0) {
       this.#idleIntervalMs = minIdleMs
       this.#nextScanAt = now + minIdleMs
       return
     }
-    const taken = new Set(started.map(({ state }) => state.region.id))
-    for (const move of planLeaderMoves(view, random, { maxCount: maxPlanCount, ranges: this.#ranges })) {
-      if (taken.has(move.regionId)) continue
-      const queue = this.#queues.get(move.target)
-      if (queue === undefined) this.#queues.set(move.target, [move])
-      else queue.push(move)
+    const startedRegionIds = new Set(started.map(({ state }) => state.region.id))
+    for (const transfer of planLeaderTransfers(view, random, { maxCount: maxPlanCount, ranges: this.#ranges })) {
+      if (startedRegionIds.has(transfer.regionId)) continue
+      const queue = this.#queues.get(transfer.target)
+      if (queue === undefined) this.#queues.set(transfer.target, [transfer])
+      else queue.push(transfer)
     }
     this.#idleIntervalMs = this.#queues.size > 0 ? minIdleMs : Math.min(maxIdleMs, this.#idleIntervalMs * 1.3)
     this.#nextScanAt = this.#queues.size > 0 ? now : now + this.#idleIntervalMs
@@ -101,19 +112,19 @@ export class AdaptiveLeaderBalance {
     const loads = new LeaderLoads(view)
     const transfers = new Map<StoreId, number>()
     const count = (source: StoreId, target: StoreId, cost: number) => {
-      loads.move(source, target, cost)
+      loads.addTransfer(source, target, cost)
       for (const id of [source, target]) transfers.set(id, (transfers.get(id) ?? 0) + 1)
     }
     for (const { state, leader } of started) count(state.leader!.storeId, leader!, loads.costOf(state))
     const hasFreeSlot = (id: StoreId) =>
       view.influence(id).leaderTransferCount + (transfers.get(id) ?? 0) < this.#window.count
     for (const [target, queue] of this.#queues) {
-      for (let move = queue.at(-1); move !== undefined && plans.length < freeSlots; move = queue.at(-1)) {
-        if (!hasFreeSlot(target) || !hasFreeSlot(move.source)) break
+      for (let transfer = queue.at(-1); transfer !== undefined && plans.length < freeSlots; transfer = queue.at(-1)) {
+        if (!hasFreeSlot(target) || !hasFreeSlot(transfer.source)) break
         queue.pop()
-        const plan = planOf(move, view, loads, this.#ranges)
+        const plan = revalidateTransfer(transfer, view, loads, this.#ranges)
         if (plan === undefined) continue
-        count(move.source, target, loads.costOf(plan.state))
+        count(transfer.source, target, loads.costOf(plan.state))
         plans.push(plan)
       }
       if (queue.length === 0) this.#queues.delete(target)
@@ -121,17 +132,17 @@ export class AdaptiveLeaderBalance {
     return plans
   }
 
-  #explain(view: ClusterView, pendingMoves: number, startedCount: number): string | undefined {
-    if (pendingMoves === 0) {
+  #describeStatus(view: ClusterView, pendingOperatorCount: number, startedCount: number): string | undefined {
+    if (pendingOperatorCount === 0) {
       if (!view.stores.some(canBeLeaderTarget)) return 'no store can accept leaders now'
       // Each transfer is counted at both its source and its target.
       const runningCount = view.stores.reduce((sum, { id }) => sum + view.influence(id).leaderTransferCount, 0) / 2
       return runningCount === 0 ? 'the leaders are balanced' : `the last ${runningCount} transfers are in flight`
     }
-    const waiting = `${pendingMoves - startedCount} transfers pending`
+    const waiting = `${pendingOperatorCount - startedCount} transfers pending`
     const { slowStore, count } = this.#window
     if (slowStore !== undefined)
-      return `${describe(slowStore)}, so at most ${count} transfers run at a time; ${waiting}`
+      return `${describeSlowStore(slowStore)}, so at most ${count} transfers run at a time; ${waiting}`
     if (this.#queues.size === 0 && startedCount === 0) {
       return `${waiting}: found no healthy region whose leader can be transferred to a store with fewer leaders`
     }
@@ -139,7 +150,7 @@ export class AdaptiveLeaderBalance {
   }
 }
 
-function describe({ storeId, measure, ms, baselineMs }: SlowStore): string {
-  const what = measure === 'proposeWaitMs' ? 'write wait is' : 'event loop delay is'
+function describeSlowStore({ storeId, metric, ms, baselineMs }: SlowStore): string {
+  const what = metric === 'proposeWaitMs' ? 'write wait is' : 'event loop delay is'
   return `store ${storeId} has become slow (its ${what} ${Math.round(ms)} ms, usually ${Math.round(baselineMs)} ms)`
 }

@@ -3,9 +3,9 @@ import type { RegionList } from '../../region-list.ts'
 import type { RegionState } from '../../region-state.ts'
 import type { ScheduleContext, ScheduleResult } from '../cluster-scheduler.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { transferPlan } from '../leader-eviction.ts'
-import { LeaderLoads, weightOf } from '../leader-loads.ts'
-import { canBeLeaderSource, canMove, leadersToMove } from '../leader-moves.ts'
+import { createTransferPlan } from '../leader-eviction.ts'
+import { LeaderLoads, leaderWeight } from '../leader-loads.ts'
+import { canBeLeaderSource, canTransferLeader, countNeededTransfers } from '../leader-transfer-planner.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
@@ -17,7 +17,7 @@ import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
  */
 const minIntervalMs = 10
 const maxIntervalMs = 5000
-const idleGrowth = 1.3
+const idleBackoffFactor = 1.3
 /** Random samples taken to find one movable region. */
 const sampleCount = 10
 /** Attempts per store and run. A store for which all attempts fail gets half as many in the next run. */
@@ -34,7 +34,7 @@ const defaultTolerance = 5
  * sorted when the loads change, a batch never exceeds the remaining limit, and the result reports when a limit
  * truncates the batch.
  */
-export class BatchedLeaderBalance {
+export class BatchedLeaderBalancer {
   readonly #settings: BalanceLeaderSettings
   readonly #attemptLimits = new Map<StoreId, number>()
   #intervalMs = minIntervalMs
@@ -49,23 +49,23 @@ export class BatchedLeaderBalance {
     // PD's default limit applies here even if it was not set explicitly.
     const maxCount = Math.min(batch, maxWaiting, freeSlots, limit - runningCount)
     if (maxCount <= 0) {
-      const explanation = `leader-schedule-limit ${limit} is reached; ${leadersToMove(view, true)} transfers pending`
+      const explanation = `leader-schedule-limit ${limit} is reached; ${countNeededTransfers(view, true)} transfers pending`
       return { plans: [], explanation, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: false }
     }
     const plans = planBatch(view, random, { maxCount, ranges, attemptLimits: this.#attemptLimits })
-    this.#intervalMs = plans.length > 0 ? minIntervalMs : Math.min(maxIntervalMs, this.#intervalMs * idleGrowth)
+    this.#intervalMs = plans.length > 0 ? minIntervalMs : Math.min(maxIntervalMs, this.#intervalMs * idleBackoffFactor)
     const result = { plans, nextRunMs: this.#intervalMs, hasFixedInterval: true, hasScanned: true }
     if (plans.length === 0) return { ...result, explanation: 'no two stores differ by more than the tolerance' }
-    const pendingMoves = Math.max(plans.length, leadersToMove(view, true))
+    const pendingOperatorCount = Math.max(plans.length, countNeededTransfers(view, true))
     if (plans.length === maxWaiting && maxWaiting < batch) {
       const explanation = `scheduler-max-waiting-operator ${maxWaiting} truncates the batch of ${batch}`
       return {
         ...result,
-        pendingMoves,
-        explanation: `${explanation}; ${pendingMoves - plans.length} transfers pending`,
+        pendingOperatorCount,
+        explanation: `${explanation}; ${pendingOperatorCount - plans.length} transfers pending`,
       }
     }
-    return { ...result, pendingMoves }
+    return { ...result, pendingOperatorCount }
   }
 }
 
@@ -85,8 +85,16 @@ function planBatch(view: ClusterView, random: Random, options: BatchOptions): Op
   const plans: OperatorPlan[] = []
   const batch = new Batch(view, random, options.ranges, plans)
   const sides = [
-    { stores: view.stores.filter(canBeLeaderSource), sign: -1, find: (store: StoreView) => batch.moveFrom(store) },
-    { stores: view.stores.filter(canBeLeaderTarget), sign: 1, find: (store: StoreView) => batch.moveTo(store) },
+    {
+      stores: view.stores.filter(canBeLeaderSource),
+      sign: -1,
+      find: (store: StoreView) => batch.transferLeaderOut(store),
+    },
+    {
+      stores: view.stores.filter(canBeLeaderTarget),
+      sign: 1,
+      find: (store: StoreView) => batch.transferLeaderIn(store),
+    },
   ]
   while (plans.length < maxCount && sides.some(({ stores }) => stores.length > 0)) {
     for (const side of sides) {
@@ -123,10 +131,10 @@ class Batch {
 
   add(plan: OperatorPlan): void {
     this.#plans.push(plan)
-    this.loads.move(plan.state.leader!.storeId, plan.leader!, this.loads.costOf(plan.state))
+    this.loads.addTransfer(plan.state.leader!.storeId, plan.leader!, this.loads.costOf(plan.state))
   }
 
-  moveFrom(source: StoreView): OperatorPlan | undefined {
+  transferLeaderOut(source: StoreView): OperatorPlan | undefined {
     const state = this.#sample(this.#view.regions.leadersOn(source.id))
     if (state === undefined) return undefined
     const targets = state.region.peers
@@ -135,22 +143,22 @@ class Batch {
       .filter(canBeLeaderTarget)
       .sort((left, right) => this.loads.score(left) - this.loads.score(right))
     const target = targets.find((store) => this.#shouldBalance(source, store, state))
-    return target && transferPlan(state, target.id, 'balance-leader')
+    return target && createTransferPlan(state, target.id, 'balance-leader')
   }
 
-  moveTo(target: StoreView): OperatorPlan | undefined {
+  transferLeaderIn(target: StoreView): OperatorPlan | undefined {
     const state = this.#sample(this.#view.regions.followersOn(target.id))
     const source = this.#view.store(state?.leader?.storeId ?? 0)
     if (state === undefined || source === undefined || !canBeLeaderSource(source)) return undefined
-    const mayMove = canBecomeLeader(state, target.id, this.#view) && this.#shouldBalance(source, target, state)
-    return mayMove ? transferPlan(state, target.id, 'balance-leader') : undefined
+    const canTransfer = canBecomeLeader(state, target.id, this.#view) && this.#shouldBalance(source, target, state)
+    return canTransfer ? createTransferPlan(state, target.id, 'balance-leader') : undefined
   }
 
   #sample(list: RegionList): RegionState | undefined {
     for (let sample = 0; sample < sampleCount && list.count > 0; sample++) {
       const state = this.#view.regions.byId(list.at(randomBelow(this.#random, list.count)))
       if (state === undefined || this.#plans.some((plan) => plan.state.region.id === state.region.id)) continue
-      if (canMove(state, this.#view, this.#ranges)) return state
+      if (canTransferLeader(state, this.#view, this.#ranges)) return state
     }
     return undefined
   }
@@ -160,10 +168,11 @@ class Batch {
    * of running operators.
    */
   #shouldBalance(source: StoreView, target: StoreView, state: RegionState): boolean {
-    const tolerance = toleranceOf(this.#view, state)
+    const tolerance = tolerantResource(this.#view, state)
     const score = (store: StoreView, sign: 1 | -1) => {
-      const now = this.#view.config.leaderSchedulePolicy === 'size' ? store.load.leaderSizeMiB : store.load.leaderCount
-      return (now + sign * (Math.abs(this.loads.of(store) - now) + tolerance)) / weightOf(store)
+      const current =
+        this.#view.config.leaderSchedulePolicy === 'size' ? store.load.leaderSizeMiB : store.load.leaderCount
+      return (current + sign * (Math.abs(this.loads.estimatorFor(store) - current) + tolerance)) / leaderWeight(store)
     }
     return score(source, -1) > score(target, 1)
   }
@@ -173,7 +182,7 @@ class Batch {
  * The tolerance that is subtracted from the source's load and added to the target's, in leaders or in MiB (PD's
  * tolerant resource).
  */
-function toleranceOf({ config, stores }: ClusterView, { approximateSizeMiB }: RegionState): number {
+function tolerantResource({ config, stores }: ClusterView, { approximateSizeMiB }: RegionState): number {
   const ratio = config.tolerantSizeRatio
   if (config.leaderSchedulePolicy === 'count') return ratio === 0 ? defaultTolerance : Math.floor(ratio)
   const regionCounts = stores.map(({ load }) => load.regionCount)

@@ -1,9 +1,9 @@
 import type { KeyRange } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { SchedulerSettings } from '../cluster-scheduler.ts'
-import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
+import { allKeysJson, parseKeyRanges } from '../key-range-json.ts'
 
-export const balanceLeaderName = 'balance-leader-scheduler'
+export const balanceLeaderSchedulerName = 'balance-leader-scheduler'
 
 export interface BalanceLeaderSettings {
   /** Maximum number of leader transfers per run if `leader-balance = "tikv-6.1"`. */
@@ -22,20 +22,21 @@ const maxBatch = 10
  * missing or zero batch, as written by older versions, means 4.
  * @throws InvalidSchedulerError with PD's messages, on which tools may match
  */
-export function balanceLeaderSettings(given: SchedulerSettings): BalanceLeaderSettings {
-  const { batch: givenBatch, ranges: givenRanges, ...others } = given
-  if (Object.keys(others).length > 0) throw new InvalidSchedulerError(balanceLeaderName, 'config item not found')
-  const batch = givenBatch === undefined || givenBatch === 0 ? defaultBatch : givenBatch
+export function balanceLeaderSettings(input: SchedulerSettings): BalanceLeaderSettings {
+  const { batch: inputBatch, ranges: inputRanges, ...others } = input
+  if (Object.keys(others).length > 0)
+    throw new InvalidSchedulerError(balanceLeaderSchedulerName, 'config item not found')
+  const batch = inputBatch === undefined || inputBatch === 0 ? defaultBatch : inputBatch
   if (typeof batch !== 'number' || !Number.isInteger(batch) || batch < 1 || batch > maxBatch) {
     throw new InvalidSchedulerError(
-      balanceLeaderName,
+      balanceLeaderSchedulerName,
       `invalid batch size which should be an integer between 1 and ${maxBatch}`,
     )
   }
-  const rangesJson = givenRanges ?? [allKeysJson]
-  const ranges = keyRangesOf(rangesJson)
+  const rangesJson = inputRanges ?? [allKeysJson]
+  const ranges = parseKeyRanges(rangesJson)
   if (ranges === undefined || ranges.length === 0) {
-    throw new InvalidSchedulerError(balanceLeaderName, 'ranges should be a list of key ranges')
+    throw new InvalidSchedulerError(balanceLeaderSchedulerName, 'ranges should be a list of key ranges')
   }
   return { batch, ranges, json: { ranges: rangesJson, batch } }
 }

@@ -1,18 +1,18 @@
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
-import { AdaptiveLeaderBalance } from './balance-leader-adaptive.ts'
-import { BatchedLeaderBalance } from './balance-leader-batches.ts'
-import { balanceLeaderName, balanceLeaderSettings } from './balance-leader-settings.ts'
+import { AdaptiveLeaderBalancer } from './balance-leader-adaptive.ts'
+import { BatchedLeaderBalancer } from './balance-leader-batches.ts'
+import { balanceLeaderSchedulerName, balanceLeaderSettings } from './balance-leader-settings.ts'
 
 /** Balances leaders across the stores, with the algorithm selected by `schedule.leader-balance`. */
 export const balanceLeaderScheduler: SchedulerType = {
-  name: balanceLeaderName,
+  name: balanceLeaderSchedulerName,
   isDefault: true,
-  create(given): ClusterScheduler {
-    const settings = balanceLeaderSettings(given)
-    const adaptive = new AdaptiveLeaderBalance(settings.ranges)
-    const batched = new BatchedLeaderBalance(settings)
+  create(input): ClusterScheduler {
+    const settings = balanceLeaderSettings(input)
+    const adaptive = new AdaptiveLeaderBalancer(settings.ranges)
+    const batched = new BatchedLeaderBalancer(settings)
     return {
-      name: balanceLeaderName,
+      name: balanceLeaderSchedulerName,
       kind: 'leader',
       settings: settings.json,
       maxRunning: Number.POSITIVE_INFINITY,

@@ -1,6 +1,6 @@
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { evictLeaders, maxConcurrentEvictions } from '../leader-eviction.ts'
-import { requestedStore, storeRangesOf, withoutStore, withStore } from '../store-ranges.ts'
+import { parseRequestedStoreId, parseStoreRanges, withoutStore, withStore } from '../store-ranges.ts'
 
 const name = 'evict-leader-scheduler'
 
@@ -12,7 +12,7 @@ export const evictLeaderScheduler: SchedulerType = {
   name,
   isDefault: false,
   create(settings): ClusterScheduler {
-    const stores = storeRangesOf(name, settings)
+    const stores = parseStoreRanges(name, settings)
     return {
       name,
       kind: 'leader',
@@ -22,6 +22,6 @@ export const evictLeaderScheduler: SchedulerType = {
       plan: (view, context) => evictLeaders(view, stores, 'evict-leader', context),
     }
   },
-  change: (current, request, view) => withStore(current, requestedStore(name, request, view), request.ranges),
+  change: (current, request, view) => withStore(current, parseRequestedStoreId(name, request, view), request.ranges),
   withoutStore: (current, id) => withoutStore(name, current, id),
 }

@@ -8,9 +8,9 @@ const evictScore = 100
 const suspectScore = 80
 const recoveredScore = 1
 
-const slowDisk: EvictionPolicy = {
+const slowStorePolicy: EvictionPolicy = {
   reason: 'evict-slow-store',
-  unhealthy(stores) {
+  selectUnhealthy(stores) {
     // If several stores are slow, the cause is the load or the network, and eviction would not help.
     const suspects = stores.filter(({ state, slowScore }) => state === 'Up' && slowScore >= suspectScore)
     return suspects.length === 1 ? suspects.filter(({ slowScore }) => slowScore >= evictScore) : []
@@ -27,5 +27,5 @@ const slowDisk: EvictionPolicy = {
 export const evictSlowStoreScheduler: SchedulerType = {
   name,
   isDefault: true,
-  create: (settings) => createUnhealthyStoreEvictor(name, settings, slowDisk),
+  create: (settings) => createUnhealthyStoreEvictor(name, settings, slowStorePolicy),
 }

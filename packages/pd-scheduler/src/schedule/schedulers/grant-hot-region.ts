@@ -4,11 +4,11 @@ import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, SchedulerSettings, SchedulerType } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { hottestRegions } from '../flow/hottest-regions.ts'
-import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
+import { caughtUpFollowers, createTransferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { isHealthyAndReplicated } from '../region-health.ts'
-import { replicaMove, replicaTargets } from '../replica-move.ts'
+import { createMovePeerPlan, replicaTargets } from '../replica-move.ts'
 
 const name = 'grant-hot-region-scheduler'
 const intervalMs = 1000
@@ -30,13 +30,13 @@ export const grantHotRegionScheduler: SchedulerType = {
       plan(view, { freeSlots }) {
         const plans: OperatorPlan[] = []
         for (const state of hottestRegions(view)) {
-          const plan = plans.length < freeSlots ? movePlan(view, state, leader as StoreId, stores) : undefined
+          const plan = plans.length < freeSlots ? planNextOperator(view, state, leader as StoreId, stores) : undefined
           if (plan !== undefined) plans.push(plan)
         }
         if (plans.length > 0) return { plans, nextRunMs: intervalMs, hasFixedInterval: true }
         return {
           plans,
-          pendingMoves: 0,
+          pendingOperatorCount: 0,
           explanation: 'no hot region can move to the chosen stores now',
           nextRunMs: intervalMs,
         }
@@ -44,16 +44,16 @@ export const grantHotRegionScheduler: SchedulerType = {
     }
   },
   /** pd-ctl sends ids as strings: `{"store-leader-id": "1", "store-id": "1,2,3"}`. */
-  change(_present, request, view) {
-    const [leader] = idsIn(request, 'store-leader-id', 'missing leader id')
-    const stores = idsIn(request, 'store-id', 'missing store id')
+  change(_current, request, view) {
+    const [leader] = parseStoreIds(request, 'store-leader-id', 'missing leader id')
+    const stores = parseStoreIds(request, 'store-id', 'missing store id')
     for (const id of stores) if (view.store(id) === undefined) throw new StoreNotFoundError(id)
     return { 'store-id': stores, 'store-leader-id': leader }
   },
 }
 
 /** Plans to move a replica to the chosen stores or, if no replica can move, to transfer the leader. */
-function movePlan(
+function planNextOperator(
   view: ClusterView,
   state: RegionState,
   leader: StoreId,
@@ -63,19 +63,19 @@ function movePlan(
     const source = stores.includes(storeId) ? undefined : view.store(storeId)
     const target = source && replicaTargets(view, state, source).find(({ id }) => stores.includes(id))
     if (source !== undefined && target !== undefined)
-      return replicaMove(view, state, source, target, { reason: 'grant-hot-region-move', kind: 'hot-region' })
+      return createMovePeerPlan(view, state, source, target, { reason: 'grant-hot-region-move', kind: 'hot-region' })
   }
   if (state.leader?.storeId === leader || !caughtUpFollowers(state).includes(leader)) return undefined
   if (view.hasOperator(state.region.id) || !view.hasLeaderStream(state) || !isHealthyAndReplicated(state, view))
     return undefined
   if (!canBecomeLeader(state, leader, view)) return undefined
-  return { ...transferPlan(state, leader, 'grant-hot-region-leader'), kind: 'hot-region' }
+  return { ...createTransferPlan(state, leader, 'grant-hot-region-leader'), kind: 'hot-region' }
 }
 
 /** @throws InvalidSchedulerError */
-function idsIn(request: SchedulerSettings, field: string, missing: string): StoreId[] {
+function parseStoreIds(request: SchedulerSettings, field: string, errorMessage: string): StoreId[] {
   const text = request[field]
   if (typeof text !== 'string' || !/^[1-9]\d{0,14}(,[1-9]\d{0,14})*$/.test(text))
-    throw new InvalidSchedulerError(name, missing)
+    throw new InvalidSchedulerError(name, errorMessage)
   return [...new Set(text.split(',').map(Number))]
 }

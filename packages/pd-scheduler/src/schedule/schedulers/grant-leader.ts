@@ -2,13 +2,13 @@ import type { StoreId } from '@stratakv/core'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, ScheduleContext, ScheduleResult, SchedulerType } from '../cluster-scheduler.ts'
 import type { ClusterView } from '../cluster-view.ts'
-import { isWithin } from '../key-ranges.ts'
-import { caughtUpFollowers, maxConcurrentEvictions, transferPlan } from '../leader-eviction.ts'
+import { isRegionInRanges } from '../key-ranges.ts'
+import { caughtUpFollowers, createTransferPlan, maxConcurrentEvictions } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { rulesAllowLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
 import { sampleRegions } from '../region-sampling.ts'
-import { requestedStore, type StoreRanges, storeRangesOf, withoutStore, withStore } from '../store-ranges.ts'
+import { parseRequestedStoreId, parseStoreRanges, type StoreRanges, withoutStore, withStore } from '../store-ranges.ts'
 
 const name = 'grant-leader-scheduler'
 const idleIntervalMs = 500
@@ -21,7 +21,7 @@ export const grantLeaderScheduler: SchedulerType = {
   name,
   isDefault: false,
   create(settings): ClusterScheduler {
-    const stores = storeRangesOf(name, settings)
+    const stores = parseStoreRanges(name, settings)
     return {
       name,
       kind: 'leader',
@@ -31,7 +31,7 @@ export const grantLeaderScheduler: SchedulerType = {
       plan: (view, context) => grantLeaders(view, stores, context),
     }
   },
-  change: (current, request, view) => withStore(current, requestedStore(name, request, view), request.ranges),
+  change: (current, request, view) => withStore(current, parseRequestedStoreId(name, request, view), request.ranges),
   withoutStore: (current, id) => withoutStore(name, current, id),
 }
 
@@ -41,9 +41,9 @@ function grantLeaders(
   { freeSlots, random }: ScheduleContext,
 ): ScheduleResult {
   const plans: OperatorPlan[] = []
-  const taken = new Set<number>()
+  const plannedRegionIds = new Set<number>()
   const isGranted = ({ region }: RegionState, id: StoreId) =>
-    stores.some((store) => store.id === id && isWithin(region, store.ranges))
+    stores.some((store) => store.id === id && isRegionInRanges(region, store.ranges))
   for (const { id, ranges } of stores) {
     const store = view.store(id)
     if (store?.state !== 'Up' || store.isBusy) continue
@@ -52,20 +52,20 @@ function grantLeaders(
       const { region, leader } = state
       // If a region has replicas on two granted stores, keep its current leader. Otherwise leadership would bounce
       // between them.
-      if (leader === undefined || isGranted(state, leader.storeId) || !isWithin(region, ranges)) continue
-      if (taken.has(region.id) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) continue
+      if (leader === undefined || isGranted(state, leader.storeId) || !isRegionInRanges(region, ranges)) continue
+      if (plannedRegionIds.has(region.id) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) continue
       if (isSchedulingDenied(region, view.labels) || !rulesAllowLeader(state, id, view)) continue
       if (!caughtUpFollowers(state).includes(id)) continue
-      taken.add(region.id)
-      plans.push(transferPlan(state, id, 'grant-leader'))
+      plannedRegionIds.add(region.id)
+      plans.push(createTransferPlan(state, id, 'grant-leader'))
     }
   }
-  if (plans.length > 0) return { plans, pendingMoves: plans.length, nextRunMs: idleIntervalMs }
+  if (plans.length > 0) return { plans, pendingOperatorCount: plans.length, nextRunMs: idleIntervalMs }
   const names = stores.map(({ id }) => id).join(', ')
   return {
     plans,
     explanation: `no other leader can be transferred to store ${names} now`,
-    pendingMoves: 0,
+    pendingOperatorCount: 0,
     nextRunMs: idleIntervalMs,
   }
 }

@@ -1,6 +1,6 @@
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
-import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
+import { allKeysJson, parseKeyRanges } from '../key-range-json.ts'
 import { evictLeaders, maxConcurrentEvictions } from '../leader-eviction.ts'
 
 const name = 'label-scheduler'
@@ -10,9 +10,9 @@ const idleIntervalMs = 500
 export const labelScheduler: SchedulerType = {
   name,
   isDefault: false,
-  create(given): ClusterScheduler {
-    const settings = { name, ranges: given.ranges ?? [allKeysJson] }
-    const ranges = keyRangesOf(settings.ranges)
+  create(input): ClusterScheduler {
+    const settings = { name, ranges: input.ranges ?? [allKeysJson] }
+    const ranges = parseKeyRanges(settings.ranges)
     if (ranges === undefined) throw new InvalidSchedulerError(name, 'ranges should be a list of key ranges')
     return {
       name,

@@ -3,12 +3,12 @@ import { InvalidSchedulerError } from '../../errors.ts'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, ScheduleResult, SchedulerSettings, SchedulerType } from '../cluster-scheduler.ts'
 import type { ClusterView, StoreView } from '../cluster-view.ts'
-import { isWithin } from '../key-ranges.ts'
-import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
+import { isRegionInRanges } from '../key-ranges.ts'
+import { caughtUpFollowers, createTransferPlan } from '../leader-eviction.ts'
 import type { OperatorPlan } from '../operator-plan.ts'
 import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
-import { replicaMove, replicaTargets } from '../replica-move.ts'
+import { createMovePeerPlan, replicaTargets } from '../replica-move.ts'
 import { canBeLeaderTarget, storesOf } from '../store-filters.ts'
 
 /** PD's type name. An instance is named `scatter-range-NAME`. */
@@ -17,7 +17,7 @@ const busyIntervalMs = 500
 /** Longer, because each run scans all regions of the range. */
 const balancedIntervalMs = 5000
 /** Maximum number of concurrent operators. */
-const maxMoves = 16
+const maxConcurrentOperators = 16
 
 /**
  * Balances the replicas and leaders of one key range across the stores, ignoring the rest of the cluster. There is one
@@ -28,24 +28,29 @@ export const scatterRangeScheduler: SchedulerType = {
   isDefault: false,
   create(settings): ClusterScheduler {
     const name = stringField(settings, 'range-name')
-    const range = { start: keyOf(settings, 'start-key'), end: keyOf(settings, 'end-key') }
+    const range = { start: parseKeyField(settings, 'start-key'), end: parseKeyField(settings, 'end-key') }
     if (name === '') throw new InvalidSchedulerError(typeName, 'the range name is empty')
     if (range.end.length > 0 && compareBytes(range.start, range.end) >= 0)
       throw new InvalidSchedulerError(typeName, 'the start key must be less than the end key')
     // Operator influence is not counted here, so new operators are planned only after the previous ones have finished.
-    let moving: readonly RegionId[] = []
+    let inflightRegionIds: readonly RegionId[] = []
     return {
       name: `${typeName}-${name}`,
       kind: 'range',
       settings,
-      maxRunning: maxMoves,
+      maxRunning: maxConcurrentOperators,
       plan(view, { random, freeSlots }) {
-        moving = moving.filter((id) => view.hasOperator(id))
-        if (moving.length > 0) return inFlightResult(moving.length)
-        const plans = new RangeBalance(view, range, name, random).plans(Math.min(freeSlots, maxMoves))
-        moving = plans.map(({ state }) => state.region.id)
+        inflightRegionIds = inflightRegionIds.filter((id) => view.hasOperator(id))
+        if (inflightRegionIds.length > 0) return inFlightResult(inflightRegionIds.length)
+        const plans = new RangeBalancer(view, range, name, random).plans(Math.min(freeSlots, maxConcurrentOperators))
+        inflightRegionIds = plans.map(({ state }) => state.region.id)
         if (plans.length === 0)
-          return { plans, pendingMoves: 0, explanation: `range ${name} is balanced`, nextRunMs: balancedIntervalMs }
+          return {
+            plans,
+            pendingOperatorCount: 0,
+            explanation: `range ${name} is balanced`,
+            nextRunMs: balancedIntervalMs,
+          }
         return { plans, nextRunMs: busyIntervalMs }
       },
     }
@@ -71,11 +76,16 @@ export const scatterRangeScheduler: SchedulerType = {
 }
 
 function inFlightResult(count: number): ScheduleResult {
-  return { plans: [], pendingMoves: count, explanation: `${count} operators are in flight`, nextRunMs: busyIntervalMs }
+  return {
+    plans: [],
+    pendingOperatorCount: count,
+    explanation: `${count} operators are in flight`,
+    nextRunMs: busyIntervalMs,
+  }
 }
 
 /** Plans the operators for one range. The per-store counts include the operators that are already planned. */
-class RangeBalance {
+class RangeBalancer {
   readonly #view: ClusterView
   readonly #states: readonly RegionState[]
   readonly #name: string
@@ -86,7 +96,9 @@ class RangeBalance {
   constructor(view: ClusterView, range: KeyRange, name: string, random: Random) {
     this.#view = view
     this.#name = name
-    const states = view.regions.scan(range.start, range.end, 0).filter(({ region }) => isWithin(region, [range]))
+    const states = view.regions
+      .scan(range.start, range.end, 0)
+      .filter(({ region }) => isRegionInRanges(region, [range]))
     const start = states.length === 0 ? 0 : randomBelow(random, states.length)
     this.#states = [...states.slice(start), ...states.slice(0, start)]
     for (const { region, leader } of states) {
@@ -107,17 +119,17 @@ class RangeBalance {
   }
 
   #moveReplica(): OperatorPlan | undefined {
-    const stores = ordered(this.#view.stores, this.#replicas, ({ state }) => state === 'Up')
-    for (const source of sourcesOf(stores, this.#replicas)) {
+    const stores = sortByCount(this.#view.stores, this.#replicas, ({ state }) => state === 'Up')
+    for (const source of findSources(stores, this.#replicas)) {
       for (const state of this.#states) {
         if (this.#moved.has(state.region.id) || !hasPeerOn(state, source)) continue
         const targets = replicaTargets(this.#view, state, source)
-        const [target] = ordered(targets, this.#replicas)
+        const [target] = sortByCount(targets, this.#replicas)
         if (target === undefined || !shouldBalance(this.#replicas, source, target)) continue
         add(this.#replicas, source.id, -1)
         add(this.#replicas, target.id, 1)
         const descriptor = { reason: `scatter-range-region-${this.#name}`, kind: 'range' } as const
-        const plan = replicaMove(this.#view, state, source, target, descriptor)
+        const plan = createMovePeerPlan(this.#view, state, source, target, descriptor)
         if (plan.leader !== undefined) {
           add(this.#leaders, source.id, -1)
           add(this.#leaders, target.id, 1)
@@ -129,19 +141,19 @@ class RangeBalance {
   }
 
   #moveLeader(): OperatorPlan | undefined {
-    const stores = ordered(this.#view.stores, this.#leaders, canBeLeaderTarget)
-    for (const source of sourcesOf(stores, this.#leaders)) {
+    const stores = sortByCount(this.#view.stores, this.#leaders, canBeLeaderTarget)
+    for (const source of findSources(stores, this.#leaders)) {
       for (const state of this.#states) {
         const { region, leader } = state
         if (leader?.storeId !== source.id || this.#moved.has(region.id)) continue
         if (this.#view.hasOperator(region.id) || !this.#view.hasLeaderStream(state)) continue
         if (isSchedulingDenied(region, this.#view.labels)) continue
         const followers = caughtUpFollowers(state).filter((id) => canBecomeLeader(state, id, this.#view))
-        const [target] = ordered(storesOf(this.#view, followers), this.#leaders)
+        const [target] = sortByCount(storesOf(this.#view, followers), this.#leaders)
         if (target === undefined || !shouldBalance(this.#leaders, source, target)) continue
         add(this.#leaders, source.id, -1)
         add(this.#leaders, target.id, 1)
-        return { ...transferPlan(state, target.id, `scatter-range-leader-${this.#name}`), kind: 'range' }
+        return { ...createTransferPlan(state, target.id, `scatter-range-leader-${this.#name}`), kind: 'range' }
       }
     }
     return undefined
@@ -159,13 +171,17 @@ function shouldBalance(counts: Counts, source: StoreView, target: StoreView): bo
 }
 
 /** The stores whose count exceeds the minimum by at least two, highest first. */
-function sourcesOf(stores: readonly StoreView[], counts: Counts): StoreView[] {
+function findSources(stores: readonly StoreView[], counts: Counts): StoreView[] {
   const [least] = stores
   return least === undefined ? [] : stores.filter((store) => shouldBalance(counts, store, least)).reverse()
 }
 
-function ordered(stores: readonly StoreView[], counts: Counts, fits: (store: StoreView) => boolean = () => true) {
-  return stores.filter(fits).sort((left, right) => (counts.get(left.id) ?? 0) - (counts.get(right.id) ?? 0))
+function sortByCount(
+  stores: readonly StoreView[],
+  counts: Counts,
+  isEligible: (store: StoreView) => boolean = () => true,
+) {
+  return stores.filter(isEligible).sort((left, right) => (counts.get(left.id) ?? 0) - (counts.get(right.id) ?? 0))
 }
 
 function hasPeerOn({ region }: RegionState, { id }: StoreView): boolean {
@@ -177,8 +193,8 @@ function add(counts: Counts, id: StoreId, change: number): void {
 }
 
 /** @throws InvalidSchedulerError */
-function stringField(given: SchedulerSettings, field: string): string {
-  const text = given[field]
+function stringField(input: SchedulerSettings, field: string): string {
+  const text = input[field]
   if (typeof text !== 'string') throw new InvalidSchedulerError(typeName, `the option ${field} does not exist`)
   return text
 }
@@ -187,7 +203,7 @@ function stringField(given: SchedulerSettings, field: string): string {
  * Keys are stored in the settings as strings with one character per byte. PD writes them as UTF-8, which loses invalid
  * bytes.
  */
-function keyOf(settings: SchedulerSettings, field: string): Uint8Array {
+function parseKeyField(settings: SchedulerSettings, field: string): Uint8Array {
   return Uint8Array.from(stringField(settings, field), (unit) => unit.charCodeAt(0))
 }
 

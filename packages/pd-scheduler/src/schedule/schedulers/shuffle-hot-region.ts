@@ -2,7 +2,7 @@ import { randomBelow } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
 import { hottestRegions } from '../flow/hottest-regions.ts'
-import { replicaMove, replicaTargets } from '../replica-move.ts'
+import { createMovePeerPlan, replicaTargets } from '../replica-move.ts'
 
 const name = 'shuffle-hot-region-scheduler'
 const intervalMs = 1000
@@ -11,8 +11,8 @@ const intervalMs = 1000
 export const shuffleHotRegionScheduler: SchedulerType = {
   name,
   isDefault: false,
-  create(given): ClusterScheduler {
-    const { limit = 1 } = given
+  create(input): ClusterScheduler {
+    const { limit = 1 } = input
     if (typeof limit !== 'number' || !Number.isSafeInteger(limit) || limit < 1)
       throw new InvalidSchedulerError(name, 'limit should be a positive integer')
     return {
@@ -30,14 +30,14 @@ export const shuffleHotRegionScheduler: SchedulerType = {
           const target = targets[randomBelow(random, targets.length)]!
           const descriptor = { reason: 'random-move-hot-leader', kind: 'hot-region' } as const
           return {
-            plans: [replicaMove(view, state, source, target, descriptor)],
+            plans: [createMovePeerPlan(view, state, source, target, descriptor)],
             nextRunMs: intervalMs,
             hasFixedInterval: true,
           }
         }
         return {
           plans: [],
-          pendingMoves: 0,
+          pendingOperatorCount: 0,
           explanation: 'no hot region can move to another store now',
           nextRunMs: intervalMs,
         }

@@ -1,25 +1,25 @@
 import { randomBelow } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
-import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
-import { isWithin } from '../key-ranges.ts'
-import { caughtUpFollowers, transferPlan } from '../leader-eviction.ts'
+import { allKeysJson, parseKeyRanges } from '../key-range-json.ts'
+import { isRegionInRanges } from '../key-ranges.ts'
+import { caughtUpFollowers, createTransferPlan } from '../leader-eviction.ts'
 import { canBecomeLeader } from '../placement/permitted-moves.ts'
 import { isSchedulingDenied } from '../placement/region-label.ts'
 import { sampleRegions } from '../region-sampling.ts'
 import { canBeLeaderTarget } from '../store-filters.ts'
 
 const name = 'shuffle-leader-scheduler'
-const shuffleMs = 10
+const shuffleIntervalMs = 10
 const idleIntervalMs = 500
 
 /** Continuously transfers leaders to random stores. For tests that need frequent leader changes. */
 export const shuffleLeaderScheduler: SchedulerType = {
   name,
   isDefault: false,
-  create(given): ClusterScheduler {
-    const settings = { name, ranges: given.ranges ?? [allKeysJson] }
-    const ranges = keyRangesOf(settings.ranges)
+  create(input): ClusterScheduler {
+    const settings = { name, ranges: input.ranges ?? [allKeysJson] }
+    const ranges = parseKeyRanges(settings.ranges)
     if (ranges === undefined) throw new InvalidSchedulerError(name, 'ranges should be a list of key ranges')
     return {
       name,
@@ -31,14 +31,18 @@ export const shuffleLeaderScheduler: SchedulerType = {
         if (target === undefined)
           return { plans: [], explanation: 'no store can accept leaders', nextRunMs: idleIntervalMs }
         for (const state of sampleRegions(view.regions.followersOn(target.id), view, random)) {
-          if (!isWithin(state.region, ranges) || view.hasOperator(state.region.id) || !view.hasLeaderStream(state))
+          if (
+            !isRegionInRanges(state.region, ranges) ||
+            view.hasOperator(state.region.id) ||
+            !view.hasLeaderStream(state)
+          )
             continue
           if (view.store(state.leader!.storeId)?.isLeaderTransferPaused) continue
           if (isSchedulingDenied(state.region, view.labels) || !canBecomeLeader(state, target.id, view)) continue
           if (!caughtUpFollowers(state).includes(target.id)) continue
           return {
-            plans: [transferPlan(state, target.id, 'shuffle-leader')],
-            nextRunMs: shuffleMs,
+            plans: [createTransferPlan(state, target.id, 'shuffle-leader')],
+            nextRunMs: shuffleIntervalMs,
             hasFixedInterval: true,
           }
         }

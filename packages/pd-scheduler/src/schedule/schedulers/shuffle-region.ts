@@ -2,13 +2,13 @@ import { randomBelow, type StoreId } from '@stratakv/core'
 import { InvalidSchedulerError } from '../../errors.ts'
 import type { RegionState } from '../../region-state.ts'
 import type { ClusterScheduler, SchedulerType } from '../cluster-scheduler.ts'
-import { allKeysJson, keyRangesOf } from '../key-range-json.ts'
-import { isWithin } from '../key-ranges.ts'
+import { allKeysJson, parseKeyRanges } from '../key-range-json.ts'
+import { isRegionInRanges } from '../key-ranges.ts'
 import { sampleRegions } from '../region-sampling.ts'
-import { replicaMove, replicaTargets } from '../replica-move.ts'
+import { createMovePeerPlan, replicaTargets } from '../replica-move.ts'
 
 const name = 'shuffle-region-scheduler'
-const shuffleMs = 10
+const shuffleIntervalMs = 10
 const idleIntervalMs = 500
 const roles = ['leader', 'follower', 'learner']
 
@@ -19,9 +19,9 @@ const roles = ['leader', 'follower', 'learner']
 export const shuffleRegionScheduler: SchedulerType = {
   name,
   isDefault: false,
-  create(given): ClusterScheduler {
-    const settings = { ranges: given.ranges ?? [allKeysJson], roles: given.roles ?? roles }
-    const ranges = keyRangesOf(settings.ranges)
+  create(input): ClusterScheduler {
+    const settings = { ranges: input.ranges ?? [allKeysJson], roles: input.roles ?? roles }
+    const ranges = parseKeyRanges(settings.ranges)
     if (ranges === undefined) throw new InvalidSchedulerError(name, 'ranges should be a list of key ranges')
     const allowed = settings.roles
     if (!Array.isArray(allowed)) throw new InvalidSchedulerError(name, 'roles should be a list')
@@ -41,12 +41,12 @@ export const shuffleRegionScheduler: SchedulerType = {
         if (source === undefined) return { plans: [], explanation: 'no store is up', nextRunMs: idleIntervalMs }
         for (const list of [view.regions.followersOn(source.id), view.regions.leadersOn(source.id)]) {
           for (const state of sampleRegions(list, view, random)) {
-            if (!isWithin(state.region, ranges) || !isAllowed(state, source.id)) continue
+            if (!isRegionInRanges(state.region, ranges) || !isAllowed(state, source.id)) continue
             const targets = replicaTargets(view, state, source)
             if (targets.length === 0) continue
             const target = targets[randomBelow(random, targets.length)]!
-            const plan = replicaMove(view, state, source, target, { reason: 'shuffle-region', kind: 'region' })
-            return { plans: [plan], nextRunMs: shuffleMs, hasFixedInterval: true }
+            const plan = createMovePeerPlan(view, state, source, target, { reason: 'shuffle-region', kind: 'region' })
+            return { plans: [plan], nextRunMs: shuffleIntervalMs, hasFixedInterval: true }
           }
         }
         return {

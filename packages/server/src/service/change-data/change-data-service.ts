@@ -1,7 +1,7 @@
 import { type MethodBinding, RpcStatusError, streaming } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
 import { type ChangeDataStream, EventFeed, type EventFeedDeps } from './event-feed.ts'
-import { requestedFeatures } from './stream-features.ts'
+import { parseFeaturesHeader } from './stream-features.ts'
 
 /** The methods of `cdcpb.ChangeData`. */
 export function changeDataService(deps: EventFeedDeps): readonly MethodBinding[] {
@@ -12,7 +12,7 @@ export function changeDataService(deps: EventFeedDeps): readonly MethodBinding[]
     streaming(changeDataMethods.eventFeed, serve),
     streaming(changeDataMethods.eventFeedV2, (stream) => {
       try {
-        new EventFeed(deps, stream, requestedFeatures(stream.metadata('features')))
+        new EventFeed(deps, stream, parseFeaturesHeader(stream.metadata('features')))
       } catch (error) {
         if (!(error instanceof RpcStatusError)) throw error
         stream.fail(error)

@@ -11,8 +11,8 @@ export class DuplicateSubscriptionError extends StrataError {
 }
 
 /** The store's API version does not support CDC for the requested KV API. */
-export class KvApiNotServedError extends StrataError {
-  readonly code = 'CHANGE_DATA_KV_API_NOT_SERVED'
+export class UnsupportedKvApiError extends StrataError {
+  readonly code = 'CHANGE_DATA_UNSUPPORTED_KV_API'
   /** The TiKV version reported to clients as required. The actual requirement is the store's `storage.api-version`. */
   readonly requiredVersion = '6.2.0'
   constructor(kvApi: string) {

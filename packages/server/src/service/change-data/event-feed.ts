@@ -2,7 +2,7 @@ import type { KeyMode } from '@stratakv/api-v2'
 import {
   type ChangeCapture,
   ChangeQueue,
-  ChangesUnreadableError,
+  ScanCorruptionError,
   type Subscription,
   type SubscriptionId,
 } from '@stratakv/change-feed'
@@ -27,8 +27,8 @@ import { decodeKey, MvccCorruptionError } from '@stratakv/mvcc'
 import type * as cdcpb from '@stratakv/proto/cdcpb'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { ExtraOp } from '@stratakv/proto/kvrpcpb'
-import { DuplicateSubscriptionError, KvApiNotServedError, WrongClusterError } from './errors.ts'
-import { eventMessages, maxMessageBytes } from './event-message.ts'
+import { DuplicateSubscriptionError, UnsupportedKvApiError, WrongClusterError } from './errors.ts'
+import { maxMessageBytes, toEventMessages } from './event-message.ts'
 import { type StreamFeatures, streamFeatures } from './stream-features.ts'
 
 export interface EventFeedDeps {
@@ -76,7 +76,7 @@ export class EventFeed {
   readonly #subscriptions = new Map<string, Subscription>()
   /** Determined by the first request. */
   #features: StreamFeatures | undefined
-  #isFlushing = false
+  #isFlushScheduled = false
   #isBlocked = false
   #isClosed = false
   #stallTimer: Timer | undefined
@@ -89,16 +89,16 @@ export class EventFeed {
     this.#isMultiplexed = isMultiplexed
     this.#isOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
     this.#queue = new ChangeQueue({
-      total: deps.memory,
+      sharedQuota: deps.memory,
       maxStreamBytes: deps.memory.limitBytes * maxQuotaShare,
-      onEvent: (when) => this.#schedule(when),
+      onEvent: (when) => this.#scheduleFlush(when),
     })
     stream.onMessage((request) => this.#receive(request))
     stream.onHalfClose(() => {
       this.close()
       stream.end()
     })
-    stream.onDrain(() => this.#drained())
+    stream.onDrain(() => this.#onDrain())
     stream.signal.addEventListener('abort', () => this.close(), { once: true })
   }
 
@@ -142,13 +142,13 @@ export class EventFeed {
         requestId,
         epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
         checkpoint: request.checkpointTs,
-        mode: this.#deps.apiVersion().name === 'V2' ? modeOf(request.kvApi) : 'transactional',
+        mode: this.#deps.apiVersion().name === 'V2' ? toKeyMode(request.kvApi) : 'transactional',
         range: requestedRange(request),
         includeOldValues: request.extraOp === ExtraOp.ReadOldValue,
       },
       this.#queue,
     )
-    this.#subscriptions.set(nameOf(request), subscription)
+    this.#subscriptions.set(subscriptionKey(request), subscription)
   }
 
   #validate(request: cdcpb.ChangeDataRequest): StrataError | undefined {
@@ -158,12 +158,12 @@ export class EventFeed {
     if (this.#features?.sendsClusterId && requestClusterId !== clusterId)
       return new WrongClusterError(clusterId, requestClusterId)
     if (kvApi !== KvApi.TiDB && (apiVersion().name !== 'V2' || kvApiNames[kvApi] === undefined)) {
-      return new KvApiNotServedError(kvApiNames[kvApi] ?? `API ${kvApi}`)
+      return new UnsupportedKvApiError(kvApiNames[kvApi] ?? `API ${kvApi}`)
     }
     if (kvApi === KvApi.TiDB && apiVersion().name === 'V2' && !overlapsTidbKeys(requestedRange(request))) {
-      return new KvApiNotServedError('API V1 keys outside the ranges of TiDB')
+      return new UnsupportedKvApiError('API V1 keys outside the ranges of TiDB')
     }
-    const existing = this.#subscriptions.get(nameOf(request))
+    const existing = this.#subscriptions.get(subscriptionKey(request))
     if (existing !== undefined && !existing.isEnded) return new DuplicateSubscriptionError(regionId)
     if (this.#subscriptions.size >= maxSubscriptions) {
       return new ServerIsBusyError(`the stream has reached the limit of ${maxSubscriptions} subscriptions`)
@@ -189,15 +189,15 @@ export class EventFeed {
   }
 
   /** Batches the events of one event-loop iteration. */
-  #schedule(when: 'soon' | 'now'): void {
-    if (this.#isFlushing) return
+  #scheduleFlush(when: 'soon' | 'now'): void {
+    if (this.#isFlushScheduled) return
     if (when === 'soon') {
       this.#batchTimer ??= this.#deps.clock.after(batchDelayMs, () => this.#flush())
       return
     }
-    this.#isFlushing = true
+    this.#isFlushScheduled = true
     queueMicrotask(() => {
-      this.#isFlushing = false
+      this.#isFlushScheduled = false
       this.#flush()
     })
   }
@@ -211,9 +211,9 @@ export class EventFeed {
     }
     while (!this.#isClosed && !this.#isBlocked && this.#queue.eventCount > 0) {
       const events = this.#queue.shift(maxMessageBytes)
-      for (const event of events) if (event.type === 'ended') this.#ended(event.subscription, event.error)
+      for (const event of events) if (event.type === 'ended') this.#onSubscriptionEnded(event.subscription, event.error)
       if (this.#isClosed) return
-      for (const message of eventMessages(events, this.#features!)) {
+      for (const message of toEventMessages(events, this.#features!)) {
         if (!this.#stream.write(message)) this.#isBlocked = true
       }
     }
@@ -221,14 +221,14 @@ export class EventFeed {
       this.#stallTimer ??= this.#deps.clock.after(stallTimeoutMs, () => this.#abortStalled())
   }
 
-  #ended(name: SubscriptionId, error: StrataError): void {
+  #onSubscriptionEnded(name: SubscriptionId, error: StrataError): void {
     this.#deps.onEnded(name.regionId, error, this.#stream.peer)
     // Fail the stream: the protocol has no event for unreadable data, and clients would retry a region error forever.
-    if (error instanceof ChangesUnreadableError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
-    if (this.#subscriptions.get(nameOf(name))?.isEnded) this.#subscriptions.delete(nameOf(name))
+    if (error instanceof ScanCorruptionError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
+    if (this.#subscriptions.get(subscriptionKey(name))?.isEnded) this.#subscriptions.delete(subscriptionKey(name))
   }
 
-  #drained(): void {
+  #onDrain(): void {
     this.#isBlocked = false
     this.#stallTimer?.cancel()
     this.#stallTimer = undefined
@@ -250,11 +250,11 @@ export class EventFeed {
   }
 }
 
-function nameOf({ regionId, requestId }: SubscriptionId): string {
+function subscriptionKey({ regionId, requestId }: SubscriptionId): string {
   return `${requestId} ${regionId}`
 }
 
-function modeOf(kvApi: number): KeyMode {
+function toKeyMode(kvApi: number): KeyMode {
   if (kvApi === KvApi.RawKV) return 'raw'
   return kvApi === KvApi.TxnKV ? 'txn' : 'tidb'
 }

@@ -1,5 +1,5 @@
 import type { ChangedRows, ChangeEvent, ChangeRow, SubscriptionId } from '@stratakv/change-feed'
-import { ChangesCollectedError, CongestedError } from '@stratakv/change-feed'
+import { CheckpointBelowSafePointError, CongestedError } from '@stratakv/change-feed'
 import {
   EpochNotMatchError,
   NotLeaderError,
@@ -11,7 +11,7 @@ import {
 import { peerToMessage, regionToMessage } from '@stratakv/proto'
 import * as cdcpb from '@stratakv/proto/cdcpb'
 import { ServerIsBusy } from '@stratakv/proto/errorpb'
-import { DuplicateSubscriptionError, KvApiNotServedError, WrongClusterError } from './errors.ts'
+import { DuplicateSubscriptionError, UnsupportedKvApiError, WrongClusterError } from './errors.ts'
 import type { StreamFeatures } from './stream-features.ts'
 
 /** Approximate size limit for the rows in one message. A single larger row is sent whole. */
@@ -29,41 +29,41 @@ const operationOf = { put: cdcpb.Event_Row_OpType.PUT, delete: cdcpb.Event_Row_O
 const noBytes = new Uint8Array(0)
 
 /** Encodes events as messages, preserving their order. */
-export function eventMessages(events: readonly ChangeEvent[], features: StreamFeatures): cdcpb.ChangeDataEvent[] {
+export function toEventMessages(events: readonly ChangeEvent[], features: StreamFeatures): cdcpb.ChangeDataEvent[] {
   const messages: cdcpb.ChangeDataEvent[] = []
   let batch: cdcpb.Event[] = []
-  const closeMessage = () => {
+  const flushBatch = () => {
     if (batch.length > 0) messages.push({ events: batch, resolvedTs: undefined })
     batch = []
   }
   for (const event of events) {
     if (event.type === 'resolved') {
-      if (!features.batchesResolved) {
-        for (const [name, ts] of event.timestamps) batch.push(eventOf(name, { case: 'resolvedTs', value: ts }))
+      if (!features.supportsBatchResolvedTs) {
+        for (const [name, ts] of event.timestamps) batch.push(createEvent(name, { case: 'resolvedTs', value: ts }))
         continue
       }
-      closeMessage()
+      flushBatch()
       for (const resolvedTs of resolvedMessages(event.timestamps, features)) messages.push({ events: [], resolvedTs })
     } else if (event.type === 'rows') {
       const parts = rowEvents(event)
       batch.push(parts[0]!)
       for (const part of parts.slice(1)) {
-        closeMessage()
+        flushBatch()
         batch.push(part)
       }
     } else if (event.type === 'initialized') {
       const entries = [cdcpb.Event_Row.create({ type: cdcpb.Event_LogType.INITIALIZED })]
-      batch.push(eventOf(event.subscription, { case: 'entries', value: { entries } }))
+      batch.push(createEvent(event.subscription, { case: 'entries', value: { entries } }))
     } else
       batch.push(
-        eventOf(event.subscription, { case: 'error', value: errorMessage(event.error, event.subscription.regionId) }),
+        createEvent(event.subscription, { case: 'error', value: toCdcError(event.error, event.subscription.regionId) }),
       )
   }
-  closeMessage()
+  flushBatch()
   return messages
 }
 
-function eventOf({ regionId, requestId }: SubscriptionId, event: cdcpb.Event_Event, index = 0): cdcpb.Event {
+function createEvent({ regionId, requestId }: SubscriptionId, event: cdcpb.Event_Event, index = 0): cdcpb.Event {
   return { regionId, requestId, index, event }
 }
 
@@ -75,14 +75,14 @@ function rowEvents({ subscription, index, rows }: ChangedRows): cdcpb.Event[] {
   for (const row of rows) {
     const rowBytes = row.key.length + row.value.length + (row.oldValue?.length ?? 0)
     if (entries.length > 0 && sizeBytes + rowBytes > maxMessageBytes) {
-      events.push(eventOf(subscription, { case: 'entries', value: { entries } }, index))
+      events.push(createEvent(subscription, { case: 'entries', value: { entries } }, index))
       entries = []
       sizeBytes = 0
     }
     entries.push(rowMessage(row))
     sizeBytes += rowBytes
   }
-  events.push(eventOf(subscription, { case: 'entries', value: { entries } }, index))
+  events.push(createEvent(subscription, { case: 'entries', value: { entries } }, index))
   return events
 }
 
@@ -120,7 +120,7 @@ function resolvedMessages(
  * The error field determines how the client recovers. Errors without a matching field become `region_not_found`, so the
  * client reloads the region.
  */
-export function errorMessage(error: StrataError, regionId: RegionId): cdcpb.Error {
+export function toCdcError(error: StrataError, regionId: RegionId): cdcpb.Error {
   if (error instanceof NotLeaderError) {
     const leader = error.leader && peerToMessage(error.leader)
     return cdcpb.Error.create({ notLeader: { regionId, leader } })
@@ -133,12 +133,12 @@ export function errorMessage(error: StrataError, regionId: RegionId): cdcpb.Erro
     return cdcpb.Error.create({ serverIsBusy: ServerIsBusy.create({ reason, backoffMs: Math.ceil(retryAfterMs) }) })
   }
   if (error instanceof CongestedError) return cdcpb.Error.create({ congested: { regionId } })
-  if (error instanceof ChangesCollectedError) {
+  if (error instanceof CheckpointBelowSafePointError) {
     const { checkpoint: checkpointTs, safePoint } = error
     return cdcpb.Error.create({ changesCollected: { regionId, checkpointTs, safePoint } })
   }
   if (error instanceof DuplicateSubscriptionError) return cdcpb.Error.create({ duplicateRequest: { regionId } })
-  if (error instanceof KvApiNotServedError) {
+  if (error instanceof UnsupportedKvApiError) {
     return cdcpb.Error.create({ compatibility: { requiredVersion: error.requiredVersion } })
   }
   if (error instanceof WrongClusterError) {

@@ -3,7 +3,7 @@ import { RpcStatusError, rpcStatus } from '@stratakv/core'
 /** The protocol features that a stream's client supports. (TiKV `components/cdc/src/service.rs`.) */
 export interface StreamFeatures {
   /** Resolved timestamps of many regions are batched in one message. Older clients get an event for each region. */
-  readonly batchesResolved: boolean
+  readonly supportsBatchResolvedTs: boolean
   /** The client sends its cluster id. */
   readonly sendsClusterId: boolean
   /** Resolved timestamps are tagged with their request id. */
@@ -19,7 +19,7 @@ const multiplexing = 'stream-multiplexing'
  */
 export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): StreamFeatures {
   return {
-    batchesResolved: isAtLeast(ticdcVersion, 4, 0, 8),
+    supportsBatchResolvedTs: isAtLeast(ticdcVersion, 4, 0, 8),
     sendsClusterId: isAtLeast(ticdcVersion, 5, 3, 0),
     isMultiplexed,
   }
@@ -30,7 +30,7 @@ export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): St
  * @returns whether the stream is multiplexed
  * @throws RpcStatusError UNIMPLEMENTED for an unknown feature
  */
-export function requestedFeatures(header: string | undefined): boolean {
+export function parseFeaturesHeader(header: string | undefined): boolean {
   const names = (header ?? '').split(',').map((name) => name.trim())
   const unknown = names.filter((name) => name !== '' && name !== multiplexing)
   if (unknown.length > 0) throw new RpcStatusError(rpcStatus.unimplemented, unknown.join(','))

@@ -1,0 +1,70 @@
+import { writeFile } from 'node:fs/promises'
+import { ProgramFailedError, runProgram } from '../child-program.ts'
+import type { ClientProgram } from '../client-programs.ts'
+import { isNotEmpty, type RegionDump } from './log-model.ts'
+import type { Script } from './script.ts'
+import { formatScript } from './script.ts'
+
+/** An implementation of the Raft Engine file format. */
+export interface LogImplementation {
+  readonly name: string
+  /** Versions that it reads and writes. */
+  readonly formatVersions: readonly (1 | 2)[]
+  /** Can rewrite a queue on demand. */
+  readonly rewritesOnDemand: boolean
+  /** If false, the implementation mistakes atomic group markers for region data. */
+  readonly supportsAtomicGroups: boolean
+  /**
+   * Format versions in which the implementation writes atomic groups. Our engine omits them in version 1, which TiKV
+   * 6.1 must be able to read.
+   */
+  readonly atomicGroupFormatVersions: readonly (1 | 2)[]
+  /** Preallocates files. */
+  readonly preallocates: boolean
+  /**
+   * Can recover a log whose tail was overwritten starting at an index in an older file that has since been purged.
+   * 0.2.0 panics, because it mistakes the append for a write into the compacted range.
+   */
+  readonly recoversOverwrittenTails: boolean
+  /**
+   * Runs a script on a directory, creating it if needed. The script may be saved at `scriptPath`, which a failure then
+   * reports.
+   */
+  run(dir: string, script: Script, scriptPath: string): Promise<void>
+  /** Dumps the non-empty regions of a directory. May modify the directory. */
+  dump(dir: string): Promise<readonly RegionDump[]>
+}
+
+const maxProgramMs = 60_000
+
+/** Wraps the test program of one version of the Rust crate. */
+export function createCrateImplementation(
+  name: string,
+  program: ClientProgram,
+  traits: Omit<LogImplementation, 'name' | 'run' | 'dump'>,
+): LogImplementation {
+  const call = async (...args: readonly string[]): Promise<readonly string[]> => {
+    const { code, signal, lines, timedOut } = await runProgram(
+      program.command,
+      [...program.args, ...args],
+      maxProgramMs,
+      // Keep panic messages to one line.
+      { env: { RUST_BACKTRACE: '0' } },
+    )
+    if (code === 0) return lines
+    const end = timedOut ? `timed out after ${maxProgramMs / 1000} s` : `exited with ${signal ?? code}`
+    throw new ProgramFailedError(name, `${args.join(' ')} ${end}: ${lines.slice(-4).join(' | ')}`)
+  }
+  return {
+    name,
+    ...traits,
+    async run(dir, script, scriptPath) {
+      await writeFile(scriptPath, formatScript(script, traits.formatVersions.length > 1))
+      await call('run', dir, scriptPath)
+    },
+    async dump(dir) {
+      const lines = await call('dump', dir)
+      return lines.map((line) => JSON.parse(line) as RegionDump).filter(isNotEmpty)
+    },
+  }
+}

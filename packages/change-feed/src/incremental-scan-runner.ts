@@ -1,0 +1,182 @@
+import {
+  type ApiVersion,
+  type Clock,
+  EngineCorruptionError,
+  is,
+  type KvContext,
+  type KvSnapshot,
+  type LogIndex,
+  MalformedRawDataError,
+  type MaybePromise,
+  ServerIsBusyError,
+  type Timestamp,
+} from '@stratakv/core'
+import { encodeKey, MvccCorruptionError } from '@stratakv/mvcc'
+import type { CaptureMetrics } from './capture-metrics.ts'
+import { rowBytes } from './change-row.ts'
+import { type ChangeScan, intersectRanges } from './change-scan.ts'
+import { CheckpointBelowSafePointError, ScanCorruptionError } from './errors.ts'
+import { RawScan } from './raw-scan.ts'
+import { ScanLimiter } from './scan-limiter.ts'
+import type { Subscription, SubscriptionRequest } from './subscription.ts'
+import { TransactionScan } from './transaction-scan.ts'
+
+/** A region snapshot and its applied index: it contains all writes up to that index, and no later ones. */
+export interface IndexedSnapshot {
+  readonly snapshot: KvSnapshot
+  readonly index: LogIndex
+}
+
+/** The store operations that change capture depends on. */
+export interface CaptureSource {
+  readonly clock: Clock
+  /** The API version of the store, which may be migrated to V2 at run time. */
+  apiVersion(): ApiVersion
+  /** Like `Kv.snapshot`: throws or rejects with a RegionError. */
+  snapshot(context: KvContext): MaybePromise<IndexedSnapshot>
+  /**
+   * Fetches the GC safe point from PD. It must send a new request, and not reuse a cached value or a request in flight.
+   */
+  safePoint(): Promise<Timestamp>
+}
+
+export interface IncrementalScanRunnerDeps extends CaptureSource {
+  readonly metrics: CaptureMetrics
+}
+
+export interface IncrementalScanOptions {
+  /** `cdc.incremental-scan-concurrency`: maximum number of concurrent scans. */
+  readonly scanConcurrency: number
+  /**
+   * `cdc.incremental-scan-concurrency-limit`: maximum number of running and queued scans. Further subscriptions are
+   * rejected.
+   */
+  readonly maxScanCount: number
+  /** `cdc.incremental-scan-speed-limit` */
+  readonly scanBytesPerSecond: number
+}
+
+/** Runs the incremental scans of new subscriptions, which find the changes since their checkpoints. */
+export class IncrementalScanRunner {
+  readonly #deps: IncrementalScanRunnerDeps
+  readonly #options: IncrementalScanOptions
+  readonly #limiter: ScanLimiter
+  #count = 0
+
+  constructor(deps: IncrementalScanRunnerDeps, options: IncrementalScanOptions) {
+    this.#deps = deps
+    this.#options = options
+    const { scanConcurrency: concurrency, scanBytesPerSecond: bytesPerSecond } = options
+    this.#limiter = new ScanLimiter(deps.clock, { concurrency, bytesPerSecond })
+  }
+
+  /**
+   * Scans the subscription's region. Resolves when all changes in the snapshot have been emitted, or when the
+   * subscription has ended.
+   *
+   * @param onBegin called right before the snapshot is taken: the subscription must observe all writes from then on
+   * @throws RegionError, ScanCorruptionError, CheckpointBelowSafePointError
+   */
+  async run(subscription: Subscription, onBegin: () => void): Promise<void> {
+    if (this.#count >= this.#options.maxScanCount) throw new ServerIsBusyError('too many pending incremental scans')
+    this.#count++
+    try {
+      await this.#limiter.acquire()
+      try {
+        this.#updateMetrics()
+        if (subscription.isEnded) return
+        onBegin()
+        await this.#scan(subscription)
+      } finally {
+        this.#limiter.release()
+      }
+    } finally {
+      this.#count--
+      this.#updateMetrics()
+    }
+  }
+
+  async #scan(subscription: Subscription): Promise<void> {
+    const { clock, metrics } = this.#deps
+    const { regionId, epoch, checkpoint } = subscription.request
+    const startedAt = clock.now()
+    const { snapshot, index } = await this.#deps.snapshot({ regionId, epoch })
+    try {
+      subscription.onScanStart(index)
+      // Fetch the safe point after taking the snapshot. Any version that GC removed before the snapshot is then below
+      // the fetched safe point.
+      const safePoint = await this.#safePoint()
+      if (checkpoint < safePoint) throw new CheckpointBelowSafePointError(regionId, checkpoint, safePoint)
+      await this.#read(subscription, snapshot)
+    } finally {
+      snapshot.release()
+    }
+    subscription.onScanEnd()
+    metrics.observeScan(clock.now() - startedAt)
+  }
+
+  async #safePoint(): Promise<Timestamp> {
+    try {
+      return await this.#deps.safePoint()
+    } catch (cause) {
+      throw new ServerIsBusyError(`failed to get the GC safe point: ${String(cause)}`)
+    }
+  }
+
+  async #read(subscription: Subscription, snapshot: KvSnapshot): Promise<void> {
+    const scan = this.#open(subscription.request, snapshot)
+    if (scan === undefined) return
+    try {
+      let since = this.#deps.clock.now()
+      while (!subscription.isEnded) {
+        const rows = await scan.next()
+        if (rows === undefined) return
+        const readBytes = rows.reduce((sum, row) => sum + rowBytes(row), 0)
+        this.#deps.metrics.addScanBytes(readBytes)
+        subscription.onScanRows(rows)
+        since = await this.#limiter.throttle(since, readBytes)
+        await subscription.waitForCapacity()
+      }
+    } catch (error) {
+      const isCorrupt =
+        error instanceof MvccCorruptionError ||
+        error instanceof MalformedRawDataError ||
+        error instanceof EngineCorruptionError
+      throw isCorrupt ? new ScanCorruptionError(subscription.request.regionId, error) : error
+    } finally {
+      scan.close()
+    }
+  }
+
+  /** Returns `undefined` if the subscribed range contains no key of the region. */
+  #open(
+    { range: requested, checkpoint, mode, includeOldValues }: SubscriptionRequest,
+    snapshot: KvSnapshot,
+  ): ChangeScan | undefined {
+    const apiVersion = this.#deps.apiVersion()
+    const { startKey, endKey } = snapshot.region
+    const encoded = { start: encodedBound(requested.start), end: encodedBound(requested.end) }
+    const range = intersectRanges(encoded, { start: startKey, end: endKey })
+    const rawKeys = mode === 'raw' ? apiVersion.rawVersions?.range : undefined
+    const scanRange = range && rawKeys ? intersectRanges(range, rawKeys) : range
+    if (scanRange === undefined) return undefined
+    return mode === 'raw'
+      ? new RawScan(snapshot, { range: scanRange, checkpoint, apiVersion })
+      : new TransactionScan(snapshot, { range: scanRange, checkpoint, includeOldValues })
+  }
+
+  #updateMetrics(): void {
+    this.#deps.metrics.setScanCounts(this.#count, this.#limiter.runningCount)
+  }
+}
+
+/** Encodes a range bound. An empty bound means unbounded and stays empty. */
+function encodedBound(key: Uint8Array): Uint8Array {
+  return key.length === 0 ? key : encodeKey(key)
+}
+
+export const incrementalScanOptionsCheck = is.object<IncrementalScanOptions>({
+  scanConcurrency: is.number(1),
+  maxScanCount: is.nonNegative,
+  scanBytesPerSecond: is.nonNegative,
+})

@@ -1,0 +1,163 @@
+import type { ByteQuota, Modify, Region, Timestamp } from '@stratakv/core'
+import { decodeLock, MvccCorruptionError } from '@stratakv/mvcc'
+
+/** Memory overhead in V8 of a map entry with a short string key and a bigint value, excluding the characters. */
+const entryOverheadBytes = 96
+
+/**
+ * Returns the start timestamp of a put or delete lock. Returns `undefined` for pessimistic locks and locks of kind
+ * `lock`, which change no data. Also returns `undefined` for bytes that are not a lock, since raw API V1 clients may
+ * write anything to this column family.
+ */
+export function dataLockStartTs(record: Uint8Array): Timestamp | undefined {
+  try {
+    const { kind, startTs } = decodeLock(record)
+    return kind === 'put' || kind === 'delete' ? startTs : undefined
+  } catch (error) {
+    if (error instanceof MvccCorruptionError) return undefined
+    throw error
+  }
+}
+
+/**
+ * Tracks the put and delete locks of one region with their start timestamps (TiKV's `Resolver`). The set is complete
+ * once a scan has finished and `onWrite` was called for every write since the scan started.
+ */
+export class LockTracker {
+  readonly #quota: ByteQuota
+  readonly #startTs = new Map<string, Timestamp>()
+  /** Keys written since the scan started, for which the scan's result is stale. `undefined` when no scan is running. */
+  #writtenDuringScan: Set<string> | undefined = new Set()
+  #reservedBytes = 0
+  /** Cached minimum; `undefined` if it must be recomputed. */
+  #minStartTs: Timestamp | undefined
+  #isInvalidated = false
+  #isClosed = false
+
+  /** @param quota the memory quota shared by the lock trackers of all regions */
+  constructor(quota: ByteQuota) {
+    this.#quota = quota
+  }
+
+  /** True when the locks did not fit into the quota, or could not be read. The region has to be scanned again later. */
+  get isInvalidated(): boolean {
+    return this.#isInvalidated
+  }
+
+  get isComplete(): boolean {
+    return this.#writtenDuringScan === undefined && !this.#isClosed
+  }
+
+  get count(): number {
+    return this.#startTs.size
+  }
+
+  startTimestamps(): ReadonlySet<Timestamp> {
+    return new Set(this.#startTs.values())
+  }
+
+  /** The lowest start timestamp of a lock; `undefined` when there is no lock. */
+  get minStartTs(): Timestamp | undefined {
+    if (this.#startTs.size === 0) return undefined
+    if (this.#minStartTs === undefined) {
+      for (const startTs of this.#startTs.values()) {
+        if (this.#minStartTs === undefined || startTs < this.#minStartTs) this.#minStartTs = startTs
+      }
+    }
+    return this.#minStartTs
+  }
+
+  /**
+   * Tracks the lock changes of a write. Returns false if the write deletes a range of locks, in which case the region
+   * must be scanned again.
+   */
+  onWrite(changes: readonly Modify[]): boolean {
+    for (const change of changes) {
+      if (change.cf !== 'lock' || this.#isClosed) continue
+      if (change.type === 'delete-range') return false
+      const mapKey = toMapKey(change.key)
+      if (this.#writtenDuringScan !== undefined && !this.#writtenDuringScan.has(mapKey)) {
+        if (!this.#reserve(mapKey)) continue
+        this.#writtenDuringScan.add(mapKey)
+      }
+      const startTs = change.type === 'put' ? dataLockStartTs(change.value) : undefined
+      if (startTs === undefined) this.#remove(mapKey)
+      else this.#add(mapKey, startTs)
+    }
+    return true
+  }
+
+  /**
+   * Adds a lock found by the scan. Returns false if the scan is no longer needed: the quota is exceeded, or the tracker
+   * is closed.
+   */
+  addScanned(key: Uint8Array, startTs: Timestamp): boolean {
+    const mapKey = toMapKey(key)
+    if (!this.#isClosed && !this.#writtenDuringScan?.has(mapKey)) this.#add(mapKey, startTs)
+    return !this.#isClosed
+  }
+
+  finishScan(): void {
+    for (const mapKey of this.#writtenDuringScan ?? []) this.#release(mapKey)
+    this.#writtenDuringScan = undefined
+  }
+
+  /** Drops the locks outside the region's range. Must be called after a split. */
+  retainRange({ startKey, endKey }: Region): void {
+    const start = toMapKey(startKey)
+    const end = toMapKey(endKey)
+    for (const mapKey of this.#startTs.keys()) if (mapKey < start || (end !== '' && mapKey >= end)) this.#remove(mapKey)
+  }
+
+  invalidate(): void {
+    this.#isInvalidated = true
+    this.close()
+  }
+
+  /** Releases the memory. Later changes are ignored. */
+  close(): void {
+    this.#isClosed = true
+    this.#startTs.clear()
+    this.#writtenDuringScan = undefined
+    this.#quota.release(this.#reservedBytes)
+    this.#reservedBytes = 0
+  }
+
+  #add(mapKey: string, startTs: Timestamp): void {
+    const previous = this.#startTs.get(mapKey)
+    if (previous === undefined && !this.#reserve(mapKey)) return
+    this.#startTs.set(mapKey, startTs)
+    if (previous !== undefined && previous === this.#minStartTs) this.#minStartTs = undefined
+    if (this.#startTs.size === 1 || (this.#minStartTs !== undefined && startTs < this.#minStartTs))
+      this.#minStartTs = startTs
+  }
+
+  #remove(mapKey: string): void {
+    const startTs = this.#startTs.get(mapKey)
+    if (startTs === undefined) return
+    this.#startTs.delete(mapKey)
+    this.#release(mapKey)
+    if (startTs === this.#minStartTs) this.#minStartTs = undefined
+  }
+
+  #reserve(mapKey: string): boolean {
+    const bytes = mapKey.length + entryOverheadBytes
+    if (this.#quota.tryAcquire(bytes)) {
+      this.#reservedBytes += bytes
+      return true
+    }
+    this.invalidate()
+    return false
+  }
+
+  #release(mapKey: string): void {
+    const bytes = mapKey.length + entryOverheadBytes
+    this.#reservedBytes -= bytes
+    this.#quota.release(bytes)
+  }
+}
+
+/** Converts a key to a string with one character per byte, so that the strings sort like the keys. */
+function toMapKey(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
+}

@@ -1,0 +1,72 @@
+import { type Clock, ClosedError, type Histogram, isPromise, type MaybePromise, type Telemetry } from '@stratakv/core'
+import type { CallScope, CallScopes } from './call-scope.ts'
+import { UndeterminedError } from './errors.ts'
+
+/** One kind of API call, e.g. `raw_get`. */
+export interface CallKind {
+  readonly name: string
+  /** If true, a call that fails but may have been executed rejects with UndeterminedError. */
+  readonly isWrite: boolean
+}
+
+export interface CallRunnerDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly scopes: CallScopes
+}
+
+/**
+ * Runs API calls, each with a scope, a span and a latency metric. A failed write that may have been executed rejects
+ * with UndeterminedError.
+ */
+export class CallRunner {
+  readonly #deps: CallRunnerDeps
+  readonly #durationSeconds: Histogram
+  #isClosed = false
+
+  /** `metric` is the histogram of the calls' durations. */
+  constructor(deps: CallRunnerDeps, metric: { readonly name: string; readonly help: string }) {
+    this.#deps = deps
+    this.#durationSeconds = deps.telemetry.histogram({ ...metric, labels: ['type'] })
+  }
+
+  /** Calls from now on fail with ClosedError. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** Never throws: errors of `body` become rejections. */
+  run<T>(
+    kind: CallKind,
+    maxBackoffMs: number,
+    signal: AbortSignal | undefined,
+    body: (scope: CallScope) => MaybePromise<T>,
+  ): Promise<T> {
+    if (this.#isClosed) return Promise.reject(new ClosedError('client'))
+    const { clock, telemetry, scopes } = this.#deps
+    const span = telemetry.span(kind.name)
+    const startedAt = clock.now()
+    const scope = scopes.open({ maxBackoffMs, signal })
+    const succeed = (value: T): T => {
+      this.#durationSeconds.observe((clock.now() - startedAt) / 1000, kind.name)
+      span.end()
+      return value
+    }
+    const fail = (error: unknown): never => {
+      this.#durationSeconds.observe((clock.now() - startedAt) / 1000, kind.name)
+      const reported = kind.isWrite && scope.undeterminedCount > 0 ? asUndetermined(kind, error) : error
+      span.end(reported)
+      throw reported
+    }
+    try {
+      const result = body(scope)
+      return isPromise(result) ? result.then(succeed, fail) : Promise.resolve(succeed(result))
+    } catch (error) {
+      return Promise.resolve(error).then(fail)
+    }
+  }
+}
+
+function asUndetermined(kind: CallKind, error: unknown): UndeterminedError {
+  return error instanceof UndeterminedError ? error : new UndeterminedError(kind.name, error)
+}

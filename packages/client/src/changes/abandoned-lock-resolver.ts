@@ -1,0 +1,72 @@
+import type { Clock, KeyRange, Timer, Timestamp } from '@stratakv/core'
+import { BackoffExhaustedError } from '../errors.ts'
+import type { Span } from './span.ts'
+
+/**
+ * How long the resolved timestamp may stall before locks are resolved, in milliseconds. Most transactions commit much
+ * sooner, and the locks of a crashed client expire after 3 seconds at the earliest.
+ */
+export const maxStalledMs = 5000
+/** Maximum number of spans whose locks are resolved per round. The remaining spans are handled in later rounds. */
+const maxSpanCount = 16
+
+/** Resolves the locks of finished or expired transactions that started at or before `upTo`, in a range of user keys. */
+export type ResolveLocks = (upTo: Timestamp, range: KeyRange, signal: AbortSignal) => Promise<unknown>
+
+export interface AbandonedLockResolverDeps {
+  readonly clock: Clock
+  readonly resolveLocks: ResolveLocks
+  /** Aborts lock resolution in progress. */
+  readonly signal: AbortSignal
+  /** Returns the transactional spans that currently have the lowest resolved timestamp. */
+  readonly slowestSpans: () => readonly Span[]
+  readonly onFailed: (error: unknown) => void
+}
+
+/**
+ * Resolves the locks of clients that crashed during a commit. Such a lock blocks the region's resolved timestamp,
+ * because the transaction might still commit, so it would stall all changes until some client reads its key.
+ *
+ * This is needed for TiKV stores. StrataKV stores resolve such locks themselves, including those outside the subscribed
+ * range.
+ */
+export class AbandonedLockResolver {
+  readonly #deps: AbandonedLockResolverDeps
+  #timer: Timer | undefined
+  #lastResolvedTs: Timestamp | undefined
+
+  constructor(deps: AbandonedLockResolverDeps) {
+    this.#deps = deps
+    this.#schedulePoll()
+  }
+
+  /** Idempotent. */
+  close(): void {
+    this.#timer?.cancel()
+  }
+
+  #schedulePoll(): void {
+    this.#timer = this.#deps.clock.after(maxStalledMs, () => void this.#poll())
+  }
+
+  async #poll(): Promise<void> {
+    const { slowestSpans, resolveLocks, signal, onFailed } = this.#deps
+    const spans = slowestSpans()
+    const lastResolvedTs = spans[0]?.resolved
+    const isStalled = lastResolvedTs !== undefined && lastResolvedTs === this.#lastResolvedTs
+    this.#lastResolvedTs = lastResolvedTs
+    try {
+      for (const span of isStalled ? spans.slice(0, maxSpanCount) : []) {
+        // A region's resolved timestamp equals the start timestamp of its oldest lock, or is one less.
+        await resolveLocks(lastResolvedTs! + 1n, span.source.userRange(span.keys), signal)
+      }
+    } catch (error) {
+      // The region is unavailable, so it delivers no changes anyway. Retry in the next round.
+      if (!(error instanceof BackoffExhaustedError)) {
+        onFailed(error)
+        return
+      }
+    }
+    if (!signal.aborted) this.#schedulePoll()
+  }
+}

@@ -1,0 +1,97 @@
+import { compareBytes, type KeyRange, type Timestamp } from '@stratakv/core'
+import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { encodeBytes } from '@stratakv/wasm'
+import { keyAfter } from '../bytes.ts'
+import type { CallScope } from '../call-scope.ts'
+import { txnCommands } from './commands.ts'
+import { extractKeyError } from './key-error.ts'
+import { boundaryRange, keysWithin } from './region-boundary.ts'
+import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
+
+export interface ResolveLocksOptions extends TxnCallOptions {
+  /** Number of locks fetched per request. Default: {@link defaultLockPageSize}. */
+  readonly pageSize?: number | undefined
+}
+
+/** Matches the scan-lock limit of client-go's GC. */
+export const defaultLockPageSize = 1024
+
+export interface ResolveLocksResult {
+  readonly removedCount: number
+  /** Locks of transactions that are kept alive by their clients. */
+  readonly aliveCount: number
+  /**
+   * Start timestamp of the oldest of these transactions. To preserve their snapshots, the GC safe point must stay below
+   * it.
+   */
+  readonly oldestAliveStartTs: Timestamp | undefined
+}
+
+const resolveLocksKind = { name: 'txn_resolve_locks', isWrite: false }
+
+/**
+ * Scans the regions of a range and resolves the locks of finished or expired transactions that started at or before
+ * `maxTs`.
+ */
+export class ScanAndResolveLocks {
+  readonly #env: TxnEnv
+  readonly #maxTs: Timestamp
+  readonly #options: ResolveLocksOptions
+  #removedCount = 0
+  #aliveCount = 0
+  #oldestAliveStartTs: Timestamp | undefined
+
+  constructor(env: TxnEnv, maxTs: Timestamp, options: ResolveLocksOptions) {
+    this.#env = env
+    this.#maxTs = maxTs
+    this.#options = options
+  }
+
+  async run(range: KeyRange): Promise<ResolveLocksResult> {
+    const { start, end } = boundaryRange(range)
+    let from: Uint8Array | undefined = start
+    while (from !== undefined && (end.length === 0 || compareBytes(from, end) < 0)) {
+      const at: Uint8Array = from
+      // Each page is a separate call with its own budget.
+      from = await this.#env.call(resolveLocksKind, this.#options.signal, (scope) => this.#resolvePage(scope, at, end))
+    }
+    return {
+      removedCount: this.#removedCount,
+      aliveCount: this.#aliveCount,
+      oldestAliveStartTs: this.#oldestAliveStartTs,
+    }
+  }
+
+  /**
+   * Scans and resolves one page of locks. Resolves to the start key of the next page, or `undefined` after the last
+   * page. All keys are encoded.
+   */
+  async #resolvePage(scope: CallScope, from: Uint8Array, end: Uint8Array): Promise<Uint8Array | undefined> {
+    const limit = this.#options.pageSize ?? defaultLockPageSize
+    const { regions, locks } = this.#env
+    const region = await regions.locateWithPrefetch(scope, from, end)
+    const nextRegionStart = region.endKey.length === 0 ? undefined : region.endKey
+    const range = keysWithin(region, { start: from, end })
+    if (range === undefined) return nextRegionStart
+    const { start: startKey, end: endKey } = range
+    const request = kvrpcpb.ScanLockRequest.create({ maxVersion: this.#maxTs, startKey, endKey, limit })
+    const response = await regions.callRegion(scope, txnCommands.scanLock, region, request)
+    if (response === 'stale-route') return from
+    if (response.error !== undefined) {
+      // The lock is still in memory. It will be persisted shortly, and then appear in the scan.
+      if (response.error.locked === undefined) throw extractKeyError(response.error, this.#maxTs)
+      await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
+      return from
+    }
+    const { removed, alive } = await locks.resolve(scope, response.locks)
+    this.#removedCount += removed
+    this.#aliveCount += alive.length
+    for (const { lockVersion } of alive) {
+      if (this.#oldestAliveStartTs === undefined || lockVersion < this.#oldestAliveStartTs) {
+        this.#oldestAliveStartTs = lockVersion
+      }
+    }
+    if (response.locks.length >= limit) return encodeBytes(keyAfter(response.locks.at(-1)!.key))
+    return nextRegionStart
+  }
+}

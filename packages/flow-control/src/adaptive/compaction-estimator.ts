@@ -1,0 +1,188 @@
+import type { CompactionBacklog, Instant } from '@stratakv/core'
+import type { FlowObservation } from '../flow-policy.ts'
+
+/** Cumulative counters at the time an L0 compaction finished. */
+interface Sample {
+  readonly busyMs: number
+  readonly chargedBytes: number
+  readonly compactedBytes: number
+}
+
+/**
+ * Bounds of the estimation window. It covers whole L0 compactions: at least two (three samples), and at least
+ * `minWindowMs`.
+ */
+const minSampleCount = 3
+const minWindowMs = 30_000
+const maxWindowMs = 300_000
+/** Minimum busy time that the samples must span before a throughput is reported. */
+const minBusyMs = 5_000
+/** Compaction throughput is assumed to be at least this fraction of the client write rate. */
+const minCompactedRatio = 0.7
+/**
+ * Caps the estimate at this multiple of the throughput measured up to now, so that an overdue compaction lowers the
+ * estimate.
+ */
+const overdueFactor = 2
+
+/**
+ * Estimates the write throughput that one LSM tree's compaction can sustain. The backlog is expressed in L0 files, with
+ * the pending work at all levels converted to that unit. It therefore grows smoothly while clients write and shrinks
+ * while compaction runs, whereas the actual file count changes in large jumps.
+ */
+export class CompactionEstimator {
+  /** Files at level 0. */
+  level0Files = 0
+  /** The compaction backlog, in L0 files. */
+  backlogFiles = 0
+  /** Peak L0 file count before the last L0 compaction. */
+  lastPeakFiles = 0
+  readonly #busyThresholdFiles: number
+  /** Peak L0 file count since the last L0 compaction. */
+  #peakFiles = 0
+  /** Client bytes per new L0 file; 0 until measured. */
+  #bytesPerFile = 0
+  #bytesSinceFile = 0
+  /**
+   * False until the first new L0 file appears. That file is excluded from `bytesPerFile`, because part of it may have
+   * been written before measuring began.
+   */
+  #hasSeenFile = false
+  /** Bytes that compaction must write for each new L0 file; 0 until measured. */
+  #compactionBytesPerFile = 0
+  /**
+   * L0 files that the engine's pending compaction bytes do not include yet. Engines count L0 files only once there are
+   * enough to trigger a compaction.
+   */
+  #uncountedFiles = 0
+  #pendingBytes: number | undefined
+  #rawPendingBytes = 0
+  #ignoredBytes = 0
+  #lastObservedAt: Instant | undefined
+  /** Time during which compaction was saturated. */
+  #busyMs = 0
+  /** Client bytes written during `busyMs`. */
+  #chargedBytes = 0
+  /** Compaction progress during `busyMs`, in client bytes. */
+  #compactedBytes = 0
+  /** Oldest first. */
+  readonly #samples: Sample[] = [{ busyMs: 0, chargedBytes: 0, compactedBytes: 0 }]
+
+  /**
+   * @param busyThresholdFiles the backlog at which compaction is assumed to be saturated. Below it, compaction may be
+   * idle, so its throughput does not reflect its capacity
+   */
+  constructor(busyThresholdFiles: number) {
+    this.#busyThresholdFiles = busyThresholdFiles
+  }
+
+  /**
+   * The L0 file count, plus the fraction of the next file that is in the memtable. Unlike the plain count, it does not
+   * jump at a flush.
+   */
+  get fractionalLevel0Files(): number {
+    return this.level0Files + (this.#bytesPerFile === 0 ? 0 : Math.min(1, this.#bytesSinceFile / this.#bytesPerFile))
+  }
+
+  /**
+   * Updates the estimate. `isLimited` is true while clients are throttled; that time counts as busy even if compaction
+   * is idle.
+   */
+  observe(
+    { now, chargedBytes, isDeletingRange }: Pick<FlowObservation, 'now' | 'chargedBytes' | 'isDeletingRange'>,
+    { level0Files, pendingCompactionBytes }: CompactionBacklog,
+    isLimited: boolean,
+  ): void {
+    const pendingBytes = this.#withoutDeletedRanges(pendingCompactionBytes, isDeletingRange)
+    const [filesBefore, backlogBefore, pendingBefore] = [this.level0Files, this.backlogFiles, this.#pendingBytes]
+    const elapsedMs = now - (this.#lastObservedAt ?? now)
+    this.#lastObservedAt = now
+    this.level0Files = level0Files
+    this.#pendingBytes = pendingBytes
+    this.#bytesSinceFile += chargedBytes
+    const addedFiles = level0Files - filesBefore
+    if (addedFiles < 0) this.#uncountedFiles = 0
+    else if (addedFiles > 0 && pendingBefore !== undefined) this.#onFilesAdded(addedFiles, pendingBytes - pendingBefore)
+    this.backlogFiles = this.#backlogOf(pendingBytes)
+    const isBusy = isLimited || backlogBefore >= this.#busyThresholdFiles
+    if (pendingBefore !== undefined && isBusy && this.#bytesPerFile > 0) {
+      this.#busyMs += elapsedMs
+      this.#chargedBytes += chargedBytes
+      this.#compactedBytes += chargedBytes - (this.backlogFiles - backlogBefore) * this.#bytesPerFile
+    }
+    if (addedFiles >= 0) {
+      this.#peakFiles = Math.max(this.#peakFiles, level0Files)
+      return
+    }
+    this.#recordSample()
+    this.lastPeakFiles = this.#peakFiles
+    this.#peakFiles = level0Files
+  }
+
+  /**
+   * Compaction throughput in client bytes per second; `undefined` until measured.
+   *
+   * A long compaction reduces the backlog only when it finishes, so the throughput is measured between the ends of
+   * compactions. If the running compaction takes much longer than earlier ones, the estimate is lowered.
+   */
+  get compactedBytesPerSecond(): number | undefined {
+    const [first, last] = [this.#samples[0]!, this.#samples.at(-1)!]
+    if (last.busyMs - first.busyMs < minBusyMs) return undefined
+    return Math.min(throughputBetween(first, last), overdueFactor * throughputBetween(first, this.#now))
+  }
+
+  /**
+   * Pending compaction bytes, excluding those added by range deletions, which should not throttle clients. TiKV ignores
+   * them too: see `src/storage/txn/flow_controller.rs`.
+   */
+  #withoutDeletedRanges(pendingBytes: number, isDeletingRange: boolean): number {
+    if (isDeletingRange) this.#ignoredBytes += Math.max(0, pendingBytes - this.#rawPendingBytes)
+    this.#ignoredBytes = Math.min(this.#ignoredBytes, pendingBytes)
+    this.#rawPendingBytes = pendingBytes
+    return pendingBytes - this.#ignoredBytes
+  }
+
+  #backlogOf(pendingBytes: number): number {
+    if (this.#compactionBytesPerFile === 0) return this.fractionalLevel0Files
+    return (
+      this.fractionalLevel0Files - this.level0Files + this.#uncountedFiles + pendingBytes / this.#compactionBytesPerFile
+    )
+  }
+
+  #onFilesAdded(count: number, addedBytes: number): void {
+    if (this.#hasSeenFile) this.#bytesPerFile = movingAverage(this.#bytesPerFile, this.#bytesSinceFile / count)
+    this.#hasSeenFile = true
+    this.#bytesSinceFile = 0
+    this.#uncountedFiles += count
+    if (addedBytes <= this.#compactionBytesPerFile / 4) return
+    this.#compactionBytesPerFile = movingAverage(this.#compactionBytesPerFile, addedBytes / this.#uncountedFiles)
+    this.#uncountedFiles = 0
+  }
+
+  get #now(): Sample {
+    return { busyMs: this.#busyMs, chargedBytes: this.#chargedBytes, compactedBytes: this.#compactedBytes }
+  }
+
+  #recordSample(): void {
+    const last = this.#now
+    this.#samples.push(last)
+    const canDropOldest = () => {
+      const windowMs = last.busyMs - this.#samples[1]!.busyMs
+      return windowMs >= maxWindowMs || (windowMs >= minWindowMs && this.#samples.length > minSampleCount)
+    }
+    while (this.#samples.length > 2 && canDropOldest()) this.#samples.shift()
+  }
+}
+
+function throughputBetween(from: Sample, to: Sample): number {
+  const chargedBytes = to.chargedBytes - from.chargedBytes
+  const compactedBytes = to.compactedBytes - from.compactedBytes
+  // Apply a floor, because the engine did accept all charged bytes. If the backlog grew by as much, most of that
+  // growth is work that deeper levels can defer.
+  return (Math.max(chargedBytes * minCompactedRatio, compactedBytes) / (to.busyMs - from.busyMs)) * 1000
+}
+
+/** Exponential moving average; the first sample is used as is. */
+function movingAverage(average: number, sample: number): number {
+  return average === 0 ? sample : average * 0.7 + sample * 0.3
+}

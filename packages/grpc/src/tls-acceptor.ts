@@ -1,0 +1,86 @@
+import type { Socket } from 'node:net'
+import { createServer, type SecureContextOptions, type TLSSocket } from 'node:tls'
+import type { ServerSecurity } from './server-security.ts'
+
+const handshakeTimeoutMs = 10_000
+
+/** Performs the TLS handshake on incoming connections. */
+export interface TlsAcceptor {
+  /**
+   * Takes over a connection from which nothing has been read. The connection is then passed to `onSecureConnection`, or
+   * destroyed.
+   */
+  accept(socket: Socket): Promise<void>
+  /** Checks that the client may use gRPC. If not, destroys the connection and returns false. */
+  authorizeGrpc(socket: Socket): boolean
+}
+
+export interface TlsAcceptorOptions {
+  /**
+   * If true, a client that offers both protocols gets HTTP/1.1. gRPC clients offer only HTTP/2, while curl and browsers
+   * offer both.
+   */
+  readonly servesHttp1: boolean
+  /**
+   * If true, clients without an accepted certificate are also passed to `onSecureConnection`. Check `authorizeGrpc` before
+   * serving them gRPC.
+   */
+  readonly allowsUnauthenticated: boolean
+}
+
+/**
+ * @param onSecureConnection receives each TLS connection of an authenticated client, or of any client with
+ * `allowsUnauthenticated`
+ */
+export function createTlsAcceptor(
+  security: ServerSecurity,
+  { servesHttp1, allowsUnauthenticated }: TlsAcceptorOptions,
+  onSecureConnection: (socket: TLSSocket) => void,
+): TlsAcceptor {
+  let secureContextOptions: SecureContextOptions | undefined
+  const protocolOrder = servesHttp1 ? ['http/1.1', 'h2'] : ['h2']
+  // This server never listens: `accept` hands it each connection after checking the certificate files.
+  const server = createServer({
+    handshakeTimeout: handshakeTimeoutMs,
+    requestCert: security.requiresClientCertificate,
+    rejectUnauthorized: security.requiresClientCertificate && !allowsUnauthenticated,
+    ALPNCallback: ({ protocols }) => protocolOrder.find((protocol) => protocols.includes(protocol)),
+  })
+  const reject = (socket: Socket, reason: string) => {
+    // Node may have destroyed the socket already, and then no longer knows its address.
+    const { remoteAddress, remotePort } = socket
+    security.reportRejected(remoteAddress === undefined ? 'a client' : `${remoteAddress}:${remotePort}`, reason)
+    socket.destroy()
+  }
+  const authorize = (socket: TLSSocket) => {
+    const rejectionReason = security.rejectionReason(socket)
+    if (rejectionReason !== undefined) reject(socket, rejectionReason)
+    return rejectionReason === undefined
+  }
+  server.on('secureConnection', (socket) => {
+    if (allowsUnauthenticated || authorize(socket)) onSecureConnection(socket)
+  })
+  // If the client's certificate is rejected, `error` only reports a closed connection. The cause is in
+  // `authorizationError`.
+  server.on('tlsClientError', (error, socket) => {
+    const { authorizationError } = socket
+    // OpenSSL's error description, without the source file location.
+    const { reason } = error as { reason?: string }
+    reject(
+      socket,
+      authorizationError ? `client certificate rejected: ${authorizationError}` : (reason ?? error.message),
+    )
+  })
+  return {
+    async accept(socket) {
+      const current = await security.secureContextOptions()
+      if (socket.destroyed) return
+      if (current !== secureContextOptions) {
+        secureContextOptions = current
+        server.setSecureContext(current)
+      }
+      server.emit('connection', socket)
+    },
+    authorizeGrpc: (socket) => !allowsUnauthenticated || authorize(socket as TLSSocket),
+  }
+}

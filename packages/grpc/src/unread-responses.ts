@@ -1,0 +1,105 @@
+import { type ByteQuota, MiB } from '@stratakv/core'
+
+export interface UnreadResponsesOptions {
+  /**
+   * Limit for all connections together. It may be shared with other consumers, such as responses that are still being
+   * built.
+   */
+  readonly total: ByteQuota
+  /** Limit for one connection, so that a single slow reader cannot use up the total. */
+  readonly maxConnectionBytes: number
+}
+
+/**
+ * Fraction of `maxConnectionBytes` that a connection may use once half of the total limit is used. This keeps memory
+ * available for clients that do read.
+ */
+const fractionUnderPressure = 1 / 16
+
+/** Margin above the total limit at which responses to over-limit connections are dropped. */
+const dropMarginBytes = MiB(512)
+
+interface Waiter {
+  readonly connection: string
+  notify(): void
+}
+
+/**
+ * Tracks responses that were written to the transport but not yet read by the client. Without a limit, a client that
+ * sends many requests and reads nothing would keep all its responses in memory. Above the limit, the connection's unary
+ * calls are rejected before they run, and its streams get backpressure. The response that crosses the limit is still
+ * sent, and clients that read their responses are unaffected.
+ */
+export class UnreadResponses {
+  readonly #total: ByteQuota
+  #unreadBytes = 0
+  readonly #maxConnectionBytes: number
+  readonly #byConnection = new Map<string, number>()
+  readonly #waiting = new Set<Waiter>()
+
+  constructor({ total, maxConnectionBytes }: UnreadResponsesOptions) {
+    this.#total = total
+    this.#maxConnectionBytes = maxConnectionBytes
+  }
+
+  get totalBytes(): number {
+    return this.#unreadBytes
+  }
+
+  /** Connections over their limit while memory is under pressure. Otherwise empty. */
+  get blockingConnections(): readonly string[] {
+    if (!this.#isUnderPressure) return []
+    return [...this.#byConnection.keys()].filter((connection) => this.isOverLimit(connection))
+  }
+
+  /** True when the connection has too many unread responses. `connection` is its `address:port`. */
+  isOverLimit(connection: string): boolean {
+    // Fast path: with so few bytes in total, no connection can be over its limit.
+    if (this.#unreadBytes < this.#maxConnectionBytes * fractionUnderPressure) return false
+    const limitBytes = this.#maxConnectionBytes * (this.#isUnderPressure ? fractionUnderPressure : 1)
+    return (this.#byConnection.get(connection) ?? 0) >= limitBytes
+  }
+
+  /**
+   * True when further responses to the connection must be dropped. Backpressure only stops new requests, and thousands
+   * that are already in flight can each return megabytes.
+   */
+  shouldDropResponses(connection: string): boolean {
+    return this.#unreadBytes >= this.#total.limitBytes + dropMarginBytes && this.isOverLimit(connection)
+  }
+
+  get #isUnderPressure(): boolean {
+    return this.#total.usedBytes * 2 >= this.#total.limitBytes
+  }
+
+  /** Counts a response that was handed to the transport. */
+  acquire(connection: string, sizeBytes: number): void {
+    this.#total.acquire(sizeBytes)
+    this.#unreadBytes += sizeBytes
+    this.#byConnection.set(connection, (this.#byConnection.get(connection) ?? 0) + sizeBytes)
+  }
+
+  /** Releases the bytes of a response that the client has read, or whose call has ended. */
+  release(connection: string, sizeBytes: number): void {
+    this.#total.release(sizeBytes)
+    this.#unreadBytes -= sizeBytes
+    const rest = (this.#byConnection.get(connection) ?? 0) - sizeBytes
+    if (rest > 0) this.#byConnection.set(connection, rest)
+    else this.#byConnection.delete(connection)
+    for (const waiting of this.#waiting) {
+      if (this.isOverLimit(waiting.connection)) continue
+      this.#waiting.delete(waiting)
+      waiting.notify()
+    }
+  }
+
+  /**
+   * Calls `notify` once the connection is below its limit. Only call this while it is over the limit.
+   * @returns a function that cancels the wait
+   */
+  whenBelowLimit(connection: string, notify: () => void): () => void {
+    const waiting: Waiter = { connection, notify }
+    this.#waiting.add(waiting)
+    return () => this.#waiting.delete(waiting)
+  }
+}

@@ -1,0 +1,104 @@
+import { fstatSync } from 'node:fs'
+import { type FileHandle, open, readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+
+/**
+ * Syncs the WAL files that LevelDB leaves unsynced.
+ *
+ * LevelDB syncs only its current WAL, and only for a write with `sync`. When a memtable is full, it closes the WAL
+ * *without* syncing it and starts a new one. Until the memtable is flushed, the old WAL holds the only copy of its
+ * writes, and later `sync` writes do not sync it. So this class detects WAL switches: it keeps the newest WAL open and
+ * checks its size after each write. If the file did not grow, there is a new WAL, because LevelDB never returns to an
+ * older one. This costs one fstat per write.
+ *
+ * A WAL that LevelDB has deleted needs no sync: LevelDB first syncs the SST file with the same data, the MANIFEST and
+ * the directory.
+ */
+export class WalSyncer {
+  readonly #directory: string
+  #newest: FileHandle | undefined
+  #sizeBytes = 0
+  #switched = false
+
+  private constructor(directory: string) {
+    this.#directory = directory
+  }
+
+  /** Starts watching the WAL files in `directory`. The database must be open, with no write in flight. */
+  static async watch(directory: string): Promise<WalSyncer> {
+    const walSyncer = new WalSyncer(directory)
+    await walSyncer.#syncAll()
+    return walSyncer
+  }
+
+  /** Must be called after each write to LevelDB, with no other write in flight. */
+  onWrite(): void {
+    if (this.#newest === undefined) return
+    const { size } = fstatSync(this.#newest.fd)
+    if (size === this.#sizeBytes) this.#switched = true
+    this.#sizeBytes = size
+  }
+
+  /**
+   * Must be called instead of {@link onWrite} after an operation that issued several writes, because the file size then
+   * does not show whether all of them went to the same WAL.
+   */
+  onMultipleWrites(): void {
+    this.#switched = true
+  }
+
+  /**
+   * Makes all previous writes durable. No write may be in flight. `newestIsSynced` is true if LevelDB synced the last
+   * write itself.
+   */
+  async makeDurable(newestIsSynced: boolean): Promise<void> {
+    if (this.#switched) await this.#syncAll()
+    else if (!newestIsSynced) await this.#newest?.datasync()
+  }
+
+  async close(): Promise<void> {
+    await this.#newest?.close()
+    this.#newest = undefined
+  }
+
+  /** Syncs all WAL files, and the directory, because the entries of new files may not be durable yet. */
+  async #syncAll(): Promise<void> {
+    const numbers = (await readdir(this.#directory))
+      .map((name) => /^(\d+)\.log$/.exec(name)?.[1])
+      .filter((digits) => digits !== undefined)
+      .toSorted((left, right) => Number(left) - Number(right))
+    // Sync the WAL that is already open first. It may have been unlinked, but it can have unsynced writes.
+    await this.#newest?.datasync()
+    for (const digits of numbers) {
+      // Opened for writing, because Windows cannot sync a file that was opened for reading.
+      const handle = await openIfExists(join(this.#directory, `${digits}.log`))
+      if (handle === undefined) continue
+      await this.#newest?.close()
+      this.#newest = handle
+      await handle.datasync()
+    }
+    await syncDirectory(this.#directory)
+    this.#sizeBytes = this.#newest === undefined ? 0 : (await this.#newest.stat()).size
+    this.#switched = false
+  }
+}
+
+/** Fsyncs a directory. Does nothing on Windows, which has no such call and journals directory changes. */
+export async function syncDirectory(directory: string): Promise<void> {
+  if (process.platform === 'win32') return
+  const handle = await open(directory, 'r')
+  try {
+    await handle.sync()
+  } finally {
+    await handle.close()
+  }
+}
+
+async function openIfExists(path: string): Promise<FileHandle | undefined> {
+  try {
+    return await open(path, 'r+')
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw error
+  }
+}

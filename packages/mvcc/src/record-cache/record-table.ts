@@ -1,0 +1,164 @@
+import type { KeyChange, Timestamp } from '@stratakv/core'
+import { timestampBytes } from '../key.ts'
+import { hashKey } from '../key-hash.ts'
+import { type NewestRecord, RecordRing } from './record-ring.ts'
+
+/** Memory used by one slot: two 64-bit numbers. */
+const slotBytes = 16
+/**
+ * Memory budget per slot, which determines the slot count. It is about the size of an entry, so most keys get their own
+ * slot.
+ */
+const bytesPerSlot = 128
+
+export interface RecordTableOptions {
+  /** Length of the timestamp at the end of each key. 0: each key has one record at most. */
+  readonly timestampBytes: number
+  /** Memory limit for entries and slots. The least recently used entries are evicted first. */
+  readonly maxBytes: number
+  /** Also cache records on write, once `cacheWritesAbove` has been called. Default: records are cached only on read. */
+  readonly cachesWrites?: boolean
+}
+
+/**
+ * Caches the newest record of some keys of a column family, or the fact that a key has none, and keeps this consistent
+ * with writes. Synchronous, without I/O. Methods ignore the timestamp of a key unless stated otherwise.
+ *
+ * A key maps to a slot by its hash. A slot stores the sequence number of the last write to any of its keys, cached or
+ * not. A snapshot may use an entry only if it includes that write and all earlier ones. A key's entry is in its slot or
+ * in the adjacent one, so that two keys of one slot do not evict each other.
+ */
+export class RecordTable {
+  readonly #timestampBytes: number
+  readonly #ring: RecordRing
+  readonly #slotMask: number
+  /** Position in the ring of the entry that is in each slot. 0: none. */
+  readonly #positions: Float64Array
+  readonly #writeSequences: Float64Array
+  /**
+   * The highest timestamp written to any key of each slot, rounded to a double. Allocated only if `cachesWrites` is
+   * set.
+   */
+  readonly #maxPutTimestamps: Float64Array | undefined
+  /** An upper bound on the timestamps of all records that existed at startup. */
+  #startupMaxTs = Number.POSITIVE_INFINITY
+  /** Sequence number of the last write that invalidated all entries. */
+  #invalidatedAt = 0
+
+  constructor({ timestampBytes, maxBytes, cachesWrites = false }: RecordTableOptions) {
+    const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(maxBytes / bytesPerSlot)))
+    if (cachesWrites) this.#maxPutTimestamps = new Float64Array(slotCount)
+    this.#timestampBytes = timestampBytes
+    this.#slotMask = slotCount - 1
+    this.#positions = new Float64Array(slotCount)
+    this.#writeSequences = new Float64Array(slotCount)
+    this.#ring = new RecordRing(timestampBytes, maxBytes - slotCount * slotBytes)
+  }
+
+  /**
+   * From now on, a put is cached as the newest record of its key if its timestamp is above `timestamp` and above all
+   * earlier puts to its slot. `timestamp` must be higher than those of all records that existed when this object was
+   * created.
+   */
+  cacheWritesAbove(timestamp: Timestamp): void {
+    this.#startupMaxTs = Number(timestamp)
+  }
+
+  slotOf(key: Uint8Array): number {
+    return hashKey(key, key.length - this.#timestampBytes) & this.#slotMask
+  }
+
+  /** True when no key of the slot was changed by a write after `writeSequence`. */
+  isUnchangedSince(writeSequence: number, slot: number): boolean {
+    return this.#writeSequences[slot]! <= writeSequence && this.#invalidatedAt <= writeSequence
+  }
+
+  /** The newest record of the key, `none` if it has no record, and `unknown` if there is no entry for it. */
+  find(slot: number, key: Uint8Array): NewestRecord | 'none' | 'unknown' {
+    const entrySlot = this.#indexOf(slot, key)
+    if (entrySlot === undefined) return 'unknown'
+    const position = this.#positions[entrySlot]!
+    const record = this.#ring.read(position)
+    // Reinsert an old entry on access, so that it is not evicted.
+    if (this.#ring.isOld(position)) this.insert(slot, record?.key ?? key, record?.value)
+    return record ?? 'none'
+  }
+
+  /**
+   * Caches the newest record of a key, including its timestamp. Without `value`, caches that the key has none. The
+   * record must come from a snapshot for which `isUnchangedSince` is currently true.
+   */
+  insert(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
+    const entrySlot = this.#indexOf(slot, key) ?? this.#victimSlot(slot)
+    this.#positions[entrySlot] = this.#ring.add(key, value)
+  }
+
+  /**
+   * Updates the cache for a change. Call this for every change, in apply order, before any snapshot can see the change.
+   */
+  change(change: KeyChange, writeSequence: number): void {
+    const { key } = change
+    if (key.length < this.#timestampBytes) return
+    const slot = this.slotOf(key)
+    this.#writeSequences[slot] = writeSequence
+    const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
+    const entrySlot = this.#indexOf(slot, key)
+    if (entrySlot === undefined) {
+      // An uncached key is cached only if this put is known to be its newest record.
+      if (isNewest) this.insert(slot, key, change.value)
+      return
+    }
+    if (this.#timestampBytes === 0) {
+      this.insert(slot, key, change.type === 'put' ? change.value : undefined)
+      return
+    }
+    const order = this.#ring.compareVersion(this.#positions[entrySlot]!, key)
+    // Greater keys have older timestamps. Only the newest record matters here.
+    if (order > 0) return
+    if (change.type === 'put') this.insert(slot, key, change.value)
+    // The newest record was deleted, and the next one is unknown.
+    else if (order === 0) this.#positions[entrySlot] = 0
+  }
+
+  /** Invalidates all entries, because the write with this sequence number may change any key. */
+  invalidateAll(writeSequence: number): void {
+    // Take the maximum, because a failed write may be reported after a later write has started.
+    this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
+    this.#positions.fill(0)
+  }
+
+  /** True when no key of the slot can have a record as new as this put. */
+  #isNewestPut(slot: number, key: Uint8Array): boolean {
+    const maxPutTimestamps = this.#maxPutTimestamps
+    if (maxPutTimestamps === undefined) return false
+    const timestamp = roundedTimestamp(key)
+    if (timestamp <= maxPutTimestamps[slot]!) return false
+    maxPutTimestamps[slot] = timestamp
+    return timestamp > this.#startupMaxTs
+  }
+
+  /** The slot that holds the key's entry (`slot` or its neighbor); `undefined` if the key is not cached. */
+  #indexOf(slot: number, key: Uint8Array): number | undefined {
+    if (this.#ring.holds(this.#positions[slot]!, key)) return slot
+    return this.#ring.holds(this.#positions[slot ^ 1]!, key) ? slot ^ 1 : undefined
+  }
+
+  /** Chooses the slot for a new entry: `slot` or its neighbor, whichever is empty or has the older entry. */
+  #victimSlot(slot: number): number {
+    return this.#positions[slot]! <= this.#positions[slot ^ 1]! ? slot : slot ^ 1
+  }
+}
+
+/**
+ * The timestamp suffix of a versioned key, rounded as by `Number`. Rounding preserves order but may make distinct
+ * timestamps equal. Comparing numbers is much cheaper than allocating a bigint per write.
+ */
+function roundedTimestamp(versionedKey: Uint8Array): number {
+  const at = versionedKey.length - timestampBytes
+  return complementOf(versionedKey, at) * 2 ** 32 + complementOf(versionedKey, at + 4)
+}
+
+/** The bitwise complement of the big-endian 32-bit integer at `offset`. */
+function complementOf(bytes: Uint8Array, offset: number): number {
+  return ~((bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!) >>> 0
+}

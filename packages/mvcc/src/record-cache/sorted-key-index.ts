@@ -1,0 +1,207 @@
+import { compareBytes, type KeyChange } from '@stratakv/core'
+import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
+
+/** Approximate memory per entry, excluding its key. */
+const entryBytes = 256
+/**
+ * Capacity of the log of recent changes, which is used to validate keys found by a scan. Few writes complete during one
+ * scan, so this is enough for almost all scans.
+ */
+const recentChangeCount = 1024
+
+interface CachedKey {
+  /** The newest version of the key. */
+  newest: Uint8Array
+  /**
+   * Sequence number from which `newest` is valid: it is the newest version in any snapshot that includes all writes up
+   * to this number. Infinity if the newest version is unknown.
+   */
+  newestSince: number
+  /**
+   * Sequence number from which this key and the next indexed key are known to be adjacent, with no other key between
+   * them.
+   */
+  adjacentSince: number
+}
+
+/**
+ * A sorted index of the newest versions of some keys, which also records which keys are adjacent, so that a scan need
+ * not read all versions. Synchronous, without I/O. Sequence numbers come from `WriteSequencer`.
+ */
+export class SortedKeyIndex {
+  readonly #maxBytes: number
+  #bytes = 0
+  /** The indexed keys, in ascending order. */
+  #entries: CachedKey[] = []
+  /** The index found by the last search. Most searches hit this index or the next. */
+  #lastIndex = 0
+  /** Ring buffer of the most recent changes. */
+  readonly #recentChanges: { readonly key: Uint8Array; readonly writeSequence: number }[] = []
+  #changeCount = 0
+  /** Sequence number of the last write that invalidated all entries. */
+  #invalidatedAt = 0
+  /** Sequence number of the last write that changed a key. */
+  #lastChange = 0
+  /**
+   * False until the first scan. Changes are not tracked before that, so that writes cost nothing in workloads without
+   * scans.
+   */
+  #isInUse = false
+
+  /** @param maxBytes memory limit. When it is reached, the index is cleared and refilled by later scans */
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
+  }
+
+  /** The newest version of the first key in `[start, end)`; an empty `end` is unbounded. The bounds are keys without timestamps. */
+  first(start: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
+    const index = this.#indexOf(start)
+    const before = this.#entries[index - 1]
+    const isAdjacent = before !== undefined && before.adjacentSince <= snapshotSequence
+    if (!isAdjacent && !this.#isAt(index, start)) return 'unknown'
+    return this.#visibleVersion(index, snapshotSequence, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
+  }
+
+  /** The newest version of the key after the one that `version` belongs to, if it is below `end`. */
+  after(version: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
+    const key = keyOf(version)
+    const index = this.#indexOf(key)
+    if (!this.#isAt(index, key) || this.#entries[index]!.adjacentSince > snapshotSequence) return 'unknown'
+    return this.#visibleVersion(
+      index + 1,
+      snapshotSequence,
+      (newest) => end.length === 0 || compareBytes(newest, end) < 0,
+    )
+  }
+
+  /** The newest version of the last key below `end`, if it is not below `start`. */
+  before(end: Uint8Array, start: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
+    const index = this.#indexOf(end) - 1
+    const last = this.#entries[index]
+    if (last === undefined || last.adjacentSince > snapshotSequence) return 'unknown'
+    return this.#visibleVersion(index, snapshotSequence, (newest) => compareBytes(newest, start) >= 0)
+  }
+
+  /**
+   * Inserts the newest versions of consecutive keys, in ascending order. They must come from a snapshot with all writes
+   * up to `snapshotSequence`.
+   */
+  insert(versions: readonly Uint8Array[], snapshotSequence: number): void {
+    if (versions.length < 2) return
+    if (!this.#isInUse) {
+      this.#isInUse = true
+      this.#invalidatedAt = Math.max(this.#invalidatedAt, this.#lastChange)
+    }
+    if (this.#invalidatedAt > snapshotSequence) return
+    const [first, last] = [keyOf(versions[0]!), keyOf(versions.at(-1)!)]
+    if (this.#hasChanged(first, last, snapshotSequence)) return
+    if (this.#bytes > this.#maxBytes) this.#clear()
+    const start = this.#indexOf(first)
+    const end = this.#indexOf(last)
+    const knownLast = this.#isAt(end, last) ? this.#entries[end] : undefined
+    const inserted = versions.map((version) => ({
+      newest: version.slice(),
+      newestSince: snapshotSequence,
+      adjacentSince: snapshotSequence,
+    }))
+    inserted.at(-1)!.adjacentSince = knownLast?.adjacentSince ?? Number.POSITIVE_INFINITY
+    const replaced = this.#entries.splice(start, end - start + (knownLast === undefined ? 0 : 1), ...inserted)
+    this.#bytes += estimateBytes(inserted) - estimateBytes(replaced)
+  }
+
+  /**
+   * Updates the index for a change. Call this for every change, in apply order, before any snapshot can see the change.
+   */
+  change({ type, key: version }: KeyChange, writeSequence: number): void {
+    this.#lastChange = writeSequence
+    if (!this.#isInUse || version.length < timestampBytes) return
+    this.#recentChanges[this.#changeCount++ % recentChangeCount] = { key: version.slice(), writeSequence }
+    if (this.#entries.length === 0) return
+    const key = keyOf(version)
+    const index = this.#indexOf(key)
+    if (!this.#isAt(index, key)) {
+      // A new key, so its neighbors are no longer adjacent.
+      const before = this.#entries[index - 1]
+      if (type === 'put' && before !== undefined) before.adjacentSince = Number.POSITIVE_INFINITY
+      return
+    }
+    const entry = this.#entries[index]!
+    const order = compareBytes(version, entry.newest)
+    // Greater keys have older timestamps.
+    if (order > 0) return
+    if (type === 'delete') {
+      if (order === 0) entry.newestSince = Number.POSITIVE_INFINITY
+    } else if (order < 0) {
+      entry.newest = version.slice()
+      entry.newestSince = Math.max(entry.newestSince, writeSequence)
+    }
+  }
+
+  /** Invalidates all entries, because the write with this sequence number may change any key. */
+  invalidateAll(writeSequence: number): void {
+    // Take the maximum, because a failed write may be reported after a later write has started.
+    this.#invalidatedAt = Math.max(this.#invalidatedAt, writeSequence)
+    this.#clear()
+  }
+
+  #clear(): void {
+    this.#entries = []
+    this.#bytes = 0
+  }
+
+  /**
+   * The version at `index`; `none` if it is outside the caller's range, `unknown` if it may not be the newest in the
+   * snapshot.
+   */
+  #visibleVersion(
+    index: number,
+    snapshotSequence: number,
+    isInRange: (newest: Uint8Array) => boolean,
+  ): Uint8Array | 'none' | 'unknown' {
+    const entry = this.#entries[index]
+    if (entry === undefined) return 'unknown'
+    if (!isInRange(entry.newest)) return 'none'
+    return entry.newestSince <= snapshotSequence ? entry.newest : 'unknown'
+  }
+
+  /** Index of the first entry that is at or above `key`. */
+  #indexOf(key: Uint8Array): number {
+    for (const index of [this.#lastIndex, this.#lastIndex + 1]) {
+      if (this.#isAt(index, key)) {
+        this.#lastIndex = index
+        return index
+      }
+    }
+    let low = 0
+    let high = this.#entries.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      // A key without its timestamp sorts directly before its versions.
+      if (compareBytes(this.#entries[middle]!.newest, key) < 0) low = middle + 1
+      else high = middle
+    }
+    this.#lastIndex = low
+    return low
+  }
+
+  #isAt(index: number, key: Uint8Array): boolean {
+    const entry = this.#entries[index]
+    return entry !== undefined && isVersionOf(entry.newest, key)
+  }
+
+  /** True if a key in `[first, last]` may have changed after `writeSequence`. */
+  #hasChanged(first: Uint8Array, last: Uint8Array, writeSequence: number): boolean {
+    for (let index = this.#changeCount - 1; index >= 0; index--) {
+      if (index < this.#changeCount - recentChangeCount) return true
+      const change = this.#recentChanges[index % recentChangeCount]!
+      if (change.writeSequence <= writeSequence) return false
+      const isAbove = compareBytes(change.key, last) > 0 && !isVersionOf(change.key, last)
+      if (compareBytes(change.key, first) >= 0 && !isAbove) return true
+    }
+    return false
+  }
+}
+
+function estimateBytes(entries: readonly CachedKey[]): number {
+  return entries.reduce((sum, { newest }) => sum + entryBytes + newest.length, 0)
+}

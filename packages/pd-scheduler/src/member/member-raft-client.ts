@@ -1,0 +1,102 @@
+import { isPromise, type Rpc } from '@stratakv/core'
+import type { Message } from '@stratakv/raft'
+import { encodeMessage } from '@stratakv/raft/wire'
+import { addressOfMember, type MemberId, type MemberInfo } from './member-info.ts'
+import { memberMethods, type PacketHeader, type PacketResponse } from './member-methods.ts'
+
+export interface MemberRaftClientDeps {
+  readonly rpc: Rpc
+  /** The header for a packet to a member; `undefined` while this member has no cluster. */
+  readonly createPacketHeader: (id: MemberId) => PacketHeader | undefined
+  readonly getMemberInfo: (id: MemberId) => MemberInfo | undefined
+  /** Called when messages to a member may have been lost. */
+  readonly onUnreachable: (id: MemberId) => void
+  /** Called when another member reports that this one was removed. */
+  readonly onRemoved: () => void
+}
+
+export interface MemberRaftClientOptions {
+  /** Timeout per packet. Raft retransmits lost messages. */
+  readonly timeoutMs: number
+}
+
+/**
+ * Maximum packets in flight per member. Several are allowed so that an unacknowledged packet does not block subsequent
+ * heartbeats.
+ */
+const maxInflightPackets = 8
+/** Maximum queued messages per member. Further messages are dropped; Raft retransmits them. */
+const maxQueuedMessages = 1024
+
+interface SendQueue {
+  messages: Message[]
+  inflightCount: number
+}
+
+/** Sends Raft messages to the other members. Each flush batches the queued messages for a member into one packet. */
+export class MemberRaftClient {
+  readonly #deps: MemberRaftClientDeps
+  readonly #options: MemberRaftClientOptions
+  readonly #queues = new Map<MemberId, SendQueue>()
+  #isClosed = false
+
+  constructor(deps: MemberRaftClientDeps, options: MemberRaftClientOptions) {
+    this.#deps = deps
+    this.#options = options
+  }
+
+  send(message: Message): void {
+    if (this.#isClosed) return
+    let queue = this.#queues.get(message.to)
+    if (queue === undefined) {
+      queue = { messages: [], inflightCount: 0 }
+      this.#queues.set(message.to, queue)
+    }
+    if (queue.messages.length < maxQueuedMessages) queue.messages.push(message)
+  }
+
+  /** Sends the messages queued since the last flush. */
+  flush(): void {
+    for (const [id, queue] of this.#queues) this.#flush(id, queue)
+  }
+
+  /** Stops sending. Late responses are ignored. */
+  close(): void {
+    this.#isClosed = true
+    this.#queues.clear()
+  }
+
+  #flush(id: MemberId, queue: SendQueue): void {
+    if (this.#isClosed || queue.messages.length === 0 || queue.inflightCount >= maxInflightPackets) return
+    const messages = queue.messages
+    queue.messages = []
+    const info = this.#deps.getMemberInfo(id)
+    const header = this.#deps.createPacketHeader(id)
+    // The target member has just been removed, or is not known to this member yet.
+    if (info === undefined || header === undefined) return
+    queue.inflightCount++
+    void this.#sendPacket(id, addressOfMember(info), { ...header, messages: messages.map(encodeMessage) }).finally(
+      () => {
+        queue.inflightCount--
+        this.#flush(id, queue)
+      },
+    )
+  }
+
+  async #sendPacket(
+    id: MemberId,
+    address: string,
+    packet: PacketHeader & { readonly messages: readonly Uint8Array[] },
+  ) {
+    const { rpc, onUnreachable, onRemoved } = this.#deps
+    try {
+      const call = rpc.unary(address, memberMethods.step, packet, { timeoutMs: this.#options.timeoutMs })
+      const response: PacketResponse = isPromise(call) ? await call : call
+      if (response.isRemoved && !this.#isClosed) onRemoved()
+    } catch {
+      // Any process may be listening at that address, so a malformed response is not a bug here. Raft retransmits lost
+      // messages as needed.
+      if (!this.#isClosed) onUnreachable(id)
+    }
+  }
+}

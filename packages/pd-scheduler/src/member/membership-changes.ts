@@ -1,0 +1,149 @@
+import { checkArgument } from '@stratakv/core'
+import type { ConfChangeSingle } from '@stratakv/raft'
+import type { MetadataChange } from '../metadata.ts'
+import { encodeMember, groupKeys } from './group-records.ts'
+import { MemberChangeError, MemberNotFoundError, PdNotLeaderError } from './member-errors.ts'
+import {
+  addressOfMember,
+  type GroupMember,
+  isMemberInfo,
+  isSameMemberInfo,
+  type MemberId,
+  type MemberInfo,
+} from './member-info.ts'
+import type { MemberNode } from './member-node.ts'
+
+/**
+ * Maximum log lag, in entries, at which a learner is promoted. Promoting a learner that lags further could stall
+ * commits.
+ */
+const maxPromotionLag = 100
+/**
+ * Maximum number of members. It keeps the encoded membership within the space that each metadata record reserves for
+ * it.
+ */
+const maxMemberCount = 64
+
+export interface MembershipChangesDeps {
+  readonly node: MemberNode
+  readonly self: MemberId
+  readonly members: () => readonly GroupMember[]
+  readonly isRemoved: (id: MemberId) => boolean
+}
+
+/** Membership changes of the PD Raft group. On a follower, calls reject with PdNotLeaderError. */
+export class MembershipChanges {
+  readonly #deps: MembershipChangesDeps
+  #isPromoting = false
+
+  constructor(deps: MembershipChangesDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Adds a member as a learner, which is promoted once it has caught up. For an existing member, updates its name and
+   * URLs. Resolves when the change is applied.
+   * @throws InvalidArgumentError, PdNotLeaderError, MemberChangeError, PdBusyError
+   */
+  async add(info: MemberInfo): Promise<void> {
+    const { node, members, isRemoved } = this.#deps
+    checkArgument('member', info, isMemberInfo)
+    if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(undefined)
+    if (isRemoved(info.id)) throw new MemberChangeError(`member ${info.id} was removed and cannot rejoin`)
+    const existing = members().find(({ id }) => id === info.id)
+    if (existing !== undefined && isSameMemberInfo(existing, info)) return
+    if (existing === undefined && members().length >= maxMemberCount) {
+      throw new MemberChangeError(`there are already ${maxMemberCount} members; remove one first`)
+    }
+    const record = putMember(info)
+    if (existing !== undefined) await node.propose([record])
+    else await node.changeMembers([{ type: 'add-learner-node', nodeId: info.id }], [record])
+  }
+
+  /**
+   * @throws MemberNotFoundError
+   * @throws MemberChangeError if the remaining members would have no active quorum
+   * @throws PdNotLeaderError, PdBusyError
+   */
+  async remove(id: MemberId): Promise<void> {
+    const { node, members } = this.#deps
+    if (node.activeLeaderTerm === undefined) throw new PdNotLeaderError(undefined)
+    const all = members()
+    if (!all.some((member) => member.id === id)) throw new MemberNotFoundError(id)
+    const voters = all.filter((member) => member.isVoter && member.id !== id)
+    const activeCount = voters.filter((voter) => this.#isActive(voter.id)).length
+    if (voters.length === 0) throw new MemberChangeError('the last voter cannot be removed')
+    if (activeCount * 2 <= voters.length) {
+      throw new MemberChangeError(
+        `only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`,
+      )
+    }
+    await node.changeMembers([{ type: 'remove-node', nodeId: id }], dropMember(id))
+  }
+
+  /**
+   * Promotes a learner that has caught up. If it has the address of an older member, it replaces that member. Call this
+   * periodically, so that a change interrupted by a crash or a leader change is completed.
+   */
+  async promote(): Promise<void> {
+    const { node, members } = this.#deps
+    if (this.#isPromoting || node.activeLeaderTerm === undefined) return
+    const all = members()
+    const next = all.find(({ id, isVoter }) => !isVoter && this.#hasCaughtUp(id))
+    if (next === undefined) return
+    const replaced = all.filter(
+      ({ id, ...other }) => id !== next.id && addressOfMember(other) === addressOfMember(next),
+    )
+    const changes: ConfChangeSingle[] = [
+      { type: 'add-node', nodeId: next.id },
+      ...replaced.map(({ id }): ConfChangeSingle => ({ type: 'remove-node', nodeId: id })),
+    ]
+    this.#isPromoting = true
+    try {
+      await node.changeMembers(
+        changes,
+        replaced.flatMap(({ id }) => dropMember(id)),
+      )
+    } finally {
+      this.#isPromoting = false
+    }
+  }
+
+  /**
+   * Picks the leader transfer target: the active voter with the highest match index. Returns `undefined` if there is
+   * none.
+   */
+  pickTransferee(): MemberId | undefined {
+    const { node, self, members } = this.#deps
+    const matchOf = ({ id }: MemberInfo) => node.followers.get(id)?.match ?? 0
+    return members()
+      .filter(({ id, isVoter }) => isVoter && id !== self && this.#isActive(id))
+      .sort((left, right) => matchOf(right) - matchOf(left))[0]?.id
+  }
+
+  #isActive(id: MemberId): boolean {
+    const { node, self } = this.#deps
+    return id === self || node.followers.get(id)?.isRecentlyActive === true
+  }
+
+  #hasCaughtUp(id: MemberId): boolean {
+    const { node } = this.#deps
+    const follower = node.followers.get(id)
+    return (
+      follower !== undefined &&
+      follower.state === 'replicate' &&
+      follower.match + maxPromotionLag >= node.status.committed
+    )
+  }
+}
+
+export function putMember(info: MemberInfo): MetadataChange {
+  return { key: groupKeys.member(info.id), value: encodeMember(info) }
+}
+
+function dropMember(id: MemberId): MetadataChange[] {
+  return [
+    { key: groupKeys.member(id), value: undefined },
+    { key: groupKeys.removed(id), value: new Uint8Array(0) },
+  ]
+}

@@ -1,0 +1,189 @@
+import type { Clock, Instant, RegionId, StoreId } from '@stratakv/core'
+import type { RegionState } from '../region-state.ts'
+import type { RegionLookup } from '../regions-info.ts'
+import type { StoreRecord, StoreStateName } from '../stores.ts'
+import type { ClusterView, StoreInfluence, StoreView } from './cluster-view.ts'
+import type { FlowStats } from './flow/region-flows.ts'
+import type { HeartbeatStreams } from './heartbeat-streams.ts'
+import type { OperatorController } from './operator-controller.ts'
+import type { OperatorKind } from './operator-plan.ts'
+import { labelValue } from './placement/placement-rule.ts'
+import type { RegionLabels } from './placement/region-label.ts'
+import type { RuleManager } from './placement/rule-manager.ts'
+import type { RuleIndex } from './placement/rule-set.ts'
+import type { PlacementConfig } from './placement-config.ts'
+import type { PlacementSettings } from './placement-settings.ts'
+import type { StoreLimits, StoreLimitType } from './store-limit.ts'
+import type { StoreStability } from './store-stability.ts'
+
+/** The store lookups that {@link LiveClusterView} needs. */
+export interface StoreLookup {
+  /** All stores except tombstones, sorted by id. */
+  all(): readonly StoreRecord[]
+  get(id: StoreId): StoreRecord | undefined
+  stateName(record: StoreRecord): StoreStateName
+}
+
+export interface LiveClusterViewDeps {
+  readonly clock: Clock
+  readonly stores: StoreLookup
+  readonly regions: RegionLookup
+  readonly rules: RuleManager
+  readonly labels: RegionLabels
+  readonly operators: OperatorController
+  readonly limits: StoreLimits
+  readonly streams: HeartbeatStreams
+  readonly flows: FlowStats
+  readonly stability: StoreStability
+  /**
+   * True when one scheduler has exclusive control of the store's leaders. {@link LiveClusterView.refresh} is called when that
+   * changes.
+   */
+  isLeaderTransferPaused(id: StoreId): boolean
+}
+
+/** Maximum number of recent splits tracked. The oldest is evicted first. */
+const maxRecentSplits = 100_000
+
+/** The {@link ClusterView} of the real cluster. Expensive parts are cached until {@link LiveClusterView.refresh}. */
+export class LiveClusterView implements ClusterView {
+  readonly #deps: LiveClusterViewDeps
+  readonly #settings: PlacementSettings
+  /** Regions whose plan is waiting for peer ids to be allocated. */
+  readonly #reserved = new Map<RegionId, OperatorKind>()
+  readonly #splitAt = new Map<RegionId, Instant>()
+  #stores: readonly StoreView[] | undefined
+  /** Store views cached since the last {@link LiveClusterView.refresh}. */
+  readonly #views = new Map<StoreId, StoreView>()
+
+  constructor(deps: LiveClusterViewDeps, settings: PlacementSettings) {
+    this.#deps = deps
+    this.#settings = settings
+  }
+
+  get config(): PlacementConfig {
+    return this.#settings.current
+  }
+
+  get flows(): FlowStats {
+    return this.#deps.flows
+  }
+
+  get regions(): RegionLookup {
+    return this.#deps.regions
+  }
+
+  get rules(): RuleIndex {
+    return this.#deps.rules.index
+  }
+
+  get labels(): RegionLabels {
+    return this.#deps.labels
+  }
+
+  get stores(): readonly StoreView[] {
+    this.#stores ??= this.#deps.stores.all().map((record) => this.#buildStoreView(record))
+    return this.#stores
+  }
+
+  /** Invalidates the cached store views. Call it after any change. */
+  refresh(): void {
+    this.#stores = undefined
+    this.#views.clear()
+  }
+
+  store(id: StoreId): StoreView | undefined {
+    const cached = this.#views.get(id)
+    if (cached !== undefined) return cached
+    const record = this.#deps.stores.get(id)
+    return record === undefined || record.meta.state === 'tombstone' ? undefined : this.#buildStoreView(record)
+  }
+
+  influence(id: StoreId): StoreInfluence {
+    return this.#deps.operators.influence.forStore(id)
+  }
+
+  hasOperator(id: RegionId): boolean {
+    return this.#deps.operators.running(id) !== undefined || this.#reserved.has(id)
+  }
+
+  hasLeaderStream({ leader }: RegionState): boolean {
+    return leader !== undefined && this.#deps.streams.hasStream(leader.storeId)
+  }
+
+  isWithinStoreLimit(id: StoreId, limitType: StoreLimitType, sizeMiB: number): boolean {
+    return this.#deps.limits.isAvailable(id, limitType, sizeMiB, this.#deps.clock.now())
+  }
+
+  isRecentlySplit(id: RegionId): boolean {
+    const at = this.#splitAt.get(id)
+    if (at === undefined) return false
+    if (this.#deps.clock.now() - at < this.config.splitMergeIntervalMs) return true
+    this.#splitAt.delete(id)
+    return false
+  }
+
+  recordSplit(ids: readonly RegionId[]): void {
+    for (const id of ids) {
+      this.#splitAt.delete(id)
+      this.#splitAt.set(id, this.#deps.clock.now())
+      const oldest = this.#splitAt.size > maxRecentSplits ? this.#splitAt.keys().next().value : undefined
+      if (oldest !== undefined) this.#splitAt.delete(oldest)
+    }
+  }
+
+  reserve(id: RegionId, kind: OperatorKind): void {
+    this.#reserved.set(id, kind)
+  }
+
+  /** Number of operators of this kind that are running or waiting for peer ids. */
+  countOf(kind: OperatorKind): number {
+    let count = this.#deps.operators.countOf(kind)
+    for (const reserved of this.#reserved.values()) if (reserved === kind) count++
+    return count
+  }
+
+  get reservedCount(): number {
+    return this.#reserved.size
+  }
+
+  release(id: RegionId): void {
+    this.#reserved.delete(id)
+  }
+
+  #buildStoreView(record: StoreRecord): StoreView {
+    const { meta, weights, report, lastHeartbeatMs } = record
+    const state = this.#deps.stores.stateName(record)
+    // The store has closed its heartbeat stream, but has not yet reached the disconnect timeout. Treat it as
+    // disconnected until its next heartbeat.
+    const isDisconnected = state === 'Up' && this.#deps.streams.wasClosedAfter(meta.id, lastHeartbeatMs)
+    const isLeaderRejected = this.config.rejectLeaderLabels.some(
+      ({ key, value }) => labelValue(meta.labels, key) === value,
+    )
+    const view: StoreView = {
+      id: meta.id,
+      labels: meta.labels,
+      state: isDisconnected ? 'Disconnected' : state,
+      hasReported: report !== undefined,
+      isBusy: report?.isBusy ?? false,
+      capacityBytes: report?.capacityBytes ?? 0,
+      availableBytes: report?.availableBytes ?? 0,
+      snapshotCount: Math.max(
+        report?.sendingSnapshotCount ?? 0,
+        report?.receivingSnapshotCount ?? 0,
+        report?.applyingSnapshotCount ?? 0,
+      ),
+      weights,
+      isStable: this.#deps.stability.isStable(meta.id, this.#deps.clock.now()),
+      isLeaderRejected,
+      isLeaderTransferPaused: this.#deps.isLeaderTransferPaused(meta.id) || isLeaderRejected,
+      reportedAtMs: lastHeartbeatMs,
+      slowScore: report?.slowScore ?? 1,
+      proposeWaitMs: report?.proposeWaitMs,
+      loopDelayMs: report?.loopDelayMs,
+      load: this.#deps.regions.load(meta.id),
+    }
+    this.#views.set(meta.id, view)
+    return view
+  }
+}

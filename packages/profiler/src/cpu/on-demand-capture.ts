@@ -1,0 +1,66 @@
+import { type Clock, StrataError } from '@stratakv/core'
+import type { Profile } from 'pprof-format'
+import type { LocateFrame } from '../stacks/profile-builder.ts'
+import type { CpuSampler } from './cpu-sampler.ts'
+import { WindowRecorder } from './window-recorder.ts'
+
+/** The limit of concurrent on-demand CPU profiles has been reached. Retry when one has finished. */
+export class ProfilerBusyError extends StrataError {
+  readonly code = 'PROFILER_BUSY'
+
+  readonly maxCaptureCount: number
+
+  constructor(maxCaptureCount: number) {
+    super(`too many concurrent CPU profiles (limit ${maxCaptureCount}): try again when one has finished`)
+    this.maxCaptureCount = maxCaptureCount
+  }
+}
+
+export interface CpuCaptureOptions {
+  readonly locate: LocateFrame
+  readonly frequencyHz: number
+  readonly durationMs: number
+  /**
+   * The recording is merged from windows of this length, because stopping one long recording would cause a long pause.
+   */
+  readonly windowMs: number
+}
+
+/**
+ * Records one CPU profile of the thread and returns it in parts for {@link encodeParts}. @throws the abort reason of
+ * `signal`
+ */
+export async function recordCpu(
+  { clock, sampler }: { readonly clock: Clock; readonly sampler: CpuSampler },
+  { frequencyHz, durationMs, windowMs, locate }: CpuCaptureOptions,
+  signal: AbortSignal,
+): Promise<Iterable<Profile>> {
+  signal.throwIfAborted()
+  const unixMs = clock.unixMs()
+  const recorder = new WindowRecorder(sampler, frequencyHz, locate)
+  try {
+    for (let remainingMs = durationMs; remainingMs > 0; remainingMs -= windowMs) {
+      await delay(clock, Math.min(remainingMs, windowMs), signal)
+      if (remainingMs > windowMs) recorder.rotate()
+      recorder.mergeFinishedWindows()
+    }
+  } finally {
+    recorder.end()
+  }
+  return recorder.take({ unixMs, durationMs })
+}
+
+/** Resolves after `delayMs`, or rejects with the abort reason of `signal`. */
+function delay(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const onAbort = () => {
+      timer.cancel()
+      reject(signal.reason)
+    }
+    const timer = clock.after(delayMs, () => {
+      signal.removeEventListener('abort', onAbort)
+      resolve()
+    })
+    signal.addEventListener('abort', onAbort, { once: true })
+  })
+}

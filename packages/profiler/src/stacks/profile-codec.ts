@@ -1,0 +1,65 @@
+import { checkArgument, checkBytes, concatBytes, is } from '@stratakv/core'
+import { Profile } from 'pprof-format'
+import { chunked, createProfilePart } from './profile-builder.ts'
+
+/** Decodes a pprof profile.proto message, gzipped or not. @throws if the gzip data is corrupted */
+export async function decodeProfile(bytes: Uint8Array): Promise<Profile> {
+  checkBytes('bytes', bytes)
+  const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b
+  return Profile.decode(isGzip ? await pipeThrough(new DecompressionStream('gzip'), [bytes]) : bytes)
+}
+
+/** Encodes a gzipped pprof profile.proto message, as read by `go tool pprof` and other tools. */
+export async function encodeProfile(profile: Profile): Promise<Uint8Array> {
+  checkArgument('profile', profile, is.anyObject)
+  return encodeParts(splitIntoParts(profile))
+}
+
+/**
+ * Encodes a profile from parts, such as those of {@link ProfileBuilder.parts}. Yields to the event loop between parts,
+ * so a large profile causes no long pause.
+ */
+export async function encodeParts(parts: Iterable<Profile>): Promise<Uint8Array> {
+  checkArgument('parts', parts, is.iterable)
+  return pipeThrough(new CompressionStream('gzip'), encodeEach(parts))
+}
+
+/** Encodes each part separately. Protobuf messages can be concatenated: the decoder appends their repeated fields. */
+function* encodeEach(parts: Iterable<Profile>): Generator<Uint8Array> {
+  for (const part of parts) yield part.encode()
+}
+
+function* splitIntoParts({ sample, location, function: functions, ...rest }: Profile): Generator<Profile> {
+  for (const part of chunked(functions)) yield createProfilePart({ function: part })
+  for (const part of chunked(location)) yield createProfilePart({ location: part })
+  for (const part of chunked(sample)) yield createProfilePart({ sample: part })
+  yield new Profile(rest as ConstructorParameters<typeof Profile>[0])
+}
+
+/**
+ * Pipes chunks through a stream and collects the output. `Response` could collect it, but would make Node load its
+ * whole HTTP client.
+ */
+async function pipeThrough(
+  { readable, writable }: CompressionStream | DecompressionStream,
+  pieces: Iterable<Uint8Array>,
+): Promise<Uint8Array> {
+  const writer = writable.getWriter()
+  const write = async () => {
+    for (const piece of pieces) await writer.write(piece as Uint8Array<ArrayBuffer>)
+    await writer.close()
+  }
+  const reader = readable.getReader()
+  const read = async () => {
+    const chunks: Uint8Array[] = []
+    for (;;) {
+      const { done, value } = await reader.read()
+      if (done) return concatBytes(...chunks)
+      chunks.push(value)
+    }
+  }
+  // Both the read and the write fail on corrupted data, so awaiting them in sequence would leave an unhandled
+  // rejection.
+  const [bytes] = await Promise.all([read(), write()])
+  return bytes
+}

@@ -1,0 +1,82 @@
+import type { ProfileEntry } from '../profile.ts'
+import { encodeParts } from '../stacks/profile-codec.ts'
+import type { ProfileStore } from './profile-store.ts'
+import { mergeStoredProfiles } from './stored-merge.ts'
+
+export const hourMs = 3_600_000
+
+/** Grace period after the end of an hour, during which workers may still deliver profiles for it. */
+const gracePeriodMs = 5 * 60_000
+
+/** A thread and an hour whose profiles can be merged. */
+export interface MergeableHour {
+  readonly thread: string
+  /** Unix milliseconds. */
+  readonly beginMs: number
+}
+
+/**
+ * Returns the oldest finished hour that has `cpu` profiles and is not merged yet.
+ *
+ * @param now Unix milliseconds
+ * @param last the most recently merged hour. Earlier hours are ignored: if their aggregate is missing, it was deleted
+ * to save space.
+ */
+export function oldestMergeableHour(
+  entries: readonly ProfileEntry[],
+  now: number,
+  last?: MergeableHour,
+): MergeableHour | undefined {
+  const hourOf = ({ thread, unixMs }: ProfileEntry) => ({ thread, beginMs: Math.floor(unixMs / hourMs) * hourMs })
+  const isAfter = (left: MergeableHour, right: MergeableHour) =>
+    left.beginMs > right.beginMs || (left.beginMs === right.beginMs && left.thread > right.thread)
+  const keyOf = ({ thread, beginMs }: MergeableHour) => `${beginMs} ${thread}`
+  const profiles = entries.filter(({ kind }) => kind === 'cpu')
+  const merged = new Set(
+    profiles.filter(({ durationMs }) => durationMs === hourMs).map((entry) => keyOf(hourOf(entry))),
+  )
+  return profiles
+    .filter(({ durationMs, state }) => durationMs < hourMs && state === 'finished')
+    .map(hourOf)
+    .filter((hour) => hour.beginMs + hourMs + gracePeriodMs <= now && !merged.has(keyOf(hour)))
+    .filter((hour) => last === undefined || isAfter(hour, last))
+    .reduce<MergeableHour | undefined>(
+      (first, hour) => (first === undefined || isAfter(first, hour) ? hour : first),
+      undefined,
+    )
+}
+
+/**
+ * Merges the `cpu` profiles of one thread and hour into an aggregate with a longer retention. Handles one hour per
+ * call, because many can be pending after a long downtime.
+ *
+ * @param now Unix milliseconds
+ * @param last the previous result of this function
+ * @returns the merged hour, or `last`
+ */
+export async function mergeOldestHour(
+  store: ProfileStore,
+  now: number,
+  last?: MergeableHour,
+): Promise<MergeableHour | undefined> {
+  const entries = store.list({ kind: 'cpu', ...(last && { from: last.beginMs }) })
+  const hour = oldestMergeableHour(entries, now, last)
+  if (hour === undefined) return last
+  const { thread, beginMs } = hour
+  const { merge, count } = await mergeStoredProfiles(
+    store,
+    store.list({ kind: 'cpu', thread, from: beginMs, to: beginMs + hourMs }),
+  )
+  const entry = { kind: 'cpu', thread, unixMs: beginMs, durationMs: hourMs } as const
+  // Always record an entry; otherwise the same hour would be retried forever.
+  if (count === 0) {
+    await store.put(
+      { ...entry, state: 'failed', reason: 'no profile of the hour can be read' },
+      new Uint8Array(),
+      'merged',
+    )
+  } else {
+    await store.put({ ...entry, state: 'finished' }, await encodeParts(merge.parts()), 'merged')
+  }
+  return hour
+}

@@ -1,0 +1,50 @@
+import type { ConfChange } from './conf-change.ts'
+import type { ConfState } from './conf-state.ts'
+import { formatMembership } from './describe.ts'
+import { confStateOf, type Members } from './membership/membership.ts'
+import { isVoter } from './quorum/joint.ts'
+import type { RaftCore } from './raft-core.ts'
+import { broadcastAppend, sendAppend } from './replication.ts'
+
+/** True for the empty change, which leaves a joint configuration. */
+export function leavesJoint({ transition, changes }: ConfChange): boolean {
+  return transition === 'auto' && changes.length === 0
+}
+
+function entersJoint({ transition, changes }: ConfChange): boolean {
+  return transition !== 'auto' || changes.length > 1
+}
+
+/**
+ * Applies a committed membership change.
+ * @throws RaftMembershipError if the change is invalid; the configuration is then unchanged
+ */
+export function applyConfChange(core: RaftCore, change: ConfChange): ConfState {
+  const { changer, members } = core
+  if (leavesJoint(change)) return switchToConfig(core, changer.leaveJoint(members))
+  if (entersJoint(change)) {
+    return switchToConfig(core, changer.enterJoint(members, change.changes, change.transition !== 'explicit'))
+  }
+  return switchToConfig(core, changer.simple(members, change.changes))
+}
+
+export function switchToConfig(core: RaftCore, members: Members): ConfState {
+  core.setMembers(members)
+  const { membership } = members
+  core.info(() => `${core.name} switched to configuration ${formatMembership(membership)}`)
+  const state = confStateOf(membership)
+  if (core.role !== 'leader') return state
+  const selfProgress = core.progress(core.id)
+  if (selfProgress === undefined || selfProgress.isLearner) {
+    // By default a removed leader keeps leading, without counting toward the quorum, until another leader is elected.
+    // This lets the other nodes learn of the change.
+    if (core.options.stepDownOnRemoval) core.becomeFollower(core.term, 0)
+    return state
+  }
+  if (state.voters.length === 0) return state
+  // With fewer voters, more entries may be committed. Otherwise probe the members, because new ones need the log.
+  if (core.maybeCommit()) broadcastAppend(core)
+  else for (const id of core.memberIds) if (id !== core.id) sendAppend(core, id, false)
+  if (core.transferee !== 0 && !isVoter(membership.voters, core.transferee)) core.transferee = 0
+  return state
+}

@@ -1,0 +1,113 @@
+import { checkArgument, checkBytes, FieldBudget, is } from '@stratakv/core'
+import * as eraftpb from '@stratakv/proto/eraftpb'
+import { type Message, messageCheck, newMessage, type PeerMessageType, type Snapshot } from '../message.ts'
+import { RaftCodecError } from './codec-error.ts'
+import { entryFromProto, entryToProto } from './entry-codec.ts'
+
+const { MessageType } = eraftpb
+
+/** The number of each message type in eraftpb. */
+const protoTypes: Readonly<Record<PeerMessageType, eraftpb.MessageType>> = {
+  propose: MessageType.MsgPropose,
+  append: MessageType.MsgAppend,
+  'append-response': MessageType.MsgAppendResponse,
+  vote: MessageType.MsgRequestVote,
+  'vote-response': MessageType.MsgRequestVoteResponse,
+  snapshot: MessageType.MsgSnapshot,
+  heartbeat: MessageType.MsgHeartbeat,
+  'heartbeat-response': MessageType.MsgHeartbeatResponse,
+  'transfer-leader': MessageType.MsgTransferLeader,
+  'timeout-now': MessageType.MsgTimeoutNow,
+  'read-index': MessageType.MsgReadIndex,
+  'read-index-response': MessageType.MsgReadIndexResp,
+  'pre-vote': MessageType.MsgRequestPreVote,
+  'pre-vote-response': MessageType.MsgRequestPreVoteResponse,
+}
+const typesByProtoType = new Map(Object.entries(protoTypes).map(([type, number]) => [number, type as PeerMessageType]))
+
+/** Converts a message between nodes to eraftpb.Message. @throws RaftCodecError for local message types */
+export function messageToProto(message: Message): eraftpb.Message {
+  checkArgument('message', message, is.anyObject)
+  const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
+  const msgType = protoTypes[type as PeerMessageType]
+  if (msgType === undefined) throw new RaftCodecError(`message type ${type} is local to a node`)
+  return eraftpb.Message.create({
+    msgType,
+    to,
+    from,
+    term,
+    logTerm,
+    index,
+    entries: entries.map(entryToProto),
+    commit,
+    snapshot: snapshot && snapshotToProto(snapshot),
+    reject,
+    rejectHint,
+    requestSnapshot: message.requestSnapshot,
+    context,
+  })
+}
+
+/** @throws RaftCodecError if the type is unknown, or a snapshot is missing or unexpected */
+export function messageFromProto(message: eraftpb.Message): Message {
+  checkArgument('message', message, is.anyObject)
+  const { msgType, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
+  const type = typesByProtoType.get(msgType)
+  if (type === undefined) throw new RaftCodecError(`unknown message type ${msgType}`)
+  if ((type === 'snapshot') !== (snapshot !== undefined))
+    throw new RaftCodecError(
+      type === 'snapshot' ? 'a message of type snapshot without a snapshot' : `a snapshot in a message of type ${type}`,
+    )
+  return newMessage(type, to, from, term, {
+    logTerm,
+    index,
+    entries: entries.map(entryFromProto),
+    commit,
+    snapshot: snapshot && snapshotFromProto(snapshot),
+    reject,
+    rejectHint,
+    requestSnapshot: message.requestSnapshot,
+    context,
+  })
+}
+
+export function encodeMessage(message: Message): Uint8Array {
+  checkArgument('message', message, messageCheck)
+  return eraftpb.Message.encode(messageToProto(message))
+}
+
+/** Entries are views of the record. @throws RaftCodecError */
+export function decodeMessage(record: Uint8Array): Message {
+  checkBytes('record', record)
+  try {
+    return messageFromProto(eraftpb.Message.decode(record, new FieldBudget()))
+  } catch (cause) {
+    if (cause instanceof RaftCodecError || !(cause instanceof Error)) throw cause
+    throw new RaftCodecError(cause.message, { cause })
+  }
+}
+
+function snapshotToProto({ index, term, confState, data }: Snapshot): eraftpb.Snapshot {
+  return eraftpb.Snapshot.create({
+    data,
+    metadata: eraftpb.SnapshotMetadata.create({
+      index,
+      term,
+      confState: eraftpb.ConfState.create({
+        voters: [...confState.voters],
+        learners: [...confState.learners],
+        votersOutgoing: [...confState.votersOutgoing],
+        learnersNext: [...confState.learnersNext],
+        autoLeave: confState.autoLeave,
+      }),
+    }),
+  })
+}
+
+function snapshotFromProto({ data, metadata }: eraftpb.Snapshot): Snapshot {
+  const confState = metadata?.confState
+  if (metadata === undefined || confState === undefined) throw new RaftCodecError('a snapshot without metadata')
+  const { voters, learners, votersOutgoing, learnersNext, autoLeave } = confState
+  const { index, term } = metadata
+  return { index, term, confState: { voters, learners, votersOutgoing, learnersNext, autoLeave }, data }
+}

@@ -1,0 +1,34 @@
+import type { LogIndex, PeerId } from '@stratakv/core'
+import { AsyncReadyNode } from '@stratakv/raft'
+import type { ReplicaLog } from './replica-log.ts'
+import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
+
+/** Creates the Raft node of a replica that has applied its log up to `applied`. */
+export function createRaftNode(
+  id: PeerId,
+  { applied, needsSnapshot }: { readonly applied: LogIndex; readonly needsSnapshot: boolean },
+  storage: ReplicaLog,
+  { confChanges, random }: ReplicaDeps,
+  options: ReplicaOptions,
+): AsyncReadyNode {
+  const { electionTicks, heartbeatTicks, maxMessageBytes, maxInflightCount, maxApplyingBytes } = options
+  return new AsyncReadyNode(
+    { storage, confChanges, random },
+    {
+      id,
+      applied,
+      needsSnapshot,
+      electionTicks,
+      heartbeatTicks,
+      maxMessageBytes,
+      maxInflightCount,
+      maxApplyingBytes,
+      checkQuorum: true,
+      preVote: true,
+      stepDownOnRemoval: true,
+      reportCommit: true,
+      skipBroadcastCommit: true,
+      avoidSplitVotes: true,
+    },
+  )
+}

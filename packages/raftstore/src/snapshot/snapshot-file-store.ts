@@ -1,0 +1,142 @@
+import {
+  type Checksum,
+  compareBytes,
+  type File,
+  FileIoError,
+  FileNotFoundError,
+  type FileSystem,
+  keyInRange,
+  type LogIndex,
+  parentDirectory,
+  type Region,
+  type RegionId,
+  type Term,
+} from '@stratakv/core'
+import { decodeChunk, SnapshotChecker, type SnapshotChunk, SnapshotCorruptionError } from './snapshot-format.ts'
+
+/** Identifies a Raft snapshot: its region, and the position of the last entry that it holds. */
+export interface SnapshotKey {
+  readonly regionId: RegionId
+  readonly term: Term
+  readonly index: LogIndex
+}
+
+const lengthBytes = 4
+
+/**
+ * Stores received Raft snapshots, one file each. A file is a sequence of length-prefixed (u32le) chunks. It is written
+ * under a temporary name and renamed once it is complete and synced, so that it can be applied again after a crash.
+ */
+export class SnapshotFileStore {
+  readonly #fileSystem: FileSystem
+  readonly #directory: string
+  readonly #checksum: Checksum
+  #tempFileCount = 0
+
+  private constructor(fileSystem: FileSystem, directory: string, checksum: Checksum) {
+    this.#fileSystem = fileSystem
+    this.#directory = directory
+    this.#checksum = checksum
+  }
+
+  /** Creates the directory, and removes files that were not complete when the store stopped. */
+  static async open(fileSystem: FileSystem, directory: string, checksum: Checksum): Promise<SnapshotFileStore> {
+    await fileSystem.createDirectory(directory)
+    // The directory entry must survive a power failure, or the files in the directory are lost.
+    await fileSystem.syncDirectory(parentDirectory(directory))
+    for (const { name } of await fileSystem.list(directory)) {
+      if (name.endsWith('.incoming')) await fileSystem.remove(`${directory}/${name}`)
+    }
+    return new SnapshotFileStore(fileSystem, directory, checksum)
+  }
+
+  /**
+   * Writes a snapshot of `region` to its file, which is durable when this resolves.
+   * @throws SnapshotCorruptionError, NoSpaceError, FileIoError
+   */
+  async receive(key: SnapshotKey, region: Region, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const temporary = `${this.#directory}/${++this.#tempFileCount}.incoming`
+    const file = await this.#fileSystem.open(temporary, 'create-new')
+    try {
+      const checker = createChecker(region)
+      let offset = 0
+      for await (const chunk of chunks) {
+        checker.next(decodeChunk(chunk, this.#checksum))
+        const length = new Uint8Array(lengthBytes)
+        new DataView(length.buffer).setUint32(0, chunk.length, true)
+        await file.writeAt([length, chunk], offset)
+        offset += lengthBytes + chunk.length
+      }
+      if (!checker.isComplete) throw new SnapshotCorruptionError('the stream ended before the end marker')
+      await file.sync('all')
+    } catch (error) {
+      await file.close()
+      await this.#fileSystem.remove(temporary).catch(() => {})
+      throw error
+    }
+    await file.close()
+    await this.#fileSystem.rename(temporary, this.#pathOf(key))
+    await this.#fileSystem.syncDirectory(this.#directory)
+  }
+
+  async has(key: SnapshotKey): Promise<boolean> {
+    return (await this.#fileSystem.stat(this.#pathOf(key))) !== undefined
+  }
+
+  /** Yields the data chunks. @throws SnapshotCorruptionError, also when the file is missing or unreadable */
+  async *read(key: SnapshotKey, region: Region): AsyncGenerator<SnapshotChunk & { readonly type: 'data' }> {
+    let file: File | undefined
+    try {
+      file = await this.#fileSystem.open(this.#pathOf(key), 'read')
+      const checker = createChecker(region)
+      for (let offset = 0; !checker.isComplete; ) {
+        const length = new DataView((await readExactly(file, offset, lengthBytes)).buffer).getUint32(0, true)
+        const size = await file.sizeBytes()
+        if (offset + lengthBytes + length > size)
+          throw new SnapshotCorruptionError('the file is truncated inside a chunk')
+        const chunk = decodeChunk(await readExactly(file, offset + lengthBytes, length), this.#checksum)
+        checker.next(chunk)
+        if (chunk.type === 'data') yield chunk
+        offset += lengthBytes + length
+      }
+    } catch (cause) {
+      if (!(cause instanceof FileNotFoundError || cause instanceof FileIoError)) throw cause
+      throw new SnapshotCorruptionError(cause.message, { cause })
+    } finally {
+      await file?.close()
+    }
+  }
+
+  /**
+   * Removes the file of a snapshot. A missing file is not an error, because two callers may remove it at the same time.
+   */
+  async remove(key: SnapshotKey): Promise<void> {
+    try {
+      await this.#fileSystem.remove(this.#pathOf(key))
+    } catch (error) {
+      if (!(error instanceof FileNotFoundError)) throw error
+    }
+  }
+
+  /** Removes the files of all snapshots. */
+  async removeAll(): Promise<void> {
+    for (const { name } of await this.#fileSystem.list(this.#directory)) {
+      if (name.endsWith('.snapshot')) await this.#fileSystem.remove(`${this.#directory}/${name}`)
+    }
+  }
+
+  #pathOf({ regionId, term, index }: SnapshotKey): string {
+    return `${this.#directory}/region-${regionId}-${term}-${index}.snapshot`
+  }
+}
+
+function createChecker({ startKey, endKey }: Region): SnapshotChecker {
+  return new SnapshotChecker((key) => keyInRange(key, startKey, endKey), compareBytes)
+}
+
+async function readExactly(file: File, offset: number, length: number): Promise<Uint8Array> {
+  const bytes = new Uint8Array(length)
+  const count = await file.readAt(bytes, offset)
+  if (count < length) throw new SnapshotCorruptionError('the file is truncated')
+  return bytes
+}

@@ -1,0 +1,37 @@
+import type { RegionId, RegionReads } from '@stratakv/core'
+
+/** The part of a replica that {@link HotReadTracker} reads. */
+export interface ReadSource {
+  readonly regionId: RegionId
+  /** Total bytes read since the replica was opened. */
+  readonly bytesRead: number
+  readonly keysRead: number
+}
+
+// A region is reported if it reaches `minBytes` or `minKeys` in the 10 s between store heartbeats. At most
+// `maxRegions` are reported. The thresholds are TiKV's (tikv v6.1.0 components/raftstore/src/store/worker/pd.rs).
+const minBytes = 80 * 1024
+const minKeys = 1280
+const maxRegions = 1000
+
+/** Finds a store's read hotspots, among both leaders and followers. */
+export class HotReadTracker {
+  readonly #previous = new WeakMap<ReadSource, { readonly bytesRead: number; readonly keysRead: number }>()
+
+  /**
+   * Returns the read flow per region since the last call, by descending bytes. Regions below the thresholds are
+   * omitted.
+   */
+  take(replicas: Iterable<ReadSource>): RegionReads[] {
+    const hot: RegionReads[] = []
+    for (const replica of replicas) {
+      const { regionId, bytesRead, keysRead } = replica
+      const previous = this.#previous.get(replica) ?? { bytesRead: 0, keysRead: 0 }
+      if (previous.keysRead === keysRead) continue
+      this.#previous.set(replica, { bytesRead, keysRead })
+      const reads = { regionId, bytesRead: bytesRead - previous.bytesRead, keysRead: keysRead - previous.keysRead }
+      if (reads.bytesRead >= minBytes || reads.keysRead >= minKeys) hot.push(reads)
+    }
+    return hot.sort((left, right) => right.bytesRead - left.bytesRead).slice(0, maxRegions)
+  }
+}

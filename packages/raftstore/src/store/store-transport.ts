@@ -1,0 +1,77 @@
+import { checkArgument, is, type StoreId, type Transport, type TransportReceiver } from '@stratakv/core'
+import { SenderMismatchError } from '../errors.ts'
+import type { PeerMessage, PeerTransport } from '../peer-message.ts'
+import { decodePeerMessage, encodePeerMessage } from '../wire/peer-message-codec.ts'
+import type { RaftStore } from './raft-store.ts'
+
+export interface StoreTransportEvents {
+  /**
+   * Called when a message or snapshot from the store `from` is rejected. The sender is notified of a rejected snapshot,
+   * and Raft retransmits messages.
+   */
+  readonly onRejected?: (from: StoreId, error: Error) => void
+}
+
+const transportCheck = is.implementing('Transport', 'start', 'send')
+const storeTransportEventsCheck = is.having<StoreTransportEvents>({ onRejected: is.optional(is.function) })
+
+/**
+ * Sends and receives the messages of a store's replicas, as bytes over any {@link Transport}. The caller closes the transport.
+ *
+ * @example
+ * const messages = new StoreTransport(transport)
+ * const store = await RaftStore.open({ ...deps, transport: messages }, options)
+ * messages.deliverTo(store)
+ */
+export class StoreTransport implements PeerTransport {
+  readonly #transport: Transport
+  readonly #events: StoreTransportEvents
+
+  constructor(transport: Transport, events: StoreTransportEvents = {}) {
+    checkArgument('transport', transport, transportCheck)
+    checkArgument('events', events, storeTransportEventsCheck)
+    this.#transport = transport
+    this.#events = events
+  }
+
+  /** Starts the transport and delivers incoming messages to `store`. */
+  deliverTo(store: RaftStore): void {
+    const decodeChecked = (from: StoreId, bytes: Uint8Array): PeerMessage => {
+      const message = decodePeerMessage(bytes)
+      if (message.from.storeId !== from) {
+        throw new SenderMismatchError(from, message.from.storeId)
+      }
+      return message
+    }
+    const receiver: TransportReceiver = {
+      onMessage: (from, bytes) => {
+        try {
+          store.receive(decodeChecked(from, bytes))
+        } catch (error) {
+          this.#events.onRejected?.(from, error as Error)
+        }
+      },
+      onSnapshot: async (from, header, chunks) => {
+        try {
+          await store.takeSnapshot(decodeChecked(from, header), chunks)
+        } catch (error) {
+          this.#events.onRejected?.(from, error as Error)
+          throw error
+        }
+      },
+      onUnreachable: (storeId) => store.reportUnreachable(storeId),
+    }
+    this.#transport.start(receiver)
+  }
+
+  send(message: PeerMessage): void {
+    this.#transport.send(message.to.storeId, message.regionId, encodePeerMessage(message))
+  }
+
+  sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isAccepted: boolean) => void): void {
+    const content = { open: () => chunks }
+    this.#transport
+      .sendSnapshot(message.to.storeId, message.regionId, encodePeerMessage(message), content)
+      .then((outcome) => done(outcome === 'accepted'))
+  }
+}

@@ -1,0 +1,100 @@
+import { FieldBudget, type Peer, StrataError } from '@stratakv/core'
+import { peerFromMessage, peerToMessage, regionFromMessage, regionToMessage } from '@stratakv/proto'
+import { RegionEpoch } from '@stratakv/proto/metapb'
+import { ExtraMessage, ExtraMessageType, RaftMessage } from '@stratakv/proto/raft-serverpb'
+import { messageFromProto, messageToProto } from '@stratakv/raft/wire'
+import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
+
+const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
+  'wake-up': ExtraMessageType.MsgRegionWakeUp,
+  'hibernate-request': ExtraMessageType.MsgHibernateRequest,
+  'hibernate-response': ExtraMessageType.MsgHibernateResponse,
+}
+const extraKindsByType = new Map(
+  Object.entries(extraTypes).map(([extra, number]) => [number, extra as ExtraMessageKind]),
+)
+
+/** A message from another store cannot be decoded. It is dropped, and Raft retransmits. */
+export class PeerMessageError extends StrataError {
+  readonly code = 'RAFTSTORE_PEER_MESSAGE'
+  constructor(detail: string, options?: ErrorOptions) {
+    super(`cannot decode a Raft message from another store: ${detail}`, options)
+  }
+}
+
+/** Encodes a message as raft_serverpb.RaftMessage. @throws RaftCodecError for Raft messages that a store only sends to itself */
+export function encodePeerMessage(message: PeerMessage): Uint8Array {
+  const { regionId, from, to, epoch, range, isTombstone, mergedInto, extra } = message
+  return RaftMessage.encode(
+    RaftMessage.create({
+      regionId,
+      fromPeer: peerToMessage(from),
+      toPeer: peerToMessage(to),
+      regionEpoch: RegionEpoch.create(epoch),
+      isTombstone,
+      mergeTarget: mergedInto && regionToMessage(mergedInto),
+      ...(range && { startKey: range.startKey, endKey: range.endKey }),
+      // The full key range has two empty bounds and is indistinguishable from no range, so a marker flags its
+      // presence.
+      extraCtx: range === undefined ? noBytes : rangeMarker,
+      extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra] }),
+      message: messageToProto(message.message),
+    }),
+  )
+}
+
+/** @throws PeerMessageError if the bytes are not a RaftMessage, or the message is one that no peer would send */
+export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
+  try {
+    return fromRaftMessage(RaftMessage.decode(bytes, new FieldBudget()))
+  } catch (cause) {
+    if (cause instanceof PeerMessageError || !(cause instanceof Error)) throw cause
+    throw new PeerMessageError(cause.message, { cause })
+  }
+}
+
+function fromRaftMessage(record: RaftMessage): PeerMessage {
+  const {
+    regionId,
+    fromPeer,
+    toPeer,
+    regionEpoch,
+    message,
+    isTombstone,
+    startKey,
+    endKey,
+    extraCtx,
+    mergeTarget,
+    extraMsg,
+  } = record
+  if (regionId === 0) throw new PeerMessageError('the region id is missing')
+  if (fromPeer === undefined || toPeer === undefined)
+    throw new PeerMessageError('the sender or the receiver is missing')
+  if (message === undefined) throw new PeerMessageError('the message body is missing')
+  return {
+    regionId,
+    from: validatePeer(peerFromMessage(fromPeer)),
+    to: validatePeer(peerFromMessage(toPeer)),
+    epoch: { confVer: regionEpoch?.confVer ?? 0, version: regionEpoch?.version ?? 0 },
+    range: extraCtx.length === 0 ? undefined : { startKey, endKey },
+    isTombstone,
+    ...(mergeTarget && { mergedInto: regionFromMessage(mergeTarget) }),
+    ...(extraMsg && { extra: parseExtraKind(extraMsg) }),
+    message: messageFromProto(message),
+  }
+}
+
+function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {
+  const extra = extraKindsByType.get(type)
+  if (extra === undefined) throw new PeerMessageError(`unsupported ExtraMessage type ${type}`)
+  return extra
+}
+
+function validatePeer(peer: Peer): Peer {
+  if (peer.id === 0 || peer.storeId === 0) throw new PeerMessageError('a peer has no id')
+  return peer
+}
+
+const noBytes = new Uint8Array(0)
+/** Marks a message that has a range. The marker is specific to StrataKV: TiKV infers this from the message type. */
+const rangeMarker = Uint8Array.of(1)

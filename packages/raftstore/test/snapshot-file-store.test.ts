@@ -1,0 +1,70 @@
+import { type FileSystem, seededRandom } from '@stratakv/core'
+import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { newMessage } from '@stratakv/raft'
+import { flushPromises, simulatedClock } from '@stratakv/testkit'
+import { createReferenceChecksum } from '@stratakv/wasm'
+import { describe, expect, it } from 'vitest'
+import { SnapshotFileStore } from '../src/snapshot/snapshot-file-store.ts'
+import { SnapshotManager } from '../src/snapshot/snapshot-manager.ts'
+import { snapshotChunks } from '../src/snapshot/snapshot-source.ts'
+import { encodeSnapshotData } from '../src/wire/snapshot-codec.ts'
+import { anyPeerMessage } from './peer-messages.ts'
+import { wholeRegion } from './store-fixture.ts'
+
+const checksum = createReferenceChecksum()
+const region = wholeRegion([{ id: 4, storeId: 2, role: 'voter' }])
+const name = { regionId: region.id, index: 10, term: 5 }
+
+async function spooled(fileSystem: FileSystem): Promise<SnapshotFileStore> {
+  const snapshotFiles = await SnapshotFileStore.open(fileSystem, '/snap', checksum)
+  await snapshotFiles.receive(
+    name,
+    region,
+    snapshotChunks(createMemoryEngine().snapshot(), region, checksum, { chunkBytes: 100 }),
+  )
+  return snapshotFiles
+}
+
+describe('a completely received snapshot', () => {
+  it('survives a power failure, together with its directory', async () => {
+    for (let seed = 1; seed <= 50; seed++) {
+      const disk = createMemoryDisk({ random: seededRandom(seed) })
+      await spooled(disk)
+      const after = await SnapshotFileStore.open(disk.cloneAfterPowerFailure(), '/snap', checksum)
+      expect(await after.has(name), `seed ${seed}`).toBe(true)
+    }
+  })
+
+  it('keeps its file while it is being applied, even if Raft ignores a duplicate', async () => {
+    const fileSystem = createMemoryDisk({ random: seededRandom(1) })
+    const snapshotFiles = await spooled(fileSystem)
+    const failures: Error[] = []
+    const manager = new SnapshotManager(
+      {
+        engine: createMemoryEngine(),
+        logEngine: createMemoryRaftLog(),
+        clock: simulatedClock(),
+        checksum,
+        snapshotFiles,
+        transport: { send() {}, sendSnapshot() {} },
+        findOverlaps: () => ({ blockers: [], replaced: [] }),
+        onFailed: (error) => failures.push(error),
+      },
+      { chunkBytes: 100 },
+    )
+    const confState = { voters: [4], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+    const snapshot = { index: name.index, term: name.term, confState, data: encodeSnapshotData(region) }
+    const message = anyPeerMessage(newMessage('snapshot', 3, 4, 5, { snapshot }), { regionId: region.id })
+    manager.afterStep(message, snapshot)
+    manager.afterStep(message, undefined)
+    await flushPromises()
+    expect(await snapshotFiles.has(name)).toBe(true)
+    manager.onReplicaRemoved(region.id)
+    // Two concurrent removals: the later one finds no file and does not fail.
+    manager.discard(message)
+    manager.discard(message)
+    await flushPromises()
+    expect(await snapshotFiles.has(name)).toBe(false)
+    expect(failures).toEqual([])
+  })
+})

@@ -1,0 +1,144 @@
+import { ChangeCapture, type ResolvedTimestamps } from '@stratakv/change-feed'
+import {
+  type ApiVersion,
+  ByteQuota,
+  type Clock,
+  type ClusterId,
+  type Gauge,
+  type MethodBinding,
+  type PlacementDriver,
+  physicalMs,
+  RegionError,
+  type RegionId,
+  type StrataError,
+  type Telemetry,
+  type Timestamp,
+} from '@stratakv/core'
+import type { RaftKv, RaftStore } from '@stratakv/raftstore'
+import type { Config } from './config/keys.ts'
+import type { Logger } from './log/logger.ts'
+import type { PdErrorLog } from './pd-error-log.ts'
+import { ResolvedTsAdvancer } from './resolved-ts-advancer.ts'
+import { changeDataService } from './service/change-data/change-data-service.ts'
+
+export interface CdcServiceDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly logger: Logger
+  readonly clusterId: ClusterId
+  /** The store's API version, which can change to V2 at runtime. */
+  apiVersion(): ApiVersion
+  readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
+  readonly store: Pick<RaftStore, 'observe'>
+  readonly kv: Pick<RaftKv, 'snapshotWithIndex' | 'leaderOf'>
+  readonly resolved: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'resolvedTsOf'>
+  /** Starts resolved-ts tracking for the store's regions. Idempotent. */
+  trackRegions(): void
+  readonly pdLog: Pick<PdErrorLog, 'failed'>
+}
+
+/** The change data capture (CDC) service, `cdcpb.ChangeData`. */
+export interface CdcService {
+  readonly methods: readonly MethodBinding[]
+  /** Stops advancing resolved timestamps. Idempotent. */
+  close(): void
+}
+
+/** Sets up CDC for a store's regions. It is idle while there are no subscribers. */
+export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService {
+  const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolved, pdLog } = deps
+  const memory = new ByteQuota(config['cdc.sink-memory-quota'])
+  const advancer = new ResolvedTsAdvancer(clock, {
+    idleIntervalMs: config['cdc.min-ts-interval'],
+    regionCount: () => capture.regionCount,
+    step: () => resolved.advance(capture.regionIds),
+    onError: (error) => pdLog.failed('failed to advance the resolved timestamp for CDC', error),
+  })
+  const capture = new ChangeCapture(
+    {
+      clock,
+      telemetry,
+      apiVersion,
+      snapshot: (context) => kv.snapshotWithIndex(context),
+      safePoint: () => placementDriver.gcSafePoint(),
+      leaderOf: (regionId) => kv.leaderOf(regionId),
+      resolvedTs: (regionId) => resolved.resolvedTsOf(regionId),
+      requestResolvedTs: () => advancer.expedite(),
+      observe(observer) {
+        deps.trackRegions()
+        const unobserve = store.observe(observer)
+        advancer.start()
+        return () => {
+          unobserve()
+          advancer.stop()
+        }
+      },
+    },
+    {
+      scanConcurrency: config['cdc.incremental-scan-concurrency'],
+      maxScanCount: config['cdc.incremental-scan-concurrency-limit'],
+      scanBytesPerSecond: config['cdc.incremental-scan-speed-limit'],
+    },
+  )
+  const metrics = new SinkMetrics(telemetry, memory)
+  const stopListening = resolved.onAdvance((regions) => {
+    for (const { region, resolvedTs } of regions) capture.resolve(region.id, resolvedTs)
+    metrics.update(capture.regionIds, (regionId) => resolved.resolvedTsOf(regionId))
+  })
+  const onEnded = (regionId: RegionId, error: StrataError, peer: string) => {
+    // Region errors are routine, and clients retry them.
+    if (error instanceof RegionError) return
+    logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
+  }
+  return {
+    methods: changeDataService({
+      clock,
+      clusterId,
+      apiVersion,
+      capture,
+      memory,
+      onEnded,
+      onWaiting: () => advancer.expedite(),
+    }),
+    close() {
+      advancer.stop()
+      stopListening()
+    },
+  }
+}
+
+/** TiKV's CDC sink and resolved-ts metrics. */
+class SinkMetrics {
+  readonly #memory: ByteQuota
+  readonly #bytes: Gauge
+  readonly #minResolvedTs: Gauge
+  readonly #minResolvedTsRegion: Gauge
+
+  constructor(telemetry: Telemetry, memory: ByteQuota) {
+    this.#memory = memory
+    this.#bytes = telemetry.gauge({ name: 'tikv_cdc_sink_memory_bytes', help: 'Bytes of unsent CDC events' })
+    telemetry
+      .gauge({ name: 'tikv_cdc_sink_memory_capacity', help: 'Memory quota for unsent CDC events, in bytes' })
+      .set(memory.limitBytes)
+    this.#minResolvedTs = telemetry.gauge({
+      name: 'tikv_cdc_min_resolved_ts',
+      help: 'Minimum resolved timestamp of the subscribed regions (physical part, in ms)',
+    })
+    this.#minResolvedTsRegion = telemetry.gauge({
+      name: 'tikv_cdc_min_resolved_ts_region',
+      help: 'The region with the lowest resolved timestamp',
+    })
+  }
+
+  update(regionIds: Iterable<RegionId>, resolvedTs: (regionId: RegionId) => Timestamp | undefined): void {
+    this.#bytes.set(this.#memory.usedBytes)
+    let minResolvedTs: { readonly regionId: RegionId; readonly timestamp: Timestamp } | undefined
+    for (const regionId of regionIds) {
+      const timestamp = resolvedTs(regionId) ?? 0n
+      if (minResolvedTs === undefined || timestamp < minResolvedTs.timestamp) minResolvedTs = { regionId, timestamp }
+    }
+    if (minResolvedTs === undefined) return
+    this.#minResolvedTs.set(physicalMs(minResolvedTs.timestamp))
+    this.#minResolvedTsRegion.set(minResolvedTs.regionId)
+  }
+}

@@ -1,0 +1,278 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  type Checksum,
+  type Clock,
+  type ClusterId,
+  FileIoError,
+  type FileSystem,
+  type KvEngine,
+  NoSpaceError,
+  StrataError,
+} from '@stratakv/core'
+import { inspectLevelFiles, openLevelCopy } from '@stratakv/level-engine'
+import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-scheduler'
+import {
+  createMarker,
+  engineDirectory,
+  placementDriverDirectory,
+  validateMarker,
+} from '../data-directory/data-directory.ts'
+import { MarkerCorruptionError } from '../data-directory/errors.ts'
+import { formatVersion, type Marker, markerName, readMarker } from '../data-directory/marker.ts'
+import { type Finding, FindingList } from './finding.ts'
+import { checkLostLogs } from './lost-log-check.ts'
+import { MvccRecordChecker, type RecordCounts } from './mvcc-record-checker.ts'
+import { checkRaftLog } from './raft-log-check.ts'
+import { checkStoreRecords, compareStoreWithPd, type StoreRecords } from './store-check.ts'
+
+export interface DoctorDeps {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly checksum: Checksum
+  /** Called after each file, and after every ten thousand records. */
+  readonly onProgress?: (progress: DoctorProgress) => void
+}
+
+export interface DoctorProgress {
+  readonly phase: 'files' | 'records'
+  readonly done: number
+  /** Total size of all files in bytes. `undefined` for records, whose count is not known in advance. */
+  readonly total: number | undefined
+}
+
+export interface InspectionOptions {
+  /** Directory for temporary copies of the engine's log and of the Raft log. Default: the system's directory for temporary files. */
+  readonly tempDirectory?: string
+  /** Version of this software. */
+  readonly version: string
+}
+
+export interface DoctorReport {
+  readonly directory: string
+  readonly findings: readonly Finding[]
+  /** One line for each repair that was applied. */
+  readonly repairs: readonly string[]
+  readonly facts: DirectoryInfo
+}
+
+/** Metadata and statistics of the directory. Fields that could not be read are `undefined`. */
+export interface DirectoryInfo {
+  readonly format: number | undefined
+  readonly createdBy: string | undefined
+  readonly lastOpenedBy: string | undefined
+  /** The cluster id according to the marker, `pd/` and `kv/`. All three should agree. */
+  readonly clusterIds: Readonly<Record<'marker' | 'pd' | 'kv', ClusterId | undefined>>
+  readonly storeId: number | undefined
+  readonly regionCount: number | undefined
+  readonly records: RecordCounts | undefined
+}
+
+/** One read-only inspection of a data directory. The caller must hold the directory lock. */
+export class DirectoryInspection {
+  readonly #deps: DoctorDeps
+  readonly #path: string
+  readonly #options: InspectionOptions
+  readonly #findings = new FindingList()
+
+  constructor(deps: DoctorDeps, path: string, options: InspectionOptions) {
+    this.#deps = deps
+    this.#path = path
+    this.#options = options
+  }
+
+  async run(): Promise<DoctorReport> {
+    const marker = await this.#checkMarker()
+    // If the marker does not list pd/, the store uses an external PD.
+    const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
+    const pd = await this.#checkPlacementDriver(isPdExpected)
+    const { store, records } = await this.#checkEngine()
+    await checkRaftLog(this.#deps, this.#path, marker?.parts ?? [], this.#findings)
+    const clusterIds = { marker: marker?.clusterId, pd: pd?.clusterId, kv: store?.identity?.clusterId }
+    this.#checkClusterIds(clusterIds)
+    if (store !== undefined && pd !== undefined) compareStoreWithPd(store, pd, this.#findings)
+    return {
+      directory: this.#path,
+      findings: this.#findings.all,
+      repairs: [],
+      facts: {
+        format: marker?.format,
+        createdBy: marker?.createdBy,
+        lastOpenedBy: marker?.lastOpenedBy,
+        clusterIds,
+        storeId: store?.identity?.storeId,
+        regionCount: store?.regions.length,
+        records,
+      },
+    }
+  }
+
+  async #checkMarker(): Promise<Marker | undefined> {
+    const location = `${this.#path}/${markerName}`
+    const readResult = await readMarker(this.#deps.fs, this.#path)
+    const repairable = { severity: 'error', location, repair: 'rewrite-marker' } as const
+    const advice = 'restore the file from a backup, or rerun with --repair to rebuild it from kv/ and pd/'
+    if (readResult === undefined) {
+      this.#findings.add({ ...repairable, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
+      return undefined
+    }
+    let marker: Marker
+    try {
+      marker = validateMarker(this.#path, readResult, createMarker('level', this.#options.version))
+    } catch (error) {
+      if (!(error instanceof MarkerCorruptionError)) throw error
+      this.#findings.add({ ...repairable, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
+      return undefined
+    }
+    if (marker.format < formatVersion) {
+      this.#findings.add({
+        severity: 'info',
+        code: 'FORMAT_OLD',
+        location,
+        detail: `the directory has format ${marker.format}, this version uses format ${formatVersion}`,
+        advice: 'no action needed: the next start upgrades it. Take a backup first if you may need to downgrade',
+      })
+    }
+    return marker
+  }
+
+  async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {
+    const location = `${this.#path}/${placementDriverDirectory}`
+    let records: PlacementDriverRecords | undefined
+    try {
+      records = await readPlacementDriverRecords(this.#deps.fs, location)
+    } catch (error) {
+      if (!(error instanceof StrataError) || isIoError(error)) throw error
+      this.#findings.add({
+        severity: 'error',
+        code: 'PD_CORRUPTED',
+        location,
+        detail: error.message,
+        advice: restorePdAdvice,
+      })
+      return undefined
+    }
+    if (records === undefined) {
+      if (!isExpected) return undefined
+      const detail = 'the PD metadata is missing'
+      this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restorePdAdvice })
+    } else if (records.tornBytes > 0) {
+      this.#findings.add({
+        severity: 'info',
+        code: 'PD_TORN_TAIL',
+        location,
+        detail: `the last record is truncated (${records.tornBytes} bytes), which is normal after a crash`,
+        advice: 'no action needed: it was never acknowledged, and the next start removes it',
+      })
+    }
+    return records
+  }
+
+  async #checkEngine(): Promise<{ readonly store?: StoreRecords; readonly records?: RecordCounts }> {
+    const location = `${this.#path}/${engineDirectory}`
+    const { fs, checksum, onProgress } = this.#deps
+    if ((await fs.stat(location)) === undefined || (await fs.list(location)).length === 0) {
+      const detail = 'the KV engine files are missing'
+      this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restoreKvAdvice })
+      return {}
+    }
+    const corrupted = await inspectLevelFiles({ checksum }, location, (done, total) =>
+      onProgress?.({ phase: 'files', done, total }),
+    )
+    for (const { name, offset, detail, isTail } of corrupted) {
+      const at = { location: `${location}/${name}`, detail: `at byte ${offset} ${detail}` }
+      if (isTail && name.endsWith('.log')) {
+        const advice =
+          'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
+        this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...at, advice })
+      } else {
+        this.#findings.add({
+          severity: 'error',
+          code: 'ENGINE_FILE_CORRUPTED',
+          ...at,
+          advice: name.endsWith('.log') ? `${logAdvice}, ${restoreKvAdvice}` : restoreKvAdvice,
+          repair: 'rebuild-engine',
+        })
+      }
+    }
+    return this.#withEngine(location, async (engine, tempPath) => {
+      const store = await checkStoreRecords(engine, this.#findings)
+      const onRecords = (done: number) => onProgress?.({ phase: 'records', done, total: undefined })
+      const records = await new MvccRecordChecker(engine, store.apiVersion, this.#findings, onRecords).run()
+      await checkLostLogs(this.#deps, this.#path, engine, join(tempPath, 'log'), this.#findings)
+      return { store, records }
+    })
+  }
+
+  /** Calls `inspect` with a copy of the engine. LevelDB errors from opening or reading the copy become findings. */
+  async #withEngine<T>(
+    location: string,
+    inspect: (engine: KvEngine, tempPath: string) => Promise<T>,
+  ): Promise<T | Record<string, never>> {
+    const tempPath = await mkdtemp(join(this.#options.tempDirectory ?? tmpdir(), 'stratakv-doctor-'))
+    let engine: KvEngine | undefined
+    try {
+      engine = await openLevelCopy(location, join(tempPath, 'kv'))
+      return await inspect(engine, tempPath)
+    } catch (error) {
+      // The files were readable earlier, so any error other than a failed copy is about their contents.
+      const isCopying = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
+      if (!(error instanceof StrataError) || isCopying) throw error
+      this.#findings.add({
+        severity: 'error',
+        code: 'ENGINE_CANNOT_OPEN',
+        location,
+        // Errors mention the temporary copy, but the operator needs the original path.
+        detail: error.message.replaceAll(join(tempPath, 'kv'), location),
+        advice: restoreKvAdvice,
+        repair: 'rebuild-engine',
+      })
+      return {}
+    } finally {
+      await engine?.close()
+      await rm(tempPath, { recursive: true })
+    }
+  }
+
+  #checkClusterIds(ids: DirectoryInfo['clusterIds']): void {
+    const { marker, pd, kv } = ids
+    const text = `${markerName} has ${marker ?? 'none'}, pd/ ${pd ?? 'none'}, kv/ ${kv ?? 'none'}`
+    const finding = {
+      severity: 'error',
+      code: 'CLUSTER_MISMATCH',
+      location: this.#path,
+      detail: `cluster ids: ${text}`,
+    } as const
+    if (pd !== undefined && kv !== undefined && pd !== kv) {
+      const mismatched = marker === pd ? 'kv/' : marker === kv ? 'pd/' : 'one of them'
+      this.#findings.add({
+        ...finding,
+        advice: `${mismatched} belongs to a different cluster: restore the correct directory`,
+      })
+    } else if (marker !== undefined && pd !== undefined && pd === kv && marker !== pd) {
+      const advice =
+        'if kv/ and pd/ were replaced on purpose, rerun with --repair to update the marker; otherwise restore the original directories'
+      this.#findings.add({ ...finding, advice, repair: 'rewrite-marker' })
+    }
+  }
+}
+
+const restorePdAdvice =
+  'restore pd/ from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory: an empty pd/ would reissue timestamps and ids'
+/**
+ * After a power failure, a log can contain a later page but lack an earlier one. LevelDB still starts, skipping the
+ * corrupted part.
+ */
+const logAdvice =
+  'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
+const restoreKvAdvice =
+  'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the database from the readable parts. The rest is lost, so review the findings afterwards'
+
+/**
+ * True if the operating system failed to read a file. This aborts the inspection, because an I/O error does not show
+ * whether the contents are corrupted.
+ */
+function isIoError(error: StrataError): boolean {
+  return error.code === 'FS_IO' || error.code === 'FS_NO_SPACE' || error.code === 'FS_LOCKED'
+}

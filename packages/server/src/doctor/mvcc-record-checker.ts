@@ -1,0 +1,233 @@
+import { keyModeOf } from '@stratakv/api-v2'
+import { type ApiVersionName, compareBytes, type EngineIterator, type KvEngine, toHex } from '@stratakv/core'
+import {
+  appendTs,
+  decodeKey,
+  decodeLock,
+  decodeWrite,
+  encodeKey,
+  keyOf,
+  type Lock,
+  MvccCorruptionError,
+  tsOf,
+} from '@stratakv/mvcc'
+import { dataKey, dataMaxKey, dataMinKey, logicalKey } from '@stratakv/raftstore'
+import type { Finding, FindingList } from './finding.ts'
+
+/** Number of records that were checked. */
+export interface RecordCounts {
+  readonly locks: number
+  readonly writes: number
+  /** Entries of the default column family: large values, and raw keys. */
+  readonly values: number
+}
+
+/** An entry of a column family, with its key split into user key and timestamp. */
+interface Entry<T> {
+  /** Encoded key, without the timestamp. */
+  readonly key: Uint8Array
+  readonly ts: bigint
+  readonly record: T
+}
+
+/** Number of records between progress reports. */
+const progressInterval = 10_000
+
+/**
+ * Scans the three column families in lockstep, one user key at a time, and checks that each key's records are
+ * consistent. It holds only one key's versions in memory.
+ */
+export class MvccRecordChecker {
+  readonly #engine: KvEngine
+  readonly #apiVersion: ApiVersionName
+  readonly #findings: FindingList
+  readonly #onProgress: (recordCount: number) => void
+  #locks = 0
+  #writes = 0
+  #values = 0
+  #orphans = 0
+
+  constructor(
+    engine: KvEngine,
+    apiVersion: ApiVersionName,
+    findings: FindingList,
+    onProgress: (recordCount: number) => void,
+  ) {
+    this.#engine = engine
+    this.#apiVersion = apiVersion
+    this.#findings = findings
+    this.#onProgress = onProgress
+  }
+
+  async run(): Promise<RecordCounts> {
+    const locks = this.#scan('lock', (key, value) => ({ key, ts: 0n, record: decodeLock(value) }))
+    const writes = this.#scan('write', (key, value) => ({ ...splitVersionedKey(key), record: decodeWrite(value) }))
+    const hasRawVersions = this.#apiVersion === 'V2'
+    // Raw key versions resemble transactional values, but have no lock or write records.
+    const values = this.#scan('default', (key) =>
+      hasRawVersions && keyModeOf(key) === 'raw' ? undefined : valueEntry(key),
+    )
+    let [lock, write, value] = [await locks.next(), await writes.next(), await values.next()]
+    for (;;) {
+      const key = minKey([lock.value?.key, write.value?.key, value.value?.key])
+      if (key === undefined) break
+      const heldLock = hasKey(lock.value, key) ? lock.value.record : undefined
+      if (heldLock !== undefined) {
+        await this.#checkPrimary(key, heldLock)
+        lock = await locks.next()
+      }
+      /** Start timestamps of values that must be in the default column family, with the kind of record that refers to them. */
+      const expected = new Map<bigint, string>()
+      if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) expected.set(heldLock.startTs, 'lock')
+      for (; hasKey(write.value, key); write = await writes.next()) {
+        const { record } = write.value
+        if (record.kind === 'put' && record.shortValue === undefined) expected.set(record.startTs, 'write record')
+      }
+      for (; hasKey(value.value, key); value = await values.next()) {
+        if (!expected.delete(value.value.ts)) this.#orphans++
+      }
+      for (const [startTs, referrer] of expected) this.#findings.add(missingValueFinding(key, startTs, referrer))
+    }
+    if (this.#orphans > 0) this.#findings.add(orphanedValuesFinding(this.#orphans))
+    return { locks: this.#locks, writes: this.#writes, values: this.#values }
+  }
+
+  /** Yields the entries of a column family. Those that cannot be decoded become findings. */
+  async *#scan<T>(
+    cf: 'lock' | 'write' | 'default',
+    decode: (key: Uint8Array, value: Uint8Array) => Entry<T> | undefined,
+  ): AsyncGenerator<Entry<T>, undefined, void> {
+    const cursor: EngineIterator = this.#engine.iterate(cf, { lowerBound: dataMinKey, upperBound: dataMaxKey })
+    try {
+      for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
+        this.#count(cf)
+        const key = logicalKey(cursor.key)
+        try {
+          // The default column family also has raw keys, which may be any bytes, so its keys are not checked.
+          if (cf !== 'default') decodeKey(cf === 'lock' ? key : keyOf(key))
+          const entry = decode(key, cursor.value)
+          if (entry !== undefined) yield entry
+        } catch (error) {
+          if (!(error instanceof MvccCorruptionError)) throw error
+          this.#findings.add(corruptedRecordFinding(cf, key, error))
+        }
+      }
+    } finally {
+      cursor.close()
+    }
+    return undefined
+  }
+
+  #count(cf: 'lock' | 'write' | 'default'): void {
+    if (cf === 'lock') this.#locks++
+    else if (cf === 'write') this.#writes++
+    else this.#values++
+    const total = this.#locks + this.#writes + this.#values
+    if (total % progressInterval === 0) this.#onProgress(total)
+  }
+
+  /** Reports a lock whose primary key has no record of the transaction. The next reader rolls such a lock back. */
+  async #checkPrimary(key: Uint8Array, lock: Lock): Promise<void> {
+    const primary = encodeKey(lock.primary)
+    if (compareBytes(primary, key) === 0) return
+    const primaryLock = await this.#engine.get('lock', dataKey(primary))
+    try {
+      if (primaryLock !== undefined && decodeLock(primaryLock).startTs === lock.startTs) return
+      if (await this.#hasWriteOf(primary, lock.startTs)) return
+    } catch (error) {
+      // A corrupted record of the primary key is reported as a separate finding.
+      if (error instanceof MvccCorruptionError) return
+      throw error
+    }
+    this.#findings.add({
+      severity: 'info',
+      code: 'LOCK_WITHOUT_PRIMARY',
+      location: locationOf('lock', key),
+      detail: `its primary ${toHex(lock.primary)} has no record of the transaction that started at ${lock.startTs}`,
+      advice: 'no action needed: the next reader of the key rolls it back',
+    })
+  }
+
+  async #hasWriteOf(primary: Uint8Array, startTs: bigint): Promise<boolean> {
+    // Newer versions come first in key order, and a commit timestamp is greater than the start timestamp. So the search ends at startTs.
+    const cursor = this.#engine.iterate('write', {
+      lowerBound: dataKey(primary),
+      upperBound: dataKey(appendTs(primary, startTs > 0n ? startTs - 1n : 0n)),
+    })
+    try {
+      for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
+        if (decodeWrite(cursor.value).startTs === startTs) return true
+      }
+      return false
+    } finally {
+      cursor.close()
+    }
+  }
+}
+
+function splitVersionedKey(versionedKey: Uint8Array): { readonly key: Uint8Array; readonly ts: bigint } {
+  return { key: keyOf(versionedKey), ts: tsOf(versionedKey) }
+}
+
+/**
+ * Splits the key of a transactional value. Returns `undefined` for a key in any other form, which is a raw key and
+ * cannot be checked.
+ */
+function valueEntry(key: Uint8Array): Entry<undefined> | undefined {
+  try {
+    const parts = splitVersionedKey(key)
+    decodeKey(parts.key)
+    return { ...parts, record: undefined }
+  } catch (error) {
+    if (!(error instanceof MvccCorruptionError)) throw error
+    return undefined
+  }
+}
+
+function hasKey<T>(entry: Entry<T> | undefined, key: Uint8Array): entry is Entry<T> {
+  return entry !== undefined && compareBytes(entry.key, key) === 0
+}
+
+function minKey(keys: readonly (Uint8Array | undefined)[]): Uint8Array | undefined {
+  let smallest: Uint8Array | undefined
+  for (const key of keys) {
+    if (key !== undefined && (smallest === undefined || compareBytes(key, smallest) < 0)) smallest = key
+  }
+  return smallest
+}
+
+function locationOf(cf: string, key: Uint8Array): string {
+  return `${cf} ${toHex(key)}`
+}
+
+const restoreAdvice =
+  'copy the region from another replica, or restore the key from a backup; until then readers of the key get an error'
+
+function corruptedRecordFinding(
+  cf: 'lock' | 'write' | 'default',
+  key: Uint8Array,
+  error: MvccCorruptionError,
+): Finding {
+  const code = error.record === 'key' ? 'KEY_CORRUPTED' : cf === 'lock' ? 'LOCK_CORRUPTED' : 'WRITE_CORRUPTED'
+  return { severity: 'error', code, location: locationOf(cf, key), detail: error.message, advice: restoreAdvice }
+}
+
+function missingValueFinding(key: Uint8Array, startTs: bigint, referrer: string): Finding {
+  return {
+    severity: 'error',
+    code: 'VALUE_MISSING',
+    location: locationOf('default', key),
+    detail: `a ${referrer} refers to a value written at ${startTs}, and this value is missing`,
+    advice: restoreAdvice,
+  }
+}
+
+function orphanedValuesFinding(count: number): Finding {
+  return {
+    severity: 'info',
+    code: 'VALUE_ORPHANED',
+    location: 'default',
+    detail: `${count} entries look like values of transactions, but no lock or write record refers to them`,
+    advice: 'no action needed: they may be raw keys that happen to have this form. If not, they only waste space',
+  }
+}

@@ -1,0 +1,81 @@
+import type { Clock, Instant, StoreId, Timer } from '@stratakv/core'
+import type { Logger } from './log/logger.ts'
+import type { PdHttpClient } from './pd-http/pd-http.ts'
+import type { PdStore } from './pd-http/pd-responses.ts'
+import { getStoreDrain, StoreDrainClient } from './pd-http/store-drain-client.ts'
+
+export interface DrainWatcherDeps {
+  readonly clock: Clock
+  readonly pd: PdHttpClient
+  readonly logger: Logger
+}
+
+export interface DrainWatcherOptions {
+  readonly storeId: StoreId
+  /** The store's start time in Unix seconds, as registered in PD. */
+  readonly startTimestamp: number
+}
+
+const pollIntervalMs = 10_000
+/**
+ * Delay before retrying a failed poll. It is short, so that a brief PD outage does not delay the return of leaders to a
+ * restarted store.
+ */
+const retryDelayMs = 1000
+
+/**
+ * Ends this store's drain (leader eviction before a restart) once the store has restarted or the drain has timed out.
+ * The store does this itself, because the command that requested the drain may have exited, and PD evicts leaders until
+ * the drain is removed.
+ */
+export class DrainWatcher {
+  readonly #deps: DrainWatcherDeps
+  readonly #options: DrainWatcherOptions
+  readonly #closing = new AbortController()
+  /**
+   * The current drain and when it was first seen. Using local time makes this independent of other machines' clocks.
+   */
+  #seen: { readonly text: string; readonly at: Instant } | undefined
+  #timer: Timer | undefined
+
+  constructor(deps: DrainWatcherDeps, options: DrainWatcherOptions) {
+    this.#deps = deps
+    this.#options = options
+    void this.#poll()
+  }
+
+  /** Does not wait for in-flight PD requests. */
+  close(): void {
+    this.#closing.abort()
+    this.#timer?.cancel()
+  }
+
+  async #poll(): Promise<void> {
+    const isDone = await this.#endIfDue().then(
+      () => true,
+      (error) => {
+        this.#deps.logger.debug('failed to read the drain state of this store from PD', {
+          error: String(error),
+        })
+        return false
+      },
+    )
+    if (this.#closing.signal.aborted) return
+    this.#timer = this.#deps.clock.after(isDone ? pollIntervalMs : retryDelayMs, () => void this.#poll())
+  }
+
+  async #endIfDue(): Promise<void> {
+    const { clock, pd, logger } = this.#deps
+    const { storeId, startTimestamp } = this.#options
+    const { signal } = this.#closing
+    const drain = getStoreDrain(await pd.get<PdStore>(`/store/${storeId}`, signal))
+    if (drain === undefined) return
+    const now = clock.now()
+    if (this.#seen?.text !== drain.labelValue) this.#seen = { text: drain.labelValue, at: now }
+    const isRestarted = drain.startTimestamp !== startTimestamp
+    if (!isRestarted && now - this.#seen.at < drain.timeoutSeconds * 1000) return
+    await new StoreDrainClient(pd).end(storeId, signal)
+    const reason = isRestarted ? 'the store has restarted' : 'the store did not restart in time'
+    logger.info(`drain ended, accepting leaders again: ${reason}`)
+  }
+}

@@ -1,0 +1,76 @@
+import { readFile } from 'node:fs/promises'
+import { type IncomingMessage, request as requestHttp } from 'node:http'
+import { request as requestHttps } from 'node:https'
+import { checkArgument, is } from '@stratakv/core'
+import { type ChannelSecurityOptions, validChannelSecurity } from '@stratakv/grpc/channel'
+
+/** An HTTP request to a node of the cluster. */
+export interface HttpRequestOptions {
+  readonly method: string
+  /** `host:port`. */
+  readonly address: string
+  /** Includes the query string. */
+  readonly path: string
+  /** Sent as JSON. */
+  readonly body?: unknown
+  /** Serialized JSON, sent verbatim instead of `body`. */
+  readonly json?: string
+  /** Additional headers, with lower-case names. */
+  readonly headers?: Readonly<Record<string, string>>
+  /** If omitted, TLS is not used. */
+  readonly security?: ChannelSecurityOptions | undefined
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal | undefined
+}
+
+const validCall = is.object<HttpRequestOptions>({
+  method: is.nonEmptyString,
+  address: is.nonEmptyString,
+  path: is.string,
+  body: () => undefined,
+  json: is.optional(is.string),
+  headers: is.optional(is.record),
+  security: validChannelSecurity,
+  timeoutMs: is.number(0),
+  signal: is.optional(is.abortSignal),
+})
+
+export interface HttpReply {
+  readonly status: number
+  readonly contentType: string
+  readonly body: Buffer
+  /** The body as a string. */
+  readonly text: string
+}
+
+/**
+ * Sends an HTTP request. It does not use Node's `fetch`, which has no certificate options. @throws if no complete
+ * response arrives
+ */
+export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpReply> {
+  checkArgument('call', call, validCall)
+  const { address, security, path, body, json } = call
+  const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))
+  const [ca, cert, key] = await Promise.all([security?.caPath, security?.certPath, security?.keyPath].map(read))
+  const { method, timeoutMs: timeout, signal } = call
+  const headers = { 'content-type': 'application/json', ...call.headers }
+  const options = { method, timeout, signal, headers, ca, cert, key }
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const request = security === undefined ? requestHttp : requestHttps
+    const sent = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)
+    sent.on('timeout', () => sent.destroy(new Error('request timed out')))
+    sent.on('error', reject)
+    sent.end(json ?? (body === undefined ? undefined : JSON.stringify(body)))
+  })
+  const chunks: Buffer[] = []
+  for await (const chunk of response) chunks.push(chunk as Buffer)
+  const received = Buffer.concat(chunks)
+  return {
+    status: response.statusCode ?? 0,
+    contentType: response.headers['content-type'] ?? 'text/plain; charset=utf-8',
+    body: received,
+    get text() {
+      return received.toString('utf8')
+    },
+  }
+}

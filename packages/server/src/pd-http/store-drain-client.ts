@@ -1,0 +1,89 @@
+import { checkArgument, is } from '@stratakv/core'
+import { type PdHttpClient, PdHttpStatusError, validPdHttp } from './pd-http.ts'
+import type { PdStore } from './pd-responses.ts'
+
+/** A drain: a store's leaders are temporarily evicted because it is about to be restarted. */
+export interface StoreDrain {
+  /** Start time of the drained store process, in Unix seconds. The drain ends once the store has restarted. */
+  readonly startTimestamp: number
+  /** Timeout in seconds, after which the drain ends even if the store has not restarted. */
+  readonly timeoutSeconds: number
+  /** The label value, `START-SECONDS-REQUESTED_AT`. A repeated drain has a different value. */
+  readonly labelValue: string
+}
+
+const validStore = is.having({ store: is.having({ id: is.integer(1) }) })
+
+const labelName = 'stratakv-drain'
+const scheduler = 'evict-leader-scheduler'
+
+/** Returns a store's active drain, if any. */
+export function getStoreDrain(pdStore: PdStore): StoreDrain | undefined {
+  checkArgument('pdStore', pdStore, validStore)
+  const { store } = pdStore
+  const labelValue = store.labels?.find(({ key }) => key === labelName)?.value ?? ''
+  const [, startTimestamp, timeoutSeconds] = /^(\d+)-(\d+)-\d+$/.exec(labelValue) ?? []
+  return startTimestamp === undefined
+    ? undefined
+    : { startTimestamp: Number(startTimestamp), timeoutSeconds: Number(timeoutSeconds), labelValue }
+}
+
+/**
+ * Starts and ends drains. PD's `evict-leader-scheduler` evicts leaders indefinitely, so the store also gets a label,
+ * which tells it to remove itself from the scheduler later: see `DrainWatcher`. Both are stored in PD, so nothing depends
+ * on the process that requested the drain.
+ */
+export class StoreDrainClient {
+  readonly #pd: PdHttpClient
+
+  constructor(pd: PdHttpClient) {
+    checkArgument('pd', pd, validPdHttp)
+    this.#pd = pd
+  }
+
+  /** True if the store's leaders are evicted, by a drain or manually. */
+  async isEvicted(storeId: number): Promise<boolean> {
+    checkArgument('storeId', storeId, is.integer(1))
+    try {
+      const settings = await this.#pd.get<{ readonly 'store-id-ranges'?: Readonly<Record<string, unknown>> } | null>(
+        `/scheduler-config/${scheduler}/list`,
+      )
+      return settings?.['store-id-ranges']?.[storeId] !== undefined
+    } catch (error) {
+      // The scheduler exists only while it has at least one store.
+      if (error instanceof PdHttpStatusError && error.status === 404) return false
+      throw error
+    }
+  }
+
+  /** @param unixSeconds the current time */
+  async begin(pdStore: PdStore, timeoutSeconds: number, unixSeconds: number): Promise<void> {
+    checkArgument('pdStore', pdStore, validStore)
+    checkArgument('timeoutSeconds', timeoutSeconds, is.integer(0))
+    checkArgument('unixSeconds', unixSeconds, is.integer(0))
+    const { store } = pdStore
+    // Set the label first, so that a crash in between leaves a harmless label instead of a permanent eviction.
+    await this.#setLabel(store.id, `${store.start_timestamp ?? 0}-${timeoutSeconds}-${unixSeconds}`)
+    // StrataKV's PD also ends the eviction after a restart, even for stores that ignore the label. Upstream PD ignores
+    // the field.
+    await this.#pd.change('POST', '/schedulers', { name: scheduler, store_id: store.id, 'until-restart': true })
+  }
+
+  /**
+   * Ends the drain, so that PD can schedule leaders to the store again. Does nothing for a store that is not drained.
+   */
+  async end(storeId: number, signal?: AbortSignal): Promise<void> {
+    checkArgument('storeId', storeId, is.integer(1))
+    try {
+      await this.#pd.change('DELETE', `/schedulers/${scheduler}-${storeId}`, undefined, signal)
+    } catch (error) {
+      if (!(error instanceof PdHttpStatusError && error.status === 404)) throw error
+    }
+    // An empty value removes a label.
+    await this.#setLabel(storeId, '', signal)
+  }
+
+  #setLabel(storeId: number, value: string, signal?: AbortSignal): Promise<void> {
+    return this.#pd.change('POST', `/store/${storeId}/label`, { [labelName]: value }, signal)
+  }
+}

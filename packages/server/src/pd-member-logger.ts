@@ -1,0 +1,67 @@
+import type { Clock } from '@stratakv/core'
+import type { EmbeddedPlacementDriver, PlacementDriverMember } from '@stratakv/pd-scheduler'
+import type { Logger } from './log/logger.ts'
+import { logPlacementSettings } from './placement-settings-log.ts'
+import { ReplicationReporter } from './replication-log.ts'
+
+export interface PdMemberLoggerDeps {
+  readonly member: PlacementDriverMember
+  readonly clock: Clock
+  readonly logger: Logger
+}
+
+/**
+ * Logs a PD member's state changes: what it is waiting for, the leader, and the membership. On the leader, it also logs
+ * replication progress.
+ */
+export class PdMemberLogger {
+  readonly #deps: PdMemberLoggerDeps
+  readonly #unsubscribe: () => void
+  #waitingFor: string | undefined
+  #leaderName: string | undefined
+  #memberNames = ''
+  #leaderState: { readonly driver: EmbeddedPlacementDriver; readonly reporter: ReplicationReporter } | undefined
+
+  constructor(deps: PdMemberLoggerDeps) {
+    this.#deps = deps
+    this.#unsubscribe = deps.member.subscribe(() => this.#onChange())
+    this.#onChange()
+  }
+
+  close(): void {
+    this.#unsubscribe()
+    this.#leaderState?.reporter.close()
+  }
+
+  #onChange(): void {
+    const { member, logger } = this.#deps
+    const { waitingFor, leader, members } = member
+    if (waitingFor !== this.#waitingFor) {
+      this.#waitingFor = waitingFor
+      if (waitingFor !== undefined) logger.info(`PD is waiting: ${waitingFor}`)
+    }
+    const names = members.map(({ name, isVoter }) => (isVoter ? name : `${name} (catching up)`)).join(', ')
+    if (names !== this.#memberNames) {
+      this.#memberNames = names
+      logger.info('PD members changed', { members: names })
+    }
+    if (leader?.name !== this.#leaderName) {
+      this.#leaderName = leader?.name
+      if (leader === undefined) logger.warn('PD has no leader; waiting for an election')
+      else logger.info(`${leader.id === member.self.id ? 'this node' : leader.name} is the PD leader`)
+    }
+    this.#updateLeaderReporting()
+  }
+
+  #updateLeaderReporting(): void {
+    const { member, clock, logger } = this.#deps
+    const { current } = member
+    if (current === this.#leaderState?.driver) return
+    this.#leaderState?.reporter.close()
+    if (current !== undefined) logPlacementSettings(current, logger)
+    this.#leaderState = current && {
+      driver: current,
+      reporter: new ReplicationReporter({ placementDriver: current, clock, logger }),
+    }
+  }
+}

@@ -1,0 +1,182 @@
+import {
+  type Clock,
+  chain,
+  emptyBytes,
+  isPromise,
+  type MaybePromise,
+  type MethodBinding,
+  type MethodDefinition,
+  RpcStatusError,
+  rpcStatus,
+  streaming,
+  type Timer,
+  unary,
+} from '@stratakv/core'
+import { pdMethods, tikvMethods } from '@stratakv/proto'
+import type { Context } from '@stratakv/proto/kvrpcpb'
+import { burnCpu } from '../faults/cpu-burn.ts'
+import type { CallAction, FaultableMethod } from '../faults/fault-table.ts'
+import type { FreezeGate } from '../faults/freeze-gate.ts'
+import type { NodeFaults } from '../faults/node-faults.ts'
+import type { Command } from './commands.ts'
+import { FaultInjectingStream } from './fault-injecting-stream.ts'
+import { createInjectedError, type FaultNodeInfo } from './injected-error.ts'
+import { regionErrorToMessage } from './region-error-message.ts'
+
+/**
+ * The methods that fault rules can target. BatchCommands is not among them, because rules apply to each command in it.
+ */
+export function faultableMethods(): readonly FaultableMethod[] {
+  const commands = Object.values(tikvMethods).filter(({ kind }) => kind === 'unary')
+  return [
+    ...commands.map(({ path }) => ({ path: path.slice(1), isCommand: true })),
+    ...Object.values(pdMethods).map(({ path }) => ({ path: path.slice(1), isCommand: false })),
+  ]
+}
+
+export interface RpcFaultInjectorDeps {
+  readonly faults: NodeFaults
+  readonly clock: Clock
+  readonly node: FaultNodeInfo
+}
+
+/** Applies a node's fault rules to its RPC methods, for both network and in-process calls. */
+export class RpcFaultInjector {
+  readonly #faults: NodeFaults
+  readonly #clock: Clock
+  readonly #node: FaultNodeInfo
+  /** Pending delays. The transport limits the number of calls, and so the size of this map. */
+  readonly #delays = new Map<Timer, () => void>()
+
+  constructor(deps: RpcFaultInjectorDeps) {
+    this.#faults = deps.faults
+    this.#clock = deps.clock
+    this.#node = deps.node
+  }
+
+  /**
+   * Wraps a command so that the rules for `method` apply to it. The result serves unary calls and BatchCommands alike.
+   */
+  wrapCommand<Req, Res>(method: MethodDefinition<Req, Res>, run: Command<Req, Res>): Command<Req, Res> {
+    const path = method.path.slice(1)
+    return (request, call) => {
+      const context = contextOf(request)
+      const action = this.#faults.pickCallFault(path, context?.regionId)
+      if (action === undefined) return run(request, call)
+      switch (action.fault) {
+        case 'delay':
+          return this.delay(action.delayMs).then(() => run(request, call))
+        case 'burn':
+          burnCpu(this.#clock, action.delayMs)
+          return run(request, call)
+        case 'drop':
+          return neverRespond()
+        case 'drop-response':
+          return runIgnoringErrors(() => run(request, call)).then(neverRespond)
+        case 'undetermined': {
+          const executed = action.isExecuted ? runIgnoringErrors(() => run(request, call)) : Promise.resolve()
+          return executed.then(() => {
+            throw toRpcError(action)
+          })
+        }
+        case 'unavailable':
+          throw toRpcError(action)
+        default: {
+          const regionError = regionErrorToMessage(createInjectedError(action.fault, context, this.#node))
+          // Decoding an empty buffer yields a response with no fields set.
+          return { ...method.response.decode(emptyBytes), regionError }
+        }
+      }
+    }
+  }
+
+  /**
+   * Wraps the store's methods so that they block while the store is frozen. Their commands must already be wrapped by
+   * {@link wrapCommand}.
+   */
+  wrapStoreMethods(bindings: readonly MethodBinding[]): MethodBinding[] {
+    const gate = this.#faults.gates.store
+    return bindings.map((binding) =>
+      binding.style === 'unary'
+        ? unary(binding.method, withFreezeGate(gate, binding.handle))
+        : streaming(binding.method, (stream) => binding.handle(new FaultInjectingStream(stream, { gate }))),
+    )
+  }
+
+  /** Wraps PD's methods so that the rules apply to them and they block while PD is frozen. */
+  wrapPdMethods(bindings: readonly MethodBinding[]): MethodBinding[] {
+    const gate = this.#faults.gates.pd
+    return bindings.map((binding) => {
+      const { method } = binding
+      if (binding.style === 'unary') {
+        return unary(method, withFreezeGate(gate, this.wrapCommand(method, binding.handle)))
+      }
+      const path = method.path.slice(1)
+      const rules = {
+        pickFault: () => this.#faults.pickCallFault(path, undefined),
+        delay: (delayMs: number) => this.delay(delayMs),
+        burn: (burnMs: number) => burnCpu(this.#clock, burnMs),
+        toRpcError,
+      }
+      return streaming(method, (stream) => binding.handle(new FaultInjectingStream(stream, { gate, rules })))
+    })
+  }
+
+  /** Resolves after `delayMs`, or when the node closes. */
+  delay(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#clock.after(delayMs, () => {
+        this.#delays.delete(timer)
+        resolve()
+      })
+      this.#delays.set(timer, resolve)
+    })
+  }
+
+  /** Cancels all delays, because shutdown waits for in-flight calls. */
+  close(): void {
+    for (const [timer, resolve] of this.#delays) {
+      timer.cancel()
+      resolve()
+    }
+    this.#delays.clear()
+  }
+}
+
+/** Wraps a handler so that it waits for the gate twice: before it runs, and before its response is sent. */
+export function withFreezeGate<Parameters extends unknown[], Res>(
+  gate: FreezeGate,
+  handle: (...parameters: Parameters) => MaybePromise<Res>,
+): (...parameters: Parameters) => MaybePromise<Res> {
+  const holdResponse = (result: Res): MaybePromise<Res> =>
+    gate.isFrozen ? gate.whenThawed().then(() => result) : result
+  return (...parameters) => {
+    const run = () => chain(handle(...parameters), holdResponse)
+    return gate.isFrozen ? gate.whenThawed().then(run) : run()
+  }
+}
+
+function contextOf(request: unknown): Context | undefined {
+  return (request as { readonly context?: Context }).context
+}
+
+function toRpcError(action: CallAction): RpcStatusError {
+  return action.fault === 'undetermined'
+    ? new RpcStatusError(rpcStatus.unknown, `fault rule ${action.ruleId}: the outcome is undetermined`)
+    : new RpcStatusError(rpcStatus.unavailable, `fault rule ${action.ruleId}: the store is unavailable`)
+}
+
+/** Never settles. The client waits until its own deadline, as when a response is lost. */
+function neverRespond(): Promise<never> {
+  return new Promise(() => {})
+}
+
+/** Resolves when `run` has ended, even if it failed. */
+async function runIgnoringErrors(run: () => MaybePromise<unknown>): Promise<void> {
+  try {
+    const result = run()
+    if (isPromise(result)) await result
+  } catch {
+    // The error would have been the response, which is dropped.
+  }
+}

@@ -1,0 +1,55 @@
+import type { Clock, Timer } from '@stratakv/core'
+import type { LiveConfig } from '../config/live-config.ts'
+
+/** A period in which the event loop was blocked. */
+export interface LoopStall {
+  /** Start time in Unix milliseconds, up to 50 ms later than the actual start. */
+  readonly unixMs: number
+  readonly durationMs: number
+}
+
+/** Interval of the timer whose lateness measures stalls. It costs less than 0.1% of a CPU. */
+const checkIntervalMs = 50
+
+/** Maximum number of stalls kept. The oldest are evicted first. */
+const maxEntries = 500
+
+/** Records the time and duration of each event loop stall. Node's event loop histogram has no timestamps. */
+export class LoopStallMonitor {
+  readonly #clock: Clock
+  readonly #config: LiveConfig
+  readonly #stalls: LoopStall[] = []
+  #timer: Timer | undefined
+
+  constructor(clock: Clock, config: LiveConfig) {
+    this.#clock = clock
+    this.#config = config
+    this.#scheduleCheck()
+  }
+
+  /** `dashboard.loop-stall-threshold`. */
+  get thresholdMs(): number {
+    return this.#config.current['dashboard.loop-stall-threshold']
+  }
+
+  /** Oldest first. */
+  list(): readonly LoopStall[] {
+    return this.#stalls
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+  }
+
+  #scheduleCheck(): void {
+    const dueAt = this.#clock.now() + checkIntervalMs
+    this.#timer = this.#clock.after(checkIntervalMs, () => {
+      const durationMs = this.#clock.now() - dueAt
+      if (durationMs >= this.thresholdMs) {
+        this.#stalls.push({ unixMs: Math.round(this.#clock.unixMs() - durationMs), durationMs })
+        if (this.#stalls.length > maxEntries) this.#stalls.shift()
+      }
+      this.#scheduleCheck()
+    })
+  }
+}

@@ -1,0 +1,199 @@
+import type { Clock, DiskSpace, KvEngine, PlacementDriver, StoreStats, Telemetry, Timer } from '@stratakv/core'
+import type { DiskSpaceGuard, KvFlow, RaftKv, RaftStore } from '@stratakv/raftstore'
+import type { Logger } from './log/logger.ts'
+import type { LoopDelay } from './loop-delay.ts'
+import type { PdErrorLog } from './pd-error-log.ts'
+import { StoreHealth } from './store-health.ts'
+import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
+
+export interface StoreHeartbeaterDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly placementDriver: PlacementDriver
+  readonly store: RaftStore
+  readonly kv: RaftKv
+  readonly engine: KvEngine
+  readonly diskSpaceGate: DiskSpaceGuard
+  /** If `undefined`, heartbeats report a disk size of 0. */
+  readonly diskSpace: (() => Promise<DiskSpace>) | undefined
+  /** See `NodeParts.logAvailableBytes`. */
+  readonly logAvailableBytes?: (() => Promise<number>) | undefined
+  /** If `undefined`, event loop delay is not measured. */
+  readonly openLoopDelay: (() => LoopDelay) | undefined
+  readonly logger: Logger
+  readonly pdLog: PdErrorLog
+}
+
+export interface StoreHeartbeaterOptions {
+  readonly storeIntervalMs: number
+  readonly electionTimeoutMs: number
+  /** The store's start time in Unix seconds. */
+  readonly startTimestamp: number
+}
+
+/** Interval between disk space checks. */
+const diskCheckIntervalMs = 1000
+
+/**
+ * Sends store heartbeats to PD and reports free disk space to the `DiskSpaceGuard`, which rejects writes on a nearly
+ * full disk. A failed store stops sending heartbeats.
+ */
+export class StoreHeartbeater {
+  readonly #deps: StoreHeartbeaterDeps
+  readonly #options: StoreHeartbeaterOptions
+  readonly #metrics: StoreMetrics
+  #health: StoreHealth | undefined
+  readonly #timers = new Set<Timer>()
+  /** In-flight disk and engine operations, which `close` waits for. */
+  readonly #running = new Set<Promise<unknown>>()
+  #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
+  #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0 }
+  #intervalStart: number
+  #isReclaiming = false
+  #isShuttingDown = false
+  #isClosed = false
+
+  constructor(deps: StoreHeartbeaterDeps, options: StoreHeartbeaterOptions) {
+    this.#deps = deps
+    this.#options = options
+    this.#metrics = createStoreMetrics(deps.telemetry)
+    this.#intervalStart = this.#unixSeconds()
+  }
+
+  /** Disk space at the last check. Zero if unknown. */
+  get diskSpace(): DiskSpace {
+    return this.#space
+  }
+
+  /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
+  async start(): Promise<void> {
+    this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
+    await this.#checkDisk()
+    await this.#reportStore()
+    this.#repeat('disk space check', diskCheckIntervalMs, () => this.#checkDisk())
+    this.#repeat('store heartbeat', this.#options.storeIntervalMs, () => this.#reportStore())
+  }
+
+  /**
+   * Reports the store as busy, so that PD schedules no leaders to it while it transfers its leaders away during
+   * shutdown. Does not wait for the response, because PD may be unreachable.
+   */
+  reportShutdown(): void {
+    this.#isShuttingDown = true
+    this.#reportStore().catch(() => {})
+  }
+
+  /** Does not wait for PD, which may be unreachable. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    for (const timer of this.#timers) timer.cancel()
+    this.#health?.close()
+    await Promise.allSettled(this.#running)
+  }
+
+  #repeat(taskName: string, intervalMs: number, work: () => Promise<void>): void {
+    if (this.#isClosed) return
+    const timer = this.#deps.clock.after(intervalMs, () => {
+      this.#timers.delete(timer)
+      // Failures are only logged, because PD tolerates an occasional missed heartbeat.
+      void work()
+        .catch((error) => this.#isClosed || this.#deps.pdLog.failed(`${taskName} failed`, error))
+        .then(() => this.#repeat(taskName, intervalMs, work))
+    })
+    this.#timers.add(timer)
+  }
+
+  async #track<T>(work: Promise<T>): Promise<T> {
+    this.#running.add(work)
+    try {
+      return await work
+    } finally {
+      this.#running.delete(work)
+    }
+  }
+
+  async #checkDisk(): Promise<void> {
+    const { diskSpace, diskSpaceGate, logAvailableBytes, logger, store } = this.#deps
+    if (diskSpace === undefined) return
+    const wasLow = diskSpaceGate.isLow
+    this.#space = await this.#track(diskSpace())
+    let { availableBytes } = this.#space
+    if (logAvailableBytes !== undefined && !this.#isClosed)
+      availableBytes = Math.min(availableBytes, await this.#track(logAvailableBytes()))
+    if (this.#isClosed) return
+    diskSpaceGate.report(availableBytes)
+    if (diskSpaceGate.isLow && store.failure === undefined) this.#reclaimSpace()
+    if (diskSpaceGate.isLow === wasLow) return
+    const fields = { availableBytes }
+    if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
+    else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
+  }
+
+  /** Reclaims space in the background without blocking disk checks. Runs never overlap. */
+  #reclaimSpace(): void {
+    if (this.#isReclaiming) return
+    this.#isReclaiming = true
+    this.#track(this.#deps.store.reclaimDiskSpace())
+      .catch((error) => this.#deps.logger.warn('failed to reclaim disk space', { error: String(error) }))
+      .then(() => {
+        this.#isReclaiming = false
+      })
+  }
+
+  async #reportStore(): Promise<void> {
+    const { kv, store, placementDriver, pdLog } = this.#deps
+    if (store.failure !== undefined) return
+    const { flow } = kv
+    const reported = this.#reportedFlow
+    const { sending, receiving, applying } = store.snapshotCounts
+    const intervalEnd = this.#unixSeconds()
+    const usedBytes = await this.#track(this.#usedBytes())
+    if (this.#isClosed) return
+    const health = this.#health?.take()
+    const views = store.views()
+    const stats: StoreStats = {
+      storeId: store.storeId,
+      capacityBytes: this.#space.capacityBytes,
+      // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
+      availableBytes: this.#deps.diskSpaceGate.isLow ? 0 : this.#space.availableBytes,
+      usedBytes,
+      regionCount: views.length,
+      bytesWritten: flow.bytesWritten - reported.bytesWritten,
+      keysWritten: flow.keysWritten - reported.keysWritten,
+      bytesRead: flow.bytesRead - reported.bytesRead,
+      keysRead: flow.keysRead - reported.keysRead,
+      intervalStart: this.#intervalStart,
+      intervalEnd,
+      sendingSnapshotCount: sending,
+      receivingSnapshotCount: receiving,
+      applyingSnapshotCount: applying,
+      startTimestamp: this.#options.startTimestamp,
+      hotReads: store.takeHotReads(),
+      ...health,
+      isBusy: this.#isShuttingDown || (health?.isBusy ?? false),
+    }
+    this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
+    this.#metrics.flow(flow)
+    this.#metrics.recordBacklog(this.#deps.engine.flowSignals)
+    await placementDriver.storeHeartbeat(stats)
+    pdLog.succeeded()
+    this.#reportedFlow = flow
+    this.#intervalStart = intervalEnd
+  }
+
+  async #usedBytes(): Promise<number> {
+    const { engine } = this.#deps
+    const all = new Uint8Array(0)
+    const sizes = await Promise.all(
+      (['default', 'lock', 'write', 'raft'] as const).map(
+        async (cf) => [cf, await engine.approximateSizeBytes(cf, all, all)] as const,
+      ),
+    )
+    this.#metrics.recordSizes(sizes)
+    return sizes.reduce((sum, [, size]) => sum + size, 0)
+  }
+
+  #unixSeconds(): number {
+    return Math.floor(this.#deps.clock.unixMs() / 1000)
+  }
+}

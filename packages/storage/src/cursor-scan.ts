@@ -1,0 +1,49 @@
+import { type EngineIterator, isPromise, type MaybePromise } from '@stratakv/core'
+import { repeat, type TimeSlice } from './time-slice.ts'
+
+/** Runs `body` with the cursor, and closes the cursor afterwards. */
+export function withCursor<T>(
+  cursor: EngineIterator,
+  body: (cursor: EngineIterator) => MaybePromise<T>,
+): MaybePromise<T> {
+  let result: MaybePromise<T>
+  try {
+    result = body(cursor)
+  } catch (error) {
+    cursor.close()
+    throw error
+  }
+  if (isPromise(result)) return result.finally(() => cursor.close())
+  cursor.close()
+  return result
+}
+
+/** Number of entries visited between clock checks. */
+const entriesPerClockCheck = 64
+
+/**
+ * Visits all entries within the cursor's bounds, in the given order, until `visit` returns false. Yields to the event
+ * loop between time slices.
+ */
+export function scanCursor(
+  cursor: EngineIterator,
+  order: 'ascending' | 'descending',
+  slice: TimeSlice,
+  visit: (key: Uint8Array, value: Uint8Array) => boolean,
+): MaybePromise<void> {
+  let visitedCount = 0
+  let moved = order === 'ascending' ? cursor.seekToFirst() : cursor.seekToLast()
+  return repeat(slice, () => {
+    for (;;) {
+      if (isPromise(moved)) {
+        return moved.then((valid) => {
+          moved = valid
+          return true
+        })
+      }
+      if (!moved || !visit(cursor.key, cursor.value)) return false
+      moved = order === 'ascending' ? cursor.next() : cursor.prev()
+      if (++visitedCount % entriesPerClockCheck === 0) return true
+    }
+  })
+}

@@ -1,0 +1,121 @@
+import {
+  type ApiVersion,
+  assert,
+  type Counter,
+  checkArgument,
+  emptyBytes,
+  type Instant,
+  is,
+  type Timer,
+} from '@stratakv/core'
+import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollectorDeps } from './garbage-collector.ts'
+import { ttlGcStrategy } from './ttl-gc-strategy.ts'
+
+export interface TtlCheckerDeps extends GarbageCollectorDeps {
+  /** Must support TTLs and not version raw keys. */
+  readonly apiVersion: ApiVersion
+  /** Event callback for logging. Called synchronously; must not throw. */
+  onEvent(event: TtlCheckEvent): void
+}
+
+export type TtlCheckEvent =
+  | { readonly type: 'finished'; readonly deletedCount: number; readonly durationMs: number }
+  /** The TTL check stopped because of an error. The next check restarts from the first key. */
+  | { readonly type: 'interrupted'; readonly error: unknown }
+
+/** Maximum delay before the first TTL check, because a store may restart more often than the check interval. */
+const maxInitialDelayMs = 10 * 60 * 1000
+
+const ttlCheckerDepsCheck = is.object<TtlCheckerDeps>({
+  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'checkRanges'),
+  onEvent: is.function,
+  storage: is.implementing('Storage', 'execute'),
+  kv: is.implementing('Kv', 'snapshot', 'write'),
+  clock: is.clock,
+  telemetry: is.telemetry,
+  leaderRegions: is.function,
+})
+
+/**
+ * Deletes expired raw values from the regions that this store leads. If raw keys are versioned, {@link GcWorker} does
+ * this instead. (TiKV's `src/server/ttl/ttl_checker.rs` compacts the files that contain expired values.)
+ */
+export class TtlChecker {
+  readonly #deps: TtlCheckerDeps
+  readonly #stop = new AbortController()
+  readonly #collector: GarbageCollector
+  readonly #expired: Counter
+  #intervalMs: number
+  /** When the wait for the next check began. */
+  #waitStartedAt: Instant = 0
+  #timer: Timer | undefined
+  #runningCheck: Promise<void> | undefined
+
+  /** @param intervalMs `storage.ttl-check-poll-interval`: time from the end of one check to the start of the next */
+  constructor(deps: TtlCheckerDeps, intervalMs: number) {
+    checkArgument('deps', deps, ttlCheckerDepsCheck)
+    checkArgument('intervalMs', intervalMs, is.anyNumber)
+    assert(
+      deps.apiVersion.hasTtl && deps.apiVersion.rawVersions === undefined,
+      'the API version must support TTLs and not version raw keys',
+    )
+    this.#deps = deps
+    this.#intervalMs = intervalMs
+    this.#expired = deps.telemetry.counter({
+      name: 'tikv_ttl_expire_kv_count_total',
+      help: 'Number of expired values deleted',
+    })
+    this.#collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, this.#stop.signal)
+  }
+
+  start(): void {
+    this.#scheduleCheck(Math.min(maxInitialDelayMs, this.#intervalMs))
+  }
+
+  /** Changes the interval, including for the check that is already scheduled. */
+  changeInterval(intervalMs: number): void {
+    checkArgument('intervalMs', intervalMs, is.anyNumber)
+    if (intervalMs === this.#intervalMs) return
+    this.#intervalMs = intervalMs
+    if (this.#timer === undefined) return
+    this.#timer.cancel()
+    this.#scheduleCheck(Math.max(0, this.#waitStartedAt + intervalMs - this.#deps.clock.now()))
+  }
+
+  /** Resolves when the last write of a running check has completed. Idempotent. */
+  async close(): Promise<void> {
+    this.#stop.abort()
+    this.#timer?.cancel()
+    this.#timer = undefined
+    await this.#runningCheck
+  }
+
+  #scheduleCheck(delayMs: number): void {
+    this.#waitStartedAt = this.#deps.clock.now()
+    this.#timer = this.#deps.clock.after(delayMs, () => {
+      this.#timer = undefined
+      this.#runningCheck = this.#check()
+    })
+  }
+
+  async #check(): Promise<void> {
+    const { apiVersion, clock, onEvent } = this.#deps
+    const startedAt = clock.now()
+    let deletedCount = 0
+    try {
+      for (const cf of ['default', 'lock', 'write'] as const) {
+        const strategy = ttlGcStrategy(apiVersion, clock, cf)
+        for (let from: Uint8Array | undefined = emptyBytes; from !== undefined; ) {
+          const batch = await this.#collector.collect(strategy, from, emptyBytes)
+          deletedCount += batch.deletedCount
+          this.#expired.add(batch.deletedCount)
+          from = batch.next
+        }
+      }
+      onEvent({ type: 'finished', deletedCount, durationMs: clock.now() - startedAt })
+    } catch (error) {
+      if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', error })
+    }
+    if (!this.#stop.signal.aborted) this.#scheduleCheck(this.#intervalMs)
+  }
+}

@@ -1,0 +1,68 @@
+import { type ByteQuota, isPromise, KiB, type MaybePromise, MiB, ServerIsBusyError } from '@stratakv/core'
+import type { LockInfo } from '@stratakv/mvcc'
+import { ResponseTooLargeError } from './errors.ts'
+
+/** Tracks the size of a result while it is being built. */
+export interface ResponseBudget {
+  /**
+   * Adds one pair, and the lock that is reported with it. @throws ResponseTooLargeError, ServerIsBusyError when the memory
+   * quota for responses is exhausted
+   */
+  charge(key: Uint8Array, value: Uint8Array, lock?: LockInfo): void
+}
+
+export interface ResponseLimits {
+  /** Maximum size of one result. */
+  readonly maxResultBytes: number
+  /** Memory quota for all results that are being built or sent to clients. */
+  readonly quota: ByteQuota
+}
+
+/** Fixed overhead charged per pair, so that the limit also applies to many tiny pairs. */
+const pairOverheadBytes = 16
+
+/**
+ * Results up to this size are never rejected by the shared quota. Otherwise clients that do not read their responses
+ * could starve small requests.
+ */
+const smallResponseBytes = KiB(64)
+
+/**
+ * Maximum bytes of values or locks in the response of one write command. A request can list a key with a large value
+ * many times.
+ */
+export const maxCommandResponseBytes = MiB(64)
+
+/** Estimated memory of a lock in a response. Each of its keys is a separate object. */
+export function lockInfoBytes({ key, primary, secondaries }: LockInfo): number {
+  return secondaries.reduce((sum, secondary) => sum + secondary.length + 64, key.length + primary.length + 256)
+}
+
+/** Runs a read that builds a list. Its quota is released when the list is returned or the read fails. */
+export function withResponseBudget<T>(
+  { maxResultBytes, quota }: ResponseLimits,
+  read: (budget: ResponseBudget) => MaybePromise<T>,
+): MaybePromise<T> {
+  let chargedBytes = 0
+  const budget: ResponseBudget = {
+    charge(key, value, lock) {
+      const pairBytes = key.length + value.length + pairOverheadBytes + (lock === undefined ? 0 : lockInfoBytes(lock))
+      if (chargedBytes + pairBytes > maxResultBytes) throw new ResponseTooLargeError(maxResultBytes)
+      if (chargedBytes + pairBytes <= smallResponseBytes) quota.acquire(pairBytes)
+      else if (!quota.tryAcquire(pairBytes)) {
+        throw new ServerIsBusyError(`the memory quota for read results (${quota.limitBytes} bytes) is exhausted`)
+      }
+      chargedBytes += pairBytes
+    },
+  }
+  let result: MaybePromise<T>
+  try {
+    result = read(budget)
+  } catch (error) {
+    quota.release(chargedBytes)
+    throw error
+  }
+  if (isPromise(result)) return result.finally(() => quota.release(chargedBytes))
+  quota.release(chargedBytes)
+  return result
+}

@@ -1,0 +1,179 @@
+import { sleep, systemClock } from '@stratakv/core'
+import {
+  type CheckedConfig,
+  type Config,
+  PlacementDriverNode,
+  StorageNode,
+  type StorageNodeOptions,
+} from '@stratakv/server'
+import { type FaultSettings, toFaultArguments } from './fault-flags.ts'
+import { ProgressLine } from './progress-line.ts'
+import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys } from './run-node.ts'
+import { StoreProcess } from './store-process.ts'
+
+export interface RunClusterOptions {
+  /** Configuration shared by PD and all stores. Addresses and directories come from `stores`. */
+  readonly checkedConfig: CheckedConfig
+  readonly stores: readonly ClusterStoreOptions[]
+  /** PD's data directory. */
+  readonly pdDirectory: string
+  /** The data location shown in the startup banner, such as a directory or `in memory`. */
+  readonly dataLocation: string
+  /** Runs each store in a separate process. */
+  readonly useProcesses: boolean
+  /** Fault injection for all stores (not PD). If omitted, it is disabled. */
+  readonly faults: FaultSettings | undefined
+}
+
+export interface ClusterStoreOptions {
+  readonly address: string
+  readonly statusAddress: string
+  /** `storage.data-dir`. */
+  readonly dataDir: string
+}
+
+/** A running store, in this process or in a child process. */
+interface RunningStore {
+  readonly address: string
+  readonly statusAddress: string | undefined
+  /** Undefined if the store runs in this process. */
+  readonly processId: number | undefined
+  /** Undefined if the store runs in a child process. */
+  readonly node: StorageNode | undefined
+  close(): Promise<void>
+}
+
+/**
+ * Runs PD and the stores until SIGINT or SIGTERM. Prints their addresses to standard output once every region is fully
+ * replicated.
+ *
+ * @throws any startup or shutdown error, after closing everything
+ */
+export async function runCluster(options: RunClusterOptions): Promise<void> {
+  const { config, unknownKeys } = options.checkedConfig
+  const logger = openLog(config)
+  warnAboutUnknownKeys(unknownKeys, logger)
+  const stop = waitForStopSignal()
+  const progress = new ProgressLine(process.stderr, systemClock())
+  // An in-process store already profiles the whole process.
+  const profiling = options.useProcesses
+  await using pd = await PlacementDriverNode.open({ directory: options.pdDirectory, config, logger, profiling })
+  const pdAddress = await pd.serve()
+  const running: RunningStore[] = []
+  let isStopped = false
+  void stop.then(() => {
+    isStopped = true
+  })
+  try {
+    for (const [index, store] of options.stores.entries()) {
+      progress.show(`starting store ${index + 1} of ${options.stores.length}`)
+      const storeConfig = {
+        ...config,
+        'server.addr': store.address,
+        'server.status-addr': store.statusAddress,
+        'storage.data-dir': store.dataDir,
+        'pd.endpoints': [pdAddress],
+      }
+      running.push(
+        await (options.useProcesses
+          ? startProcess(storeConfig, options.faults)
+          : startInProcess({ config: storeConfig, logger, profiling: running[0]?.node ?? true }, options.faults)),
+      )
+    }
+    await waitForReplication(pd, options.stores.length, progress, () => isStopped)
+    const bannerInfo = {
+      pdAddress,
+      dashboard: await pd.dashboardUrl(),
+      dataLocation: options.dataLocation,
+      hasFaults: options.faults !== undefined,
+    }
+    printBanner(formatBanner(pd, bannerInfo, running), logger)
+    logger.info(`${await stop}: shutting down`)
+  } finally {
+    progress.end()
+    // Close the stores in reverse order, because the last one usually has the fewest leaders.
+    for (const store of running.reverse()) await store.close()
+  }
+  logger.info('shut down cleanly')
+}
+
+async function startInProcess(options: StorageNodeOptions, faults: FaultSettings | undefined): Promise<RunningStore> {
+  const node = await StorageNode.open({ ...options, ...(faults && { faults: faults.options }) })
+  try {
+    if (faults !== undefined) node.faults.addAll(faults.rules)
+    const { store, status: statusAddress } = await node.serve()
+    return { address: store, statusAddress, processId: undefined, node, close: () => node.close() }
+  } catch (error) {
+    await node.close()
+    throw error
+  }
+}
+
+async function startProcess(config: Config, faults: FaultSettings | undefined): Promise<RunningStore> {
+  const child = await StoreProcess.start(config, toFaultArguments(faults))
+  return {
+    address: child.address,
+    statusAddress: child.statusAddress,
+    processId: child.pid,
+    node: undefined,
+    close: () => child.stop(),
+  }
+}
+
+/** How often the replication status is polled. */
+const pollIntervalMs = 50
+
+/** Resolves when every region is fully replicated or shutdown is requested. */
+async function waitForReplication(
+  { placementDriver }: PlacementDriverNode,
+  storeCount: number,
+  progress: ProgressLine,
+  isStopped: () => boolean,
+): Promise<void> {
+  const clock = systemClock()
+  for (;;) {
+    const { regionCount, replicatedCount, voterCount } = placementDriver.replication()
+    const isReplicated = regionCount > 0 && replicatedCount === regionCount
+    const text = `replicating to ${storeCount} stores: ${replicatedCount} of ${regionCount} regions have ${voterCount} replicas`
+    progress.show(text, isReplicated)
+    if (isReplicated || isStopped()) return
+    await sleep(clock, pollIntervalMs)
+  }
+}
+
+function formatBanner(
+  pd: PlacementDriverNode,
+  {
+    pdAddress,
+    dashboard,
+    dataLocation,
+    hasFaults,
+  }: {
+    readonly pdAddress: string
+    readonly dashboard: string
+    readonly dataLocation: string
+    readonly hasFaults: boolean
+  },
+  stores: readonly RunningStore[],
+): string {
+  const ids = new Map(
+    pd.placementDriver.storeRecords({ includeTombstones: false }).map(({ meta }) => [meta.address, meta.id]),
+  )
+  const lines = stores.map(({ address, statusAddress, processId }) => {
+    const prefix = `  ${`store ${ids.get(address)}`.padEnd(18)} ${address}`
+    const details = [statusAddress && `http://${statusAddress}/metrics`, processId && `process ${processId}`].filter(
+      Boolean,
+    )
+    return details.length === 0 ? prefix : `${prefix}      ${details.join(', ')}`
+  })
+  return `
+StrataKV is ready (cluster ${pd.placementDriver.id}, ${stores.length} stores)
+
+  placement driver   ${pdAddress}      connect TiKV clients here
+${lines.join('\n')}
+  dashboard          ${dashboard}${hasFaults ? '\n  faults             /faults on the status port of each store' : ''}
+  data               ${dataLocation}
+
+Press Ctrl-C to stop.
+`
+}

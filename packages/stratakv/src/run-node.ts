@@ -1,0 +1,188 @@
+import { MiB, NoSpaceError, StrataError, systemClock } from '@stratakv/core'
+import {
+  type CheckedConfig,
+  type Config,
+  DiskHangError,
+  type Endpoints,
+  type Logger,
+  pinoLogger,
+  StorageNode,
+  type UnknownKey,
+} from '@stratakv/server'
+import type { FaultSettings } from './fault-flags.ts'
+
+export interface RunNodeOptions {
+  readonly checkedConfig: CheckedConfig
+  /** The source file of the configuration. Online configuration changes are written back to it. */
+  readonly configFile?: string | undefined
+  /** The data location shown in the startup banner, such as a directory or `in memory`. */
+  readonly dataLocation: string
+  /** If omitted, fault injection is disabled. */
+  readonly faults?: FaultSettings | undefined
+}
+
+/** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
+const stderrFd = 2
+
+/**
+ * Runs one node until SIGINT or SIGTERM, and prints its addresses to standard output once it is serving.
+ *
+ * @throws any startup or shutdown error, after closing the node
+ */
+export async function runNode({ checkedConfig, configFile, dataLocation, faults }: RunNodeOptions): Promise<void> {
+  const { config, unknownKeys } = checkedConfig
+  const logger = openLog(config)
+  warnAboutUnknownKeys(unknownKeys, logger)
+  const stop = waitForStopSignal()
+  const stopping = new AbortController()
+  void stop.then(() => stopping.abort())
+  let node: StorageNode
+  try {
+    node = await StorageNode.open({
+      config,
+      logger,
+      signal: stopping.signal,
+      processMetrics: true,
+      profiling: true,
+      ...(configFile === undefined ? {} : { configFile }),
+      ...(faults === undefined ? {} : { faults: faults.options }),
+    })
+  } catch (error) {
+    if (!stopping.signal.aborted) throw error
+    logger.info(`${await stop}: startup aborted`)
+    return
+  }
+  let reason: string
+  try {
+    if (faults !== undefined) node.faults.addAll(faults.rules)
+    const endpoints = await node.serve()
+    printBanner(
+      formatBanner(node, endpoints, dataLocation, faults === undefined ? undefined : node.faults.seed),
+      logger,
+    )
+    reason = await Promise.race([stop, waitForFatalError(node)])
+  } catch (error) {
+    await node.close()
+    throw error
+  }
+  logger.info(`${reason}: shutting down`)
+  await node.close()
+  logger.info('shut down cleanly')
+}
+
+/**
+ * Resolves when the store has failed and the process should exit. Never resolves for a full disk, because the store can
+ * still serve reads.
+ */
+async function waitForFatalError(node: StorageNode): Promise<string> {
+  const error = await node.failed
+  if (error instanceof DiskHangError) {
+    // Bypass the logger and `process.exit`: the log file may be on the hung disk, and `process.exit` would wait for
+    // the threads that are blocked on that disk.
+    process.stderr.write(`error: ${error.message}\n`)
+    process.kill(process.pid, 'SIGKILL')
+    // PID 1 in a container cannot kill itself.
+    process.abort()
+  }
+  const isDiskFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
+  if (isDiskFull) return new Promise(() => {})
+  process.exitCode = 1
+  return `disk failure (${error.message})`
+}
+
+export function warnAboutUnknownKeys(unknownKeys: readonly UnknownKey[], logger: Logger): void {
+  for (const { key, nearest } of unknownKeys) {
+    logger.warn(`ignoring unknown configuration key ${key}${nearest ? `; did you mean ${nearest}?` : ''}`)
+  }
+}
+
+/** Creates the logger from the `log.*` configuration keys. @throws LogFileError */
+export function openLog(config: Config): Logger {
+  const path = config['log.file.filename']
+  const output =
+    path === ''
+      ? { fd: stderrFd }
+      : {
+          path,
+          maxSizeBytes: MiB(config['log.file.max-size']),
+          maxDays: config['log.file.max-days'],
+          maxBackupCount: config['log.file.max-backups'],
+        }
+  return pinoLogger({ clock: systemClock() }, { level: config['log.level'], format: config['log.format'], output })
+}
+
+/**
+ * Runs a command. If it fails, prints the error and sets exit code 1. Errors other than StrataError are bugs and are printed with their
+ * stack.
+ */
+export async function withErrorReporting(run: () => Promise<void>): Promise<void> {
+  try {
+    await run()
+  } catch (error) {
+    const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
+    process.stderr.write(`error: ${text}\n`)
+    process.exitCode = 1
+  }
+}
+
+/** The exit code that a shell reports for a process terminated by a signal: 128 plus the signal number. */
+const signalExitCodes = { SIGINT: 130, SIGTERM: 143 } as const
+
+/**
+ * Resolves with the reason to stop: SIGINT, SIGTERM, or the exit of the parent process. A second signal terminates the
+ * process immediately, which does not risk data loss.
+ */
+export function waitForStopSignal(): Promise<string> {
+  return new Promise((resolve) => {
+    let isStopping = false
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+      process.on(signal, () => {
+        if (isStopping) process.exit(signalExitCodes[signal])
+        isStopping = true
+        resolve(signal)
+      })
+    }
+    // The stores of `playground --processes` are child processes and exit with the playground.
+    process.once('disconnect', () => resolve('parent process exited'))
+    // Do not let the IPC channel keep the process alive.
+    process.channel?.unref()
+  })
+}
+
+/** Prints the startup banner. The node keeps serving if standard output is closed, as with `| head`. */
+export function printBanner(text: string, logger: Logger): void {
+  process.stdout.on('error', (error) => logger.debug('failed to write the startup banner', { error: String(error) }))
+  process.stdout.write(text)
+}
+
+function formatBanner(
+  node: StorageNode,
+  endpoints: Endpoints,
+  dataLocation: string,
+  faultSeed: number | undefined,
+): string {
+  const { pd, store, status, dashboard } = endpoints
+  const isTlsEnabled = node.config['security.cert-path'] !== ''
+  const join = node.config['embedded-pd.join']
+  // List every PD member, so that a client can connect while one of them is down.
+  const pdAddresses = join.length > 0 ? join : [pd]
+  const scheme = isTlsEnabled ? 'https' : 'http'
+  const faults =
+    faultSeed === undefined
+      ? ''
+      : `\n  faults             ${status === undefined ? '' : `${scheme}://${status}/faults, `}seed ${faultSeed}`
+  return `
+StrataKV is ready (cluster ${node.clusterId}${isTlsEnabled ? ', TLS' : ''})
+
+  placement driver   ${pdAddresses.join(',')}      connect TiKV clients here
+  store              ${store}
+  status             ${status === undefined ? 'off' : `${scheme}://${status}/metrics`}
+  dashboard          ${dashboard ?? 'off'}
+  data               ${dataLocation}${faults}
+
+  Go:      rawkv.NewClientWithOpts(ctx, []string{${pdAddresses.map((address) => `"${address}"`).join(', ')}})
+  go-ycsb: go-ycsb load tikv -P workloads/workloada -p tikv.pd=${pdAddresses.join(',')} -p tikv.type=raw
+
+Press Ctrl-C to stop.
+`
+}

@@ -1,0 +1,53 @@
+import { SeedRunner } from '../seed-runner.ts'
+import type { PlantedBug } from './planted-bugs.ts'
+
+export interface DetectionOptions {
+  readonly firstSeed: number
+  /** Maximum number of seeds to run per bug. If all of them pass, the bug is reported as not caught. */
+  readonly maxSeedCount: number
+}
+
+/**
+ * Mutation testing: plants each bug in turn, runs seeds until one fails, and prints a Markdown table.
+ *
+ * @returns the names of the bugs that were not caught
+ */
+export async function detectPlantedBugs(
+  bugs: readonly PlantedBug[],
+  options: DetectionOptions,
+  print: (line: string) => void,
+): Promise<string[]> {
+  const missed: string[] = []
+  const control = new SeedRunner()
+  print('| Bug | Features | Seeds | Caught by |\n| --- | --- | --- | --- |')
+  for (const bug of bugs) {
+    const outcome = await detectBug(bug, options, control).catch((error: Error) => {
+      missed.push(bug.name)
+      return `NOT CAUGHT | ${error.message.replaceAll('\n', ' ')}`
+    })
+    print(`| ${bug.name} | ${bug.seedOptions?.features?.join(', ') ?? 'random'} | ${outcome} |`)
+  }
+  await control.close()
+  return missed
+}
+
+async function detectBug(
+  bug: PlantedBug,
+  { firstSeed, maxSeedCount }: DetectionOptions,
+  control: SeedRunner,
+): Promise<string> {
+  const runner = new SeedRunner({ bug })
+  try {
+    for (let seed = firstSeed; seed < firstSeed + maxSeedCount; seed++) {
+      const [violation] = (await runner.run(seed, bug.seedOptions ?? {})).violations
+      if (violation === undefined) continue
+      if (violation.includes('ReferenceError')) throw new Error(`the planted code is out of date: ${violation}`)
+      const [unrelated] = (await control.run(seed, bug.seedOptions ?? {})).violations
+      if (unrelated !== undefined) throw new Error(`seed ${seed} also fails without the bug: ${unrelated}`)
+      return `${seed - firstSeed + 1} | ${violation.split('\n')[0]!.slice(0, 160)}`
+    }
+    throw new Error(`all ${maxSeedCount} seeds passed`)
+  } finally {
+    await runner.close()
+  }
+}
