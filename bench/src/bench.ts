@@ -10,7 +10,10 @@ export interface BenchContext {
   readonly seed: number
   /** The commit to compare with (`--against`), for benchmarks that compare builds. */
   readonly against: string | undefined
-  /** Returns whether `--only` selects a part of the benchmark. `part` is the common name of that part's cases. */
+  /**
+   * Returns whether `--only` selects a part of the benchmark. `part` is the name prefix that the cases of that part
+   * share.
+   */
   isSelected(part: string): boolean
 }
 
@@ -27,6 +30,6 @@ export interface Bench {
   readonly hasParts?: true
   /** Set if the benchmark supports `--against`, which measures another commit in the same run. */
   readonly comparesBuilds?: true
-  /** Resolves once all measurements are done and everything it started has stopped. */
+  /** Resolves once all measurements are done and everything that the benchmark started has stopped. */
   run(context: BenchContext): Promise<void>
 }

@@ -47,8 +47,8 @@ export class Clone implements Disposable {
 }
 
 /**
- * Arguments for `env` that unset npm's variables. `npm run bench` passes its settings to child processes, where they
- * would override the clone's.
+ * Arguments for `env` that unset npm's variables. `npm run bench` passes its npm configuration to child processes in
+ * these variables, which would override the clone's own configuration.
  */
 export function unsetNpmEnvArgs(): string[] {
   return Object.keys(process.env)

@@ -7,7 +7,10 @@ import type { Contender } from './rounds.ts'
  */
 export const inputCount = 16
 
-/** Compares implementations on inputs of the given size. The first is StrataKV's. */
+/**
+ * Benchmarks implementations against each other on inputs of `inputBytes` bytes. The first contender is StrataKV's
+ * implementation.
+ */
 export type Compare = (name: string, inputBytes: number, contenders: readonly Contender[]) => void
 
 export function contender<Input>(
@@ -15,8 +18,8 @@ export function contender<Input>(
   inputs: readonly Input[],
   operation: (input: Input) => number,
 ): Contender {
-  // Compile a separate loop per contender. Closures of one function share type feedback, so the first contender's call
-  // would be inlined and the others' would not.
+  // Compile a separate loop for each contender. In V8, closures created from the same function share type feedback, so
+  // with a shared loop only the first contender's operation would be inlined.
   const loop = new Function(
     'operation',
     'inputs',

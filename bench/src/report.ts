@@ -24,7 +24,10 @@ export interface Ratio {
   readonly ratio: number
   /** The baseline's `impl`. */
   readonly against: string
-  /** The direction of the measured value: with `higher`, a ratio of 2 is twice as good; with `lower`, half as good. */
+  /**
+   * Whether higher or lower measured values are better. A ratio of 2 means that StrataKV is twice as good with
+   * `higher`, and half as good with `lower`.
+   */
   readonly better: Better
 }
 

@@ -14,8 +14,8 @@ export interface RoundsOptions {
   /** Each contender runs one trial per round, in random order. */
   readonly rounds: number
   /**
-   * Approximate duration of a trial in milliseconds. Well below the scheduler's time slice, so that most trials are
-   * undisturbed.
+   * Approximate duration of a trial in milliseconds. It should be well below the OS scheduler's time slice, so that
+   * most trials are not preempted.
    */
   readonly trialMs: number
   /** Randomizes the order. With a fixed order, a noisy neighbor could hit the same contender every round. */

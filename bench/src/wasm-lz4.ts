@@ -4,9 +4,9 @@ import { compressSync, uncompressSync } from 'lz4-napi'
 import { type Compare, contender, inputCount, randomInputs } from './kernel-contender.ts'
 
 export const lz4Notes = [
-  'LZ4: from a JavaScript array to a fresh array, all implementations with a four-byte raw length in front of the block. Ours',
-  '  compresses into a reusable buffer and copies that into a fresh one; lz4-napi (lz4_flex) returns a Buffer. Each one',
-  '  decompresses what lz4-napi has compressed. stratakv-in-place: source and target in WASM memory, nothing allocated.',
+  'LZ4: from a JavaScript array to a new array; every block is prefixed with its four-byte uncompressed length. StrataKV',
+  '  compresses into a reusable buffer and copies the result into a new one; lz4-napi (lz4_flex) returns a Buffer. Every implementation',
+  '  decompresses the output of lz4-napi. stratakv-in-place: source and target in WASM memory, nothing allocated.',
 ]
 
 const lengthBytes = 4

@@ -17,8 +17,8 @@ import { compareLz4, lz4Notes } from './wasm-lz4.ts'
 
 const notes = [
   'stratakv: the implementation that the package selects. For JavaScript arrays: the WASM kernel for CRC-32 below 512 B and for CRC-64,',
-  '@node-rs/crc32 (an optional peer) for longer CRC-32, TypeScript for key encoding. In WASM memory: the kernel in place,',
-  '  or, from 512 B, createChecksum on a view, as the README recommends.',
+  '@node-rs/crc32 (an optional peer dependency) for longer CRC-32, TypeScript for key encoding. In WASM memory: the kernel in place,',
+  '  or, for 512 B and more, createChecksum on a view, as the README recommends.',
   'stratakv-kernel: the kernel alone, with the copies it needs. reference: plain TypeScript on JavaScript arrays.',
   'Native libraries read JavaScript arrays in every case.',
 ]
@@ -26,7 +26,7 @@ const notes = [
 export const wasmBench: Bench = {
   name: 'wasm',
   summary:
-    'checksums, key encoding and LZ4: ours against zlib, @node-rs/crc32, lz4-napi and the TypeScript reference implementation',
+    'checksums, key encoding and LZ4: StrataKV against zlib, @node-rs/crc32, lz4-napi and the TypeScript reference implementation',
   async run(context) {
     const random = seededRandom(context.seed)
     const rounds = { rounds: context.quick ? 11 : 1001, trialMs: 0.5, random: random.fork('turns') }

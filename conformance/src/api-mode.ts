@@ -12,7 +12,7 @@ export function serverConfig({ version }: ApiMode): string {
   return `[storage]\napi-version = ${version === 'v2' ? 2 : 1}\nenable-ttl = true\n`
 }
 
-/** Creates a keyspace with PD's HTTP API. @returns its id */
+/** Creates a keyspace with PD's HTTP API. @returns the keyspace ID */
 export async function createKeyspace(pdAddress: string, name: string): Promise<number> {
   const { id } = (await post(pdAddress, 'v2/keyspaces', { name })) as { id: number }
   return id

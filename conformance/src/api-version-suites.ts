@@ -141,7 +141,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'raw',
     apiMode: inKeyspace,
     apiModeArgs: ['--keyspace', keyspace],
-    slowReason: 'raw-head-v2-keyspace has the same keys',
+    slowReason: 'raw-head-v2-keyspace uses the same keys',
   }),
   createApiModeSuite({
     name: 'txn-rust-v2-keyspace',
@@ -150,7 +150,7 @@ export const apiVersionSuites: readonly Suite[] = [
     command: 'txn',
     apiMode: inKeyspace,
     apiModeArgs: ['--keyspace', keyspace],
-    slowReason: 'txn-head-v2-keyspace has the same keys',
+    slowReason: 'txn-head-v2-keyspace uses the same keys',
   }),
   createApiModeSuite({
     name: 'raw-java-v2',

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { ClientProgram } from './client-programs.ts'
 
-/** A first build compiles more than a hundred crates: some minutes on two cores. */
+/** Build timeout. The first build compiles more than a hundred crates, which takes several minutes on two cores. */
 const maxBuildMs = 30 * 60_000
 
 export interface CargoBuild {
@@ -15,10 +15,11 @@ export interface CargoBuild {
 }
 
 /**
- * Builds a crate with the versions pinned in its Cargo.lock. Returns a function that looks up its binaries in `.bin`.
+ * Builds a crate with the versions pinned in its Cargo.lock. Returns a function that looks up the crate's binaries in
+ * `.bin` by name.
  *
- * Cargo's target directory is `.bin/cargo`, or `CARGO_TARGET_DIR`, which several clones may share. The binaries are
- * copied out of it, because another clone's build may overwrite them.
+ * Cargo's target directory is `.bin/cargo`, or `CARGO_TARGET_DIR` if set. Several checkouts of the repository may share
+ * the latter and overwrite each other's binaries, so the binaries are copied out of the target directory.
  * @throws ProgramFailedError with the last lines of the compiler output
  */
 export async function cargoBuild(

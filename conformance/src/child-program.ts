@@ -5,7 +5,7 @@ import { type Clock, systemClock } from '@stratakv/core'
 
 /** How a process exited. */
 export interface ExitStatus {
-  /** Null when a signal ended it. */
+  /** Null if the process was terminated by a signal. */
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
 }

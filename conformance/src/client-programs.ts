@@ -50,7 +50,7 @@ export class ClientPrograms {
 
   get(name: ProgramName): ClientProgram {
     const program = this.built[name]
-    if (!program) throw new Error(`the program ${name} was not built: its language is missing in the suite's list`)
+    if (!program) throw new Error(`the program ${name} was not built: the suite does not declare its language`)
     return program
   }
 }

@@ -7,11 +7,13 @@ import type { TestReporter } from './test-reporter.ts'
 export interface SuiteContext {
   readonly programs: ClientPrograms
   readonly reporter: TestReporter
-  /** Run the long version instead of the few minutes used in CI. */
+  /** If true, suites run their long variants instead of the short ones that CI uses. */
   readonly long: boolean
-  /** False with `--fast`, which CI runs alongside other work. Latencies are then printed but not checked. */
+  /**
+   * False with `--fast`, because CI runs that mode alongside other work. Latencies are then printed but not checked.
+   */
   readonly checksLatency: boolean
-  /** For randomized suites: the seed of a failure to reproduce. */
+  /** Seed for randomized suites, used to reproduce a failure. */
   readonly seed?: number
   /** Number of keys, for suites that support `--records`. Each suite has its own default. */
   readonly recordCount?: number
@@ -20,7 +22,7 @@ export interface SuiteContext {
 /** A group of checks that runs on its own node or cluster. `name` is the argument of `--only`. */
 export interface Suite {
   readonly name: string
-  /** The toolchains of all programs that it runs. The suite is skipped if one is missing. */
+  /** The toolchains of all programs that the suite runs. The suite is skipped if any of these toolchains is missing. */
   readonly languages: readonly Language[]
   /** If set, `--fast` skips the suite and prints this reason. */
   readonly slowReason?: string
@@ -30,8 +32,8 @@ export interface Suite {
 const maxProgramMs = 10 * 60_000
 
 /**
- * Runs one of our programs and records its result lines, which are also passed to `onLine`. An abnormal exit without a
- * `fail` line is a failure too.
+ * Runs one of our test programs and records its result lines. Every output line is also passed to `onLine`. An abnormal
+ * exit without a `fail` line is a failure too.
  */
 export async function runChecks(
   reporter: TestReporter,
@@ -114,8 +116,8 @@ const faultRules = [
 ]
 
 /**
- * Runs the same checks with injected faults. Every fault must fire, and the client must retry and return correct
- * results.
+ * Creates a suite that runs the RawKV checks with injected faults. Every fault must fire, and the client must retry and
+ * return correct results.
  */
 function createFaultInjectionSuite(name: string, program: ProgramName): Suite {
   return {
@@ -146,11 +148,11 @@ export const clientSuites: readonly Suite[] = [
   clientSuite('raw-head', 'go', 'clientsHead', 'raw'),
   createFaultInjectionSuite('raw-head-faults', 'clientsHead'),
   clientSuite('txn-2022', 'go', 'clients2022', 'txn', {
-    slowReason: 'txn-head checks the same, and ycsb-txn runs this revision',
+    slowReason: 'txn-head runs the same checks, and ycsb-txn covers this client-go revision',
   }),
   clientSuite('txn-head', 'go', 'clientsHead', 'txn'),
   clientSuite('pessimistic-2022', 'go', 'clients2022', 'pessimistic', {
-    slowReason: 'pessimistic-head checks the same',
+    slowReason: 'pessimistic-head runs the same checks',
   }),
   clientSuite('pessimistic-head', 'go', 'clientsHead', 'pessimistic'),
   // Runs one worker on each client-go revision, to check that the revisions interoperate.

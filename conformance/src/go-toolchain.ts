@@ -2,7 +2,7 @@ import { join } from 'node:path'
 import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { ClientProgram, Toolchain } from './client-programs.ts'
 
-/** A first build on a cold cache fetches and compiles some four hundred packages. */
+/** Build timeout. With a cold cache, the first build downloads and compiles about four hundred packages. */
 const maxBuildMs = 30 * 60_000
 
 /** Returns the version of the installed Go toolchain, or the reason why it is unavailable. */
@@ -16,7 +16,10 @@ export async function findGo(): Promise<{ readonly version: string } | { readonl
   }
 }
 
-/** Builds one main package of the module in `moduleDir`; its go.sum pins everything. Returns the program's path. */
+/**
+ * Builds one main package of the module in `moduleDir`, with the dependencies pinned in its go.sum. Returns the path of
+ * the executable.
+ */
 export async function buildGo(moduleDir: string, packagePath: string, program: string): Promise<string> {
   const { code, lines } = await runProgram('go', ['build', '-o', program, packagePath], maxBuildMs, { cwd: moduleDir })
   if (code !== 0) throw new ProgramFailedError(`go build ${packagePath}`, lines.slice(-20).join('\n'))

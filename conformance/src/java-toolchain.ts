@@ -3,7 +3,7 @@ import { delimiter, join } from 'node:path'
 import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { Toolchain } from './client-programs.ts'
 
-/** A first build fetches Maven's own plugins as well. */
+/** Build timeout. The first build also downloads Maven's plugins. */
 const maxBuildMs = 15 * 60_000
 
 /**

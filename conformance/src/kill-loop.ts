@@ -74,7 +74,7 @@ async function killOnce(node: StrataNode, writer: ChildProgram, journal: string,
   await node.restart()
 }
 
-/** Resolves once the journal has `lines` more lines than now. */
+/** Resolves once the journal has grown by `extraLineCount` lines. */
 async function waitForJournalGrowth(
   journal: string,
   lines: number,

@@ -9,8 +9,9 @@ const downMs = 3000
 const maxGapMs = 5000
 
 /**
- * Runs three stores under load, one process each. The store that leads all data is killed every 15 s and restarted 3 s
- * later. Every acknowledged write must survive, and writes must not stall for longer than `maxGapMs`.
+ * Runs three stores under load, one process each. The store with the leader of the first region, which holds all data,
+ * is killed every 15 s and restarted 3 s later. Every acknowledged write must survive, and writes must not stall for
+ * longer than `maxGapMs`.
  */
 function leaderKillSuite(api: Api): Suite {
   const name = `kill-leader-${api}`

@@ -13,7 +13,7 @@ import { ClusterProcess, type PdRegion, voterCount } from './strata-cluster.ts'
 const maxRequestMs = 5000
 const machineCount = 3
 
-/** One machine: a single `stratakv server --join`, with a store and a member of PD. */
+/** One machine: a single `stratakv server --join` process that runs a store and a PD member. */
 export interface Machine {
   readonly process: ClusterProcess
   readonly pdAddress: string
@@ -90,7 +90,9 @@ export class MachineCluster implements ClusterUnderTest {
     return process.start(this.#clock)
   }
 
-  /** Stops the machines one at a time, as an operator would. The last ones cannot transfer their leaders. */
+  /**
+   * Stops the machines one at a time, as an operator would. The machines that stop last cannot transfer their leaders.
+   */
   async stop(): Promise<void> {
     for (const { process } of this.machines) {
       const end = await process.stop('SIGTERM')

@@ -40,17 +40,17 @@ const conformanceDir = fileURLToPath(new URL('..', import.meta.url))
 const toolchains: readonly Toolchain[] = [goToolchain, rustToolchain, javaToolchain, raftEngineToolchain]
 
 /**
- * Number of suites that run concurrently with `--fast`; clients mostly wait for timeouts, locks and restarts. Without
- * `--fast`, suites run sequentially because they check latencies.
+ * Number of suites that run concurrently with `--fast`. Concurrency helps because clients mostly wait for timeouts,
+ * locks and restarts. Without `--fast`, suites run sequentially because they check latencies.
  */
 const fastConcurrency = 2
 
 const usage = `npm run test:clients -- [--fast | --long] [--only NAME]... [--seed N] [--records N]
-  --fast   what test:all runs: without kills under the load of the Rust and Java clients
-           (by default: those too, once each), two suites at a time, and without latency checks
+  --fast   the mode that test:all uses: skips slow suites, such as the SIGKILL tests of the Rust and Java clients
+           (which run by default), runs two suites at a time, and does not check latencies
   --long   100,000 records, a transactional run of more than 150 s, ten kills and ten rounds of restarts
   --seed   random seed of the raft-engine suite; a failure prints it
-  --records  keys of online-migration-commit and online-migration-rollback, by default 10,000, or 1,000,000 with --long
+  --records  number of keys in online-migration-commit and online-migration-rollback, by default 10,000, or 1,000,000 with --long
   --only   ${suites.map((suite) => suite.name).join(', ')}`
 
 async function main(args: string[]): Promise<number> {

@@ -65,11 +65,11 @@ export class MigrationLoad {
     return load
   }
 
-  /** Ends a phase and begins the next one. The first call begins the load. */
+  /** Ends the current phase and starts the next one. The first call starts the workload. */
   async startPhase(name: string, clients: LoadClients): Promise<void> {
     const isFirst = !this.#hasBegun
     this.#hasBegun = true
-    // The program splits its lines at spaces.
+    // The program splits each input line at spaces, so the phase name must not contain any.
     this.#program.writeLine(`phase ${name.replaceAll(' ', '-')} ${clients}`)
     if (!isFirst) await this.#collectPhaseReport()
   }

@@ -9,19 +9,19 @@ import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
 const maxCommandMs = 15 * 60_000
 /** Maximum number of commit attempts. A commit is aborted if a store is down, and is then retried. */
 const maxCommitAttempts = 10
-/** Clients of API V1 must be idle for this long before a commit. */
+/** API V1 clients must be idle for this long before the migration can be committed. */
 const idleMs = 11_000
 const downMs = 2000
 /**
- * Maximum ratio of a phase's p99 latency to that before the migration. It does not apply to phases in which a store is
- * killed.
+ * Maximum ratio of a phase's p99 latency to the p99 latency before the migration. Phases in which a store is killed are
+ * exempt.
  */
 const maxP99Ratio = 2
 
 interface WorkloadSize {
   readonly recordCount: number
   readonly opsPerSecond: number
-  /** Length of the phases that are compared with each other. */
+  /** Duration of the steady-state phases, whose latencies are compared with each other. */
   readonly steadyMs: number
 }
 

@@ -3,7 +3,7 @@ import { fastElectionConfig } from './cluster-load.ts'
 import { StrataCluster } from './strata-cluster.ts'
 import type { TestReporter } from './test-reporter.ts'
 
-/** The line that a test program prints to request that the leader of the first region be killed. */
+/** The line that a test program prints to ask the runner to kill the leader of the first region. */
 const killLine = 'note kill-leader'
 
 interface ClusterSuiteOptions {

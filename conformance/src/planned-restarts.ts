@@ -47,7 +47,7 @@ function plannedRestartSuite(api: Api): Suite {
             await cluster.restart(store)
             const backMs = await drain(address, '--until-back')
             const restartGapMs = gaps.takeLongestMs()
-            const text = `drained in ${drainMs} ms, back after ${backMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
+            const text = `drained in ${drainMs} ms, caught up after ${backMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
             const isInTime = Math.max(drainGapMs, restartGapMs) <= maxGapMs
             const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
             if (end === '0' && (!checksLatency || isInTime)) reporter.pass(check, text)

@@ -5,7 +5,7 @@ const pollIntervalMs = 200
 /**
  * Retries `check` until it does not throw.
  *
- * @throws Error after `timeoutMs`, with a message that consists of `failure` and the last error
+ * @throws Error after `timeoutMs`, with a message that consists of `failureMessage` and the last error
  */
 export async function poll<T>(
   clock: Clock,
@@ -27,7 +27,7 @@ export async function poll<T>(
 /**
  * Resolves to the result of `work`.
  *
- * @throws Error after `timeoutMs`, with a message that starts with `failure`; `work` is not cancelled
+ * @throws Error after `timeoutMs`, with a message that starts with `failureMessage`; `work` is not cancelled
  */
 export function withTimeout<T>(clock: Clock, timeoutMs: number, failure: string, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {

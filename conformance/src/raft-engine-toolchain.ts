@@ -4,12 +4,13 @@ import type { Toolchain } from './client-programs.ts'
 import { rustToolchain } from './rust-toolchain.ts'
 
 /**
- * The raft-engine crate in two versions. Separate from the Rust client because LZ4 also needs a C compiler. Built in
- * release mode, because `bench raft-engine` measures the same programs.
+ * Builds the test programs for two versions of the raft-engine crate. This toolchain is separate from that of the Rust
+ * client because the crate's LZ4 dependency also needs a C compiler. The programs are built in release mode, because
+ * `bench raft-engine` measures them too.
  */
 export const raftEngineToolchain: Toolchain = {
   language: 'raft-engine',
-  installHint: 'install Rust 1.87 or newer and a C compiler to exchange directories with the raft-engine crate',
+  installHint: 'install Rust 1.87 or newer and a C compiler to test interoperability with the raft-engine crate',
   async find() {
     const cargo = await rustToolchain.find()
     if ('missing' in cargo) return cargo

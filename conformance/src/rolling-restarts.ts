@@ -5,8 +5,8 @@ import type { Api } from './ycsb.ts'
 /** Maximum shutdown time. Supervisors such as systemd and Kubernetes wait longer than this before sending SIGKILL. */
 const maxShutdownMs = 10_000
 /**
- * Maximum time between two acknowledged writes. It is shorter than an election, so it can be met only if leaders are
- * transferred before shutdown.
+ * Maximum time between two acknowledged writes. This limit is shorter than the election timeout, so it can be met only
+ * if leaders are transferred before shutdown.
  */
 const maxGapMs = 1000
 

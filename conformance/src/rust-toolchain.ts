@@ -2,7 +2,7 @@ import { cargoBuild } from './cargo-build.ts'
 import { ProgramFailedError, runProgram } from './child-program.ts'
 import type { Toolchain } from './client-programs.ts'
 
-/** The Rust client. */
+/** The Rust toolchain, which builds the test programs for client-rust. */
 export const rustToolchain: Toolchain = {
   language: 'rust',
   installHint: 'install Rust 1.85 or newer to run client-rust',

@@ -126,7 +126,7 @@ export class StrataCluster {
     }
   }
 
-  /** Which of `stores` leads the first region, as last reported to PD. */
+  /** Returns the store that hosts the leader of the first region, as last reported to PD. */
   async leader(): Promise<ClusterProcess> {
     const { leader } = await this.#firstRegion()
     const { store } = (await this.#request(`store/${leader.store_id}`)) as { store: { address: string } }

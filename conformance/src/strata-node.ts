@@ -11,17 +11,17 @@ export interface StrataNodeOptions {
   readonly parentDir?: string
   /** Arguments for Node itself, for example `--cpu-prof`. */
   readonly nodeArgs?: readonly string[]
-  /** Further arguments for the command. */
+  /** Additional arguments for the `stratakv` command. */
   readonly serverArgs?: readonly string[]
-  /** Further lines of TOML for the configuration. */
+  /** Additional TOML configuration. */
   readonly config?: string
-  /** Fault injection rules. If set, the node runs as a playground. */
+  /** Fault injection rules. If set, the node is started with `stratakv playground` instead of `stratakv server`. */
   readonly faultRules?: readonly string[]
 }
 
 /**
- * A StrataKV node run as users run it: the built executable in its own process. It keeps its data directory and ports
- * across restarts.
+ * A StrataKV node that runs the built executable in its own process, as in a real deployment. It keeps its data
+ * directory and ports across restarts.
  */
 export class StrataNode {
   /** The address of the embedded PD, which clients connect to. */

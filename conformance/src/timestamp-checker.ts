@@ -39,7 +39,7 @@ export class TimestampChecker {
     return this.#violations
   }
 
-  /** Longest time without a timestamp, ms. */
+  /** Longest interval in which no client received a timestamp, in milliseconds. */
   get longestGapMs(): number {
     return Math.round(this.#longestGapMs)
   }

@@ -8,8 +8,8 @@ export type Api = 'raw' | 'txn'
 const threadCount = 32
 const maxRunMs = 30 * 60_000
 /**
- * Duration of the long transactional run. It must exceed the roughly 90 s after which client-go starts to fail if it
- * cannot refresh the safe point; the first error appears even later.
+ * Duration of the long transactional run. If client-go cannot refresh the GC safe point, it starts to fail after
+ * roughly 90 s, and the first error is reported later still. The run must be long enough to expose that error.
  */
 const longRunSeconds = 165
 
@@ -33,7 +33,7 @@ export interface YcsbOutcome {
   readonly errors: readonly string[]
 }
 
-/** Reads the summary; undefined when go-ycsb printed none. */
+/** Parses the summary in go-ycsb's output. Returns `undefined` if there is none. */
 export function parseOutcome(lines: readonly string[]): YcsbOutcome | undefined {
   const total = lines.findLast((line) => line.startsWith('TOTAL'))
   const [, seconds, count, ops] = /Takes\(s\): ([\d.]+), Count: (\d+), OPS: ([\d.]+)/.exec(total ?? '') ?? []
@@ -121,8 +121,8 @@ function createRunStep(workload: Workload, recordCount: number, operationCount: 
 }
 
 /**
- * Loads the records, runs the four workloads, and verifies the records with a separate scan before and after, because
- * go-ycsb counts a missing row as a successful read.
+ * Loads the records and runs the four workloads. A separate scan verifies the records before and after the workloads,
+ * because go-ycsb counts a missing row as a successful read.
  */
 function ycsbSuite(api: Api, apiMode?: ApiMode): Suite {
   const name = apiMode === undefined ? `ycsb-${api}` : `ycsb-${api}-${apiMode.version}`

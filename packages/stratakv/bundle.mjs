@@ -9,7 +9,7 @@ import { buildLineTable } from './line-table.mjs'
 const packageDirectory = import.meta.dirname
 const root = join(packageDirectory, '..', '..')
 const output = join(packageDirectory, 'dist', 'main.js')
-/** Lists the input files of the bundle. */
+/** A cache file that lists the input files of the bundle. */
 const inputsFile = join(root, 'node_modules', '.cache', 'stratakv-bundle.json')
 
 /** Packages that stay outside the bundle, because they have native code. */

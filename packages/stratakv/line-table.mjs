@@ -25,7 +25,8 @@ export function buildLineTable(mapText, directory) {
       if (sourceDelta === undefined) continue
       source += sourceDelta
       line += lineDelta
-      // The first segment may be carried over from the previous line.
+      // The first segment of a bundle line may just continue the previous line's mapping, so a second segment
+      // overrides it.
       if (segmentIndex <= 1 && line < 0xffff) table[bundleLine] = source * 0x10000 + line + 1
     }
   }

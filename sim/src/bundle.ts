@@ -8,8 +8,8 @@ import { injectLimits, tinyLimits } from './limits.ts'
 const root = join(import.meta.dirname, '..', '..')
 
 /**
- * Bundles the seed worker from the sources of all packages, making the limits of `tinyLimits` overridable and
- * optionally planting a bug.
+ * Bundles the seed worker from the sources of all packages. Makes the limits listed in `tinyLimits` overridable, and
+ * applies the source mutations of `bug`, if given.
  *
  * @throws Error if a file or pattern to be changed is not in the bundle
  */

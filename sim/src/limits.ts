@@ -29,7 +29,8 @@ export const tinyLogEngine = {
 /**
  * Very small values for internal limits, by source file (relative to `packages/`) and by name. A limit is a top-level
  * constant, or a property of a top-level defaults object. {@link injectLimits} makes them overridable in the
- * simulator's bundle only. A limit with an empty list is never randomized; a feature sets it explicitly.
+ * simulator's bundle only. A limit with an empty list of values is never randomized; it is listed so that a feature can
+ * set it explicitly.
  */
 export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
   'api-v2/src/migration/migration-steps.ts': { minV1IdleSeconds: [] },

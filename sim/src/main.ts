@@ -7,15 +7,15 @@ import type { SeedOptions, SeedReport } from './run-seed.ts'
 import { cpuSeconds, SeedRunner } from './seed-runner.ts'
 
 const usage = `npm run sim -- [options]
-  --seed N        the first seed (default: a new random one; with --bugs: 1)
-  --seeds N       how many seeds (default 10; with --seed 1; with --bugs at most 500 for each bug)
+  --seed N        the first seed (default: random; with --bugs: 1)
+  --seeds N       number of seeds (default: 10; with --seed: 1; with --bugs: up to 500 per bug)
   --seconds S     run seeds for this long
-  --kept          run the seeds in sim/seeds, which failed once
+  --kept          run the regression seeds in sim/seeds
   --keep-going    do not stop at a failing seed
   --feature A,B   force these features
   --without A,B   forbid these features
-  --only          draw no features beyond the forced ones
-  --fault NAME    inject only this fault; force its feature too
+  --only          enable only the forced features, with no random additions
+  --fault NAME    inject only this fault; also pass --feature for the feature that provides it
   --rounds N      faults per seed (default 3)
   --bug NAME      plant this bug; with --bugs, a list of the bugs to plant
   --bugs          plant each known bug in turn, and fail unless all are caught
@@ -94,7 +94,7 @@ async function main(args: string[]): Promise<number> {
       console.log(`seed ${run.seed}: FAILED${'digest' in result ? `, ${formatSummary(result)}` : ''}`)
       for (const violation of result.violations.slice(0, 5)) console.log(`  ${violation}`)
       console.log(`  commit ${gitRevision()}; replay: ${formatReplayCommand(run, bug)}`)
-      if (bug === undefined && !values.kept) console.log(`  kept as ${saveRegressionSeed(run, result.violations[0]!)}`)
+      if (bug === undefined && !values.kept) console.log(`  saved as ${saveRegressionSeed(run, result.violations[0]!)}`)
       if (!values['keep-going']) break
     }
   } finally {

@@ -124,7 +124,10 @@ function mergeClusterOptions(features: readonly FeatureInstance[], logger: Logge
   return options
 }
 
-/** Writes synchronously, so that the lines before a livelock are not lost. */
+/**
+ * Creates a logger that writes to standard error synchronously, so that lines logged just before a livelock are not
+ * lost.
+ */
 function stderrLogger(now: () => number): Logger {
   const at = (level: string) => (message: string, fields?: unknown) => {
     const details = fields === undefined ? '' : inspect(fields, { breakLength: Infinity })
@@ -244,7 +247,8 @@ function isInjected(error: unknown): boolean {
   if (!(error instanceof Error)) return false
   if (error instanceof FileIoError || error instanceof NoSpaceError || error instanceof RpcStatusError) return true
   if (error instanceof StrataError && error.code === 'PD_CLIENT_UNAVAILABLE') return true
-  // A write failed and so did its rollback. The failure counts as injected only if all of the errors were injected.
+  // An `AggregateError` means that a write and its rollback both failed. It counts as injected only if all of its
+  // errors were injected.
   if (error instanceof AggregateError) return error.errors.every(isInjected)
   return isInjected(error.cause)
 }
@@ -279,7 +283,8 @@ const acceleratedPlacementConfig = {
  */
 const acceleratedStoreConfig = {
   'storage.engine': 'level',
-  // Cache sizes are derived from this limit. Its default depends on the host, which would make seeds irreproducible.
+  // Cache sizes are derived from this limit. The default limit depends on the host, which would make seeds
+  // irreproducible.
   'memory-usage-limit': GiB(1),
   'storage.reserve-space': 0,
   'storage.scheduler-concurrency': 4096,

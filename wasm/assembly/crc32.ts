@@ -23,9 +23,11 @@ export function buildCrc32Tables(): void {
 }
 
 /**
- * Table lookup for the eight bytes of `word`: returns their contribution to the CRC register if no bytes follow them.
- * Pass `tables + 8 KiB` if eight more bytes follow. This function and the next are inlined explicitly, because the
- * JavaScript engine does not inline WebAssembly calls. For a 64-byte input, the calls would take an eighth of the time.
+ * Looks up the eight bytes of `word` in the tables, and returns their contribution to the CRC register, assuming that
+ * no bytes follow them. Pass `tables + 8 KiB` if eight more bytes follow.
+ *
+ * This function and `slice` are inlined explicitly, because the JavaScript engine does not inline WebAssembly calls.
+ * For a 64-byte input, the call overhead would be an eighth of the total time.
  */
 // @ts-ignore: a decorator of AssemblyScript.
 @inline
@@ -69,12 +71,12 @@ function slice(tables: usize, pointer: usize, end: usize, register: u32): u32 {
  * CRC-32 by folding; only the trailing bytes use the lookup tables.
  *
  * The CRC polynomial has a sparse multiple with five terms, x^300 + x^155 + x^117 + x^89 + 1; no multiple of such a low
- * degree has fewer. So an input bit can be eliminated by XORing it into the bits 145, 183, 211 and 300 positions later.
- * Shifts do this for a whole word at a time. The pending XOR masks of the following words are kept in `flips0` (the
- * next word) to `flips4`. At 256 bytes this is twice as fast as slicing-by-16, and it uses less cache. (See Russell,
- * "Chorba: A novel CRC32 implementation", 2024, arXiv:2412.16398.)
+ * degree has fewer terms. So an input bit can be eliminated by XORing it into the bits 145, 183, 211 and 300 positions
+ * later. Shifts do this for a whole word at a time. The pending XOR masks of the following words are kept in `flips0`
+ * (the next word) to `flips4`. At 256 bytes this is twice as fast as slicing-by-16, and it uses less cache. (See
+ * Russell, "Chorba: A novel CRC32 implementation", 2024, arXiv:2412.16398.)
  *
- * SIMD gave no speedup: its shifts are no cheaper, and moving bits between lanes consumes the remaining gain.
+ * SIMD gave no speedup: its shifts are no cheaper, and moving bits between lanes cancels out the remaining gain.
  */
 export function crc32(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
@@ -111,8 +113,9 @@ export function crc32(pointer: usize, length: u32, seed: u32): u32 {
 const minFoldBytes: u32 = 56
 
 /**
- * The largest CRC-32C fold distance, 139 bytes, rounded up to a multiple of 16. This many trailing bytes are processed
- * with the tables, and the fold buffer has this many zero bytes of padding on both sides.
+ * The largest CRC-32C fold distance, 139 bytes, rounded up to a multiple of 16. It is both the number of trailing bytes
+ * that are processed with the tables and the size of the zero padding on each side of the folded bytes in the fold
+ * buffer.
  */
 const foldTailBytes: usize = 144
 const foldedStart: usize = foldStart + foldTailBytes
@@ -121,14 +124,14 @@ const maxFoldedBytes: usize = (foldBytes - 3 * foldTailBytes) & ~15
 /** Minimum length at which folding is faster than the tables alone. */
 const minCrc32cFoldBytes: usize = 256
 
-/** Not inlined, so that the module stays small. */
+/** Calls `slice` with the CRC-32C tables. This wrapper is not inlined, so that the module stays small. */
 function slice32c(pointer: usize, end: usize, register: u32): u32 {
   return slice(crc32cTables, pointer, end, register)
 }
 
 /**
  * Returns the XOR mask that the previously folded bytes contribute to the 16 bytes at `base + 139`. `base` is the
- * farthest contributing byte, so that all load offsets are positive and can be encoded as immediates.
+ * address of the earliest contributing byte, so that all load offsets are positive and can be encoded as immediates.
  */
 // @ts-ignore: a decorator of AssemblyScript.
 @inline
@@ -149,11 +152,11 @@ function flips(base: usize): v128 {
  * and each step XORs the contributions of earlier bytes into the current ones.
  *
  * This multiple was chosen for two reasons. First, it has eight terms, and no multiple of such a low degree has fewer
- * (the number of terms is always even, as in the polynomial itself). Second, its smallest fold distance is large. A
- * load that spans two recent stores stalls until both reach the cache, so this distance matters as much as the degree,
- * which determines how many trailing bytes need the tables. A multiple with a smallest distance of 47 is slower for all
- * lengths. One with degree 159 and a smallest distance of 85 is 10% faster at 64 KiB and above, but slower at 512
- * bytes.
+ * terms (the number of terms is always even, as in the polynomial itself). Second, its smallest fold distance is large.
+ * A load that spans two recent stores stalls until both reach the cache, and a large distance avoids such loads. The
+ * distance therefore matters as much as the degree, which determines how many trailing bytes need the tables. A
+ * multiple with a smallest distance of 47 is slower for all lengths. A multiple with degree 159 and a smallest distance
+ * of 85 is 10% faster at 64 KiB and above, but slower at 512 bytes.
  */
 export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
   const end = pointer + length
@@ -168,8 +171,9 @@ export function crc32c(pointer: usize, length: u32, seed: u32): u32 {
     for (; base < baseEnd; base += 16) {
       v128.store(base, v128.xor(v128.load(base + shift, 139), flips(base)), 139)
     }
-    // The trailing bytes are not folded, so they must not contribute to each other: their contributions are read from
-    // the zero padding. The bytes themselves are stored after that padding.
+    // The trailing bytes are not folded, so they must not contribute to each other. Write zeros where their folded
+    // values would go, so that `flips` reads no contribution from them, and store the trailing bytes after these
+    // zeros.
     memory.fill(base + 139, 0, foldTailBytes)
     const tailEnd = base + foldTailBytes
     for (; base < tailEnd; base += 16) {

@@ -6,7 +6,7 @@ export { crc64 } from './crc64'
 export { arenaStart, scratchBytes, scratchStart } from './layout'
 export { compare, decodeBytes, encodeBytes } from './memcomparable'
 
-/** Fills the tables. The host calls it once, before anything else. */
+/** Builds the CRC lookup tables. The host must call this function once, before any other export. */
 export function initialize(): void {
   buildCrc32Tables()
   buildCrc64Tables()

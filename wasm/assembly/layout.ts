@@ -1,7 +1,7 @@
 /**
  * The layout of the linear memory, in bytes. Only this file defines it: the host gets `scratchStart`, `scratchBytes` and `arenaStart`
- * from the exports of index.ts. The LZ4 kernels in lz4.ts are a separate module with the same layout. It works on the memory of the
- * first module, or on a memory of its own.
+ * from the exports of index.ts. The LZ4 kernels in lz4.ts are a separate module with the same layout. That module uses the memory of the
+ * main module (index.ts), or a memory of its own.
  *
  *     0      1 KiB       17 KiB       33 KiB      49 KiB    53 KiB     64 KiB        80 KiB
  *     | empty | CRC-32    | CRC-32C    | CRC-64    | folding  | scratch  | LZ4 matches | arena ...
@@ -21,9 +21,12 @@ export const foldBytes: usize = 4 * 1024
 /** Staging area into which the host copies its input, one chunk at a time. */
 export const scratchStart: usize = foldStart + foldBytes
 export const scratchBytes: usize = 11 * 1024
-/** Hash table of the LZ4 match finder: for each hash of four bytes, the position where they were last seen. */
+/**
+ * Hash table of the LZ4 match finder. It maps the hash of a four-byte sequence to the position where that sequence was
+ * last seen.
+ */
 export const lz4Table: usize = scratchStart + scratchBytes
 /** Log2 of the hash table size. With 4096 words, the table fits in the L1 cache together with the data. */
 export const lz4TableBits: u32 = 12
-/** First byte of the arena, which belongs to the user of the instance. A multiple of 16 KiB. */
+/** Start address of the arena, the memory that the host manages for its own data. A multiple of 16 KiB. */
 export const arenaStart: usize = lz4Table + (4 << lz4TableBits)

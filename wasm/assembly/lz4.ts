@@ -4,7 +4,10 @@ export { arenaStart } from './layout'
 
 /** Minimum match length in bytes. A shorter match would cost as much as it saves. */
 const minMatchBytes: u32 = 4
-/** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
+/**
+ * The LZ4 format requires that the last 5 bytes of the input are encoded as literals, and that no match starts within
+ * its last 12 bytes. Decoders may rely on both rules.
+ */
 const lastLiterals: u32 = 5
 const lastMatchStart: u32 = 12
 /** Maximum distance of a match: it is stored in two bytes. */
@@ -13,13 +16,14 @@ const maxDistance: u32 = 65535
 const lengthMask: u32 = 15
 
 /**
- * Virtual position of the next call's first input byte. Positions in the hash table keep increasing across calls, and
- * advance by more than the maximum match distance between two calls, so entries from earlier calls are out of range.
- * This avoids clearing the table, which would cost as much as compressing 512 bytes.
+ * Virtual position of the next call's first input byte. The hash table stores virtual positions, which keep increasing
+ * across calls and skip more than the maximum match distance between two calls. Entries from earlier calls are
+ * therefore too far back to match, so the table need not be cleared for each call. Clearing it would cost as much as
+ * compressing 512 bytes.
  */
 let clock: u32 = maxDistance + 1
 
-/** Address of the table entry for the four bytes of `word`. */
+/** Returns the address of the hash table entry for the four bytes of `word`. */
 // @ts-ignore: a decorator of AssemblyScript.
 @inline
 function slotOf(word: u32): usize {
@@ -50,8 +54,8 @@ export function lz4Compress(source: usize, length: u32, target: usize, accelerat
 }
 
 /**
- * Like `lz4Compress`, but the caller must append the final literals; see `lz4TailBytes`. For incompressible data these
- * are the whole input, so a host that already has the input avoids a copy.
+ * Like `lz4Compress`, but the caller must append the final literals; see `lz4TailBytes`. For incompressible data the
+ * final literals are the whole input, so a JavaScript caller can append them from its own array and save a copy.
  *
  * The search is greedy: it takes the first match that it finds. After a miss it advances by `acceleration` bytes, and
  * the step grows with consecutive misses.
@@ -125,8 +129,8 @@ export function lz4CompressHead(source: usize, length: u32, target: usize, accel
       at = behind
       anchor = at
       probes = acceleration << 6
-      // Only one position within the match goes into the table. This finds most repetitions, at a fraction of the cost
-      // of adding them all.
+      // Insert only one position from inside the match into the hash table. This finds most repetitions, at a fraction
+      // of the cost of inserting every position.
       if (at <= searchEnd) store<u32>(slotOf(load<u32>(at - 2)), <u32>at - 2 + bias)
     }
   }
@@ -161,8 +165,8 @@ export function lz4Decompress(source: usize, length: u32, target: usize, rawLeng
     const token = <u32>load<u8>(at++)
     let count = <u64>(token >>> 4)
     let distance: u32
-    // Fast path for short sequences far from both ends, which is the common case. Fixed-length copies overshoot, but
-    // stay inside both ranges.
+    // Fast path for the common case: a short sequence far from the end of both the input and the output. The
+    // fixed-length copies may copy more bytes than needed, but stay inside both buffers.
     if (count < lengthMask && at + 16 <= end && to + 32 <= targetEnd) {
       store<u64>(to, load<u64>(at))
       store<u64>(to, load<u64>(at, 8), 8)
@@ -213,8 +217,9 @@ export function lz4Decompress(source: usize, length: u32, target: usize, rawLeng
     if (count > <u64>(targetEnd - to)) return fault(overlong, <u32>(sequence - source))
     const matchEnd = to + <usize>count
     let from = to - distance
-    // A match may overlap the bytes that it writes. If its distance is below eight, first repeat it byte by
-    // byte, until the rest can be copied from a distance of eight or more.
+    // A match may overlap the bytes that it writes. If its distance is below 8, copy the first 8 bytes one at a time.
+    // The output repeats with a period of `distance`, so the rest can be copied in words from a multiple of `distance`
+    // that is at least 8.
     if (distance < 8) {
       const patternEnd = min(to + 8, matchEnd)
       while (to < patternEnd) store<u8>(to++, load<u8>(from++))

@@ -42,8 +42,9 @@ export function encodeBytes(source: usize, length: u32, target: usize): u32 {
 }
 
 /**
- * Decodes the encoding at `source` to `target`, which may be `source` itself. Reads at most `available` bytes, which
- * must be below 2^29. Returns the key's length, or a negative error result, in which case nothing has been written.
+ * Decodes the encoding at `source` to `target`, which may be `source` itself. Reads at most `available` bytes;
+ * `available` must be below 2^29. Returns the key's length, or a negative error result, in which case nothing has been
+ * written.
  */
 export function decodeBytes(source: usize, available: u32, target: usize): i32 {
   let group: u32 = 0

@@ -3,13 +3,14 @@ import { type Kernels, kernelsCheck } from './kernels.ts'
 import { type NativeChecksum, nativeChecksumCheck } from './native-checksum.ts'
 
 /**
- * Minimum length at which a native library is faster for CRC-32. A native call has a fixed cost of about 100 ns, but
- * then uses carry-less multiplication. Measured with `bench wasm`: see README.
+ * Minimum input length in bytes at which the native library computes CRC-32 faster than WASM. A native call has a fixed
+ * overhead of about 100 ns, but a lower cost per byte, because it uses carry-less multiplication instructions. Measured
+ * with `bench wasm`: see README.
  */
 const minNativeCrc32Bytes = 512
 /**
- * Minimum length at which a native library is faster for CRC-32C. The CRC-32C kernel is faster than the CRC-32 one, so
- * the break-even length is larger.
+ * Minimum input length in bytes at which the native library computes CRC-32C faster than WASM. The WASM kernel for
+ * CRC-32C is faster than the kernel for CRC-32, so the break-even length is larger.
  */
 const minNativeCrc32cBytes = 32 * 1024
 

@@ -10,7 +10,7 @@ const pageBytes = 65536
 
 /**
  * Minimum input length at which `compressInto` copies a block's final literals directly from the input. For
- * incompressible input these are the whole input, which would otherwise be copied twice.
+ * incompressible data the final literals are the whole input, which would otherwise be copied twice.
  */
 const minDirectTailBytes = 4096
 
@@ -26,9 +26,9 @@ export interface CompressorOptions {
 const compressorOptionsCheck = is.options<CompressorOptions>({ maxMemoryBytes: is.nonNegative })
 
 /**
- * Creates an LZ4 compressor for JavaScript byte arrays. It copies them through its own WebAssembly memory, which grows
- * to fit the largest call. Its output is identical to that of `Kernels` and of the TypeScript reference implementation.
- * Results of up to 1 KiB are views into a shared 16 KiB slab.
+ * Creates an LZ4 compressor for JavaScript byte arrays. It copies each input into its own WebAssembly memory, which
+ * grows as needed, and copies the result back out. Its output is identical to that of `Kernels` and of the TypeScript
+ * reference implementation. Results of up to 1 KiB are views into a shared 16 KiB slab.
  */
 export function createCompressor(options: CompressorOptions = {}): Compressor {
   checkArgument('options', options, compressorOptionsCheck)

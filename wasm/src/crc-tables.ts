@@ -13,12 +13,15 @@ export const crc64Polynomial = 0xc96c5795d7870f42n
  */
 const crc32Slices = 16
 /**
- * Number of bytes processed per step for CRC-64. Its words are twice as large, so 8 tables take as much cache as the 16
- * of CRC-32.
+ * Number of bytes processed per step for CRC-64. Its table entries are twice as large as those of CRC-32, so its 8
+ * tables take as much cache as the 16 CRC-32 tables.
  */
 const crc64Slices = 8
 
-/** Table `s` (entries `256 * s` on) holds the CRC register of each byte followed by `s` zero bytes. */
+/**
+ * Builds the CRC-32 lookup tables, concatenated in one array. Entry `256 * s + b` is the value of the CRC register
+ * after processing byte `b` followed by `s` zero bytes.
+ */
 export function buildCrc32Tables(polynomial: number): Int32Array {
   const tables = new Int32Array(256 * crc32Slices)
   for (let byte = 0; byte < 256; byte++) {
@@ -34,8 +37,8 @@ export function buildCrc32Tables(polynomial: number): Int32Array {
 }
 
 /**
- * Same as {@link buildCrc32Tables}, for 64 bits. The halves of each word are in two tables, because
- * arithmetic on `bigint` would allocate at every byte.
+ * Same as {@link buildCrc32Tables}, for 64 bits. The low and high 32 bits of each entry are in separate arrays, because
+ * `bigint` arithmetic would allocate for every input byte.
  */
 export function buildCrc64Tables(polynomial: bigint): { low: Int32Array; high: Int32Array } {
   const polynomialLow = Number(polynomial & 0xffffffffn)

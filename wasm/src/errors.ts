@@ -17,7 +17,7 @@ export class MemcomparableError extends StrataError {
   }
 }
 
-/** The kernel memory would have to grow beyond its limit. It is unchanged. */
+/** The kernels' WebAssembly memory would have to grow beyond its limit. The memory is left unchanged. */
 export class KernelMemoryError extends StrataError {
   readonly code = 'WASM_MEMORY_LIMIT'
   /** Size that the memory would need. */

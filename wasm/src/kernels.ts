@@ -22,7 +22,10 @@ const memoryBytesLimit = 2 ** 32 - pageBytes
 /** The error kinds that assembly/memcomparable.ts reports, indexed by error code. */
 const errorKinds: readonly MemcomparableErrorKind[] = ['truncated', 'marker', 'padding']
 
-/** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
+/**
+ * Exports of the compiled module. WebAssembly returns integers as signed values. Only the tests check that this type
+ * matches assembly/.
+ */
 interface KernelExports {
   readonly memory: WasmMemory
   readonly arenaStart: WasmGlobal
@@ -79,9 +82,9 @@ export interface Kernels {
   encodeBytesAt(source: number, length: number, target: number): number
   /**
    * Decodes the encoding at `source` to `target`, which may be the same address, and returns the key's length in bytes.
-   * Pass that length to `encodedLength` to get the number of bytes consumed. Reads at most `available` bytes, which
-   * must be below 2^29. On malformed input, throws `MemcomparableError` before writing anything; the error's offset is
-   * relative to `source`.
+   * Pass that length to `encodedLength` to get the number of bytes consumed. Reads at most `available` bytes;
+   * `available` must be below 2^29. On malformed input, throws `MemcomparableError` before writing anything; the
+   * error's offset is relative to `source`.
    */
   decodeBytesAt(source: number, available: number, target: number): number
   /** Orders two byte strings as core's `compareBytes` does. */
@@ -105,8 +108,9 @@ export const kernelsCheck = is.implementing('Kernels', 'view', 'reserveArena')
 const kernelsOptionsCheck = is.options<KernelsOptions>({ maxMemoryBytes: is.nonNegative })
 
 /**
- * Compiles the kernels synchronously, in well under a millisecond. The main thread of a browser allows this
- * only for modules of a few KiB, and the kernels are small enough. {@link loadKernels} has no such limit.
+ * Creates the kernels, compiling them synchronously in well under a millisecond. On the main thread, browsers allow
+ * synchronous compilation only for modules of a few KiB; the kernels are small enough. {@link loadKernels} has no such
+ * limit.
  */
 export function createKernels(options: KernelsOptions = {}): Kernels {
   checkArgument('options', options, kernelsOptionsCheck)

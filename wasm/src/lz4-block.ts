@@ -2,7 +2,10 @@ import { assert, CompressedBlockError, checkArgument, is, maxCompressorRawBytes 
 
 /** Minimum match length in bytes. A token stores the match length minus this value. */
 export const minLz4MatchBytes = 4
-/** The last five bytes of a block are literals, and no match begins among the last twelve. Decoders may rely on both. */
+/**
+ * The LZ4 format requires that the last 5 bytes of the input are encoded as literals, and that no match starts within
+ * its last 12 bytes. Decoders may rely on both rules.
+ */
 export const lz4LastLiterals = 5
 export const lz4LastMatchStart = 12
 /** Maximum match distance in bytes. */
@@ -13,7 +16,8 @@ export const lz4LengthMask = 15
 const maxAcceleration = 65537
 
 /**
- * Worst-case size of a block for `rawLength` bytes. Without any match, there is a length byte for every 255 literals.
+ * Returns the worst-case compressed size of `rawLength` bytes. In the worst case there are no matches, and the block
+ * needs one extra length byte per 255 literals.
  */
 export function lz4CompressBound(rawLength: number): number {
   checkArgument('rawLength', rawLength, is.anyNumber)
@@ -37,7 +41,7 @@ export function assertAcceleration(acceleration: number): void {
  */
 export function checkPlausibleLength(blockLength: number, rawLength: number): void {
   assert(Number.isInteger(rawLength) && rawLength >= 0, 'rawLength must be a non-negative integer')
-  // One byte of a block expands to at most 255 bytes, when it extends a match length.
+  // The maximum expansion is 255 output bytes per block byte, which is reached by the extra length bytes of a match.
   if (rawLength > blockLength * 255 || rawLength > maxCompressorRawBytes) {
     throw new CompressedBlockError('short', blockLength, blockLength, rawLength)
   }

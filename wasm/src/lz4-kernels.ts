@@ -5,7 +5,10 @@ import { webAssembly } from './web-assembly.ts'
 /** The error kinds that assembly/lz4.ts reports, indexed by error code minus 1. */
 const errorKinds: readonly CompressedBlockErrorReason[] = ['truncated', 'distance', 'overlong', 'short']
 
-/** Exports of the compiled module. Integers are returned as signed. Only the tests check that this type matches assembly/. */
+/**
+ * Exports of the compiled module. WebAssembly returns integers as signed values. Only the tests check that this type
+ * matches assembly/.
+ */
 export interface Lz4Kernels {
   readonly lz4FaultOffset: WasmGlobal
   readonly lz4TailBytes: WasmGlobal
@@ -17,8 +20,8 @@ export interface Lz4Kernels {
 }
 
 /**
- * Creates an instance that works on `memory`, which must have at least two pages. Below the arena, the module uses only
- * its hash table.
+ * Creates an instance that works on `memory`, which must have at least two pages. At addresses below `arenaStart`, the
+ * module touches only the LZ4 hash table.
  */
 export function instantiateLz4(module: WasmModule, memory: WasmMemory): Lz4Kernels {
   return new (webAssembly().Instance)(module, { env: { memory } }).exports as Lz4Kernels

@@ -1,19 +1,19 @@
 import { assert, checkArgument, checkBytes, is } from '@stratakv/core'
 import { MemcomparableError, type MemcomparableErrorKind } from './errors.ts'
 
-/** Key bytes in a group. */
+/** Number of key bytes in a group. */
 const groupBytes = 8
-/** A group and the marker byte after it. */
+/** Size in bytes of a group plus the marker byte after it. */
 const encodedGroupBytes = 9
 /**
- * Marker byte of a full group, which is never the last one. The marker of the last group is this value minus the number
- * of padding bytes.
+ * Marker byte of a full group. The last group is never full: its marker is this value minus the number of padding
+ * bytes.
  */
 const fullMarker = 0xff
 
 /**
- * Length in bytes of the encoding of a key of `keyLength` bytes. Each group takes nine bytes, and there is
- * always a last one that is not full.
+ * Returns the length in bytes of the encoding of a key of `keyLength` bytes. Each group takes nine bytes, and the
+ * encoding always ends with a padded group.
  */
 export function encodedLength(keyLength: number): number {
   checkArgument('keyLength', keyLength, is.anyNumber)
@@ -21,8 +21,8 @@ export function encodedLength(keyLength: number): number {
 }
 
 /**
- * Encodes `key` into a new array that the caller owns. Encodings sort bytewise as their keys do, and none is a prefix
- * of another.
+ * Encodes `key` into a new array that the caller owns. Encoded keys have the same bytewise order as the original keys,
+ * and no encoded key is a prefix of another.
  *
  * Allocation dominates the cost. V8 allocates arrays over 64 bytes (keys over 55 bytes) off-heap, which is ten times
  * slower. Where that matters, use {@link encodeBytesInto} with a buffer that you reuse.
@@ -53,7 +53,8 @@ export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: num
 function write(key: Uint8Array, target: Uint8Array, offset: number): number {
   const length = key.length
   const fullBytes = length - (length % groupBytes)
-  // Byte by byte: for keys of tens of bytes a call of TypedArray.prototype.set costs more than the whole encoding.
+  // Copy byte by byte: for keys of tens of bytes, one call to `TypedArray.prototype.set` costs more than this whole
+  // function.
   let at = 0
   let to = offset
   for (; at < fullBytes; at += groupBytes) {
@@ -79,7 +80,7 @@ function write(key: Uint8Array, target: Uint8Array, offset: number): number {
 export interface DecodedBytes {
   /** A new array; the caller owns it. */
   readonly key: Uint8Array
-  /** Offset of the first byte after the encoding: a timestamp, another encoding, or the end. */
+  /** Offset of the first byte after the encoding, where a timestamp or another encoding may follow. */
   readonly next: number
 }
 

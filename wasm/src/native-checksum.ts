@@ -1,12 +1,15 @@
 import { is } from '@stratakv/core'
 
-/** Checksums of a native library. `seed` as in core's `Checksum`; results are unsigned. */
+/**
+ * Checksum functions provided by a native library. `seed` has the same meaning as in core's `Checksum`. Results are
+ * unsigned.
+ */
 export interface NativeChecksum {
   crc32(data: Uint8Array, seed?: number): number
   crc32c(data: Uint8Array, seed?: number): number
 }
 
-/** The part of Node's `process` that is used here. Other hosts may not have it. */
+/** The part of Node's `process` that is used here. Other JavaScript runtimes may not provide it. */
 interface HostProcess {
   getBuiltinModule?(id: 'node:module'): { createRequire(from: string): (id: string) => unknown }
 }
@@ -17,7 +20,7 @@ interface HostProcess {
  * kernels.
  */
 export function findNativeChecksum(): NativeChecksum | undefined {
-  // This goes through globals, because an import of node:module would break every browser bundle.
+  // Load node:module through the global `process`, because importing it would break every browser bundle.
   const { process } = globalThis as { readonly process?: HostProcess }
   try {
     const require = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)

@@ -1,10 +1,10 @@
-/** Size of a slab. Retaining one result retains its whole slab. */
+/** Size of a slab. A slab cannot be garbage-collected while any result in it is still referenced. */
 const slabBytes = 16 * 1024
 /** Maximum length of a result that is allocated from a slab. A longer result gets its own array. */
 const maxSharedBytes = 1024
 
 /**
- * Returns a function that copies results out of WebAssembly memory. Short results are carved out of a shared slab,
+ * Returns a function that copies results out of WebAssembly memory. Short results are allocated from a shared slab,
  * because V8 allocates arrays over 64 bytes off-heap, which costs more than compressing or decompressing 512 bytes.
  * Results never overlap.
  */

@@ -14,7 +14,7 @@ export interface WebAssemblyApi {
 
 declare const wasmModule: unique symbol
 
-/** Compiled code without state. */
+/** A compiled, stateless WebAssembly module. */
 export interface WasmModule {
   readonly [wasmModule]: true
 }

@@ -55,7 +55,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
       await measureIdle(trials[0]!, { configPath, regionCount: quick ? 100 : 3000, seconds: quick ? 1 : 20 }, report)
     }
     report.note(
-      'Writer, consumer and server share the cores of this machine. Writer and consumer are Node, on both sides.',
+      'Writer, consumer and server share the cores of this machine. Writer and consumer run on Node.js for both servers.',
     )
   } finally {
     for (const server of servers) await server.stop()

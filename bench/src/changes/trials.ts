@@ -48,7 +48,7 @@ function firstWriteAt(acknowledgedAtMs: readonly number[], startedAt: number): n
 
 /**
  * Returns, for each write, the milliseconds from its acknowledgement until the consumer received it, or 0 if the
- * consumer received it first.
+ * consumer received the write before it was acknowledged.
  */
 export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Promise<number[]> {
   const full = await write(server, { ...trial, durationMs: trial.durationMs / 2 }, { rowsPerWrite: 1, rate: 0 })

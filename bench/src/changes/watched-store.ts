@@ -22,7 +22,7 @@ export interface Subscription {
 export interface WatchedStore {
   /** Returns the current position. All subsequent writes are ordered after it. */
   position(): Promise<Position>
-  /** Writes the pairs together, and resolves when the write is synced. */
+  /** Writes the pairs in one batch or transaction, and resolves when the write is synced. */
   write(pairs: readonly Pair[]): Promise<void>
   /** Calls `onKeys` with the keys that were written after `from`, in the order of the writes. */
   subscribe(from: Position, onKeys: (keys: readonly Uint8Array[]) => void): Subscription

@@ -22,7 +22,7 @@ const { values } = parseArgs({
     'rows-per-write': { type: 'string' },
     'value-size': { type: 'string' },
     duration: { type: 'string' },
-    /** Offered writes per second over all callers. 0: unthrottled. */
+    /** Target rate in writes per second, summed over all callers. 0 means unthrottled. */
     rate: { type: 'string' },
     seed: { type: 'string' },
   },

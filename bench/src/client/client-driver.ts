@@ -54,7 +54,10 @@ async function open(): Promise<Client> {
   return StorageNode.open({ dataDir: values['data-dir']! })
 }
 
-/** Returns one caller's operation. It throws on a miss, or on a value of the wrong length. */
+/**
+ * Returns a function that runs the selected operation once. Reads throw if a key is not found or a value has the wrong
+ * length.
+ */
 function createOperation(client: Client): (index: number, value: Uint8Array) => Promise<void> {
   const { raw } = client
   const checkSize = (found: Uint8Array | undefined) => {

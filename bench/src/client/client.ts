@@ -83,7 +83,8 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
 }
 
 /**
- * Uses fresh data for each case. The clients alternate within each round, so that machine drift affects all of them.
+ * Uses fresh data for each case. The clients alternate within each round, so that changes in machine performance over
+ * time affect all of them.
  */
 async function compare(each: Case, setting: Settings): Promise<void> {
   const { report, goDriver, seed, roundCount } = setting

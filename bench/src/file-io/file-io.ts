@@ -9,8 +9,8 @@ import type { Bench, BenchContext } from '../bench.ts'
 import { type BusyPool, keepPoolBusy } from './busy-pool.ts'
 
 /**
- * The file is overwritten repeatedly, like a recycled log file: its blocks are allocated, so a sync need not write
- * metadata.
+ * Size of the benchmark file. The file is overwritten repeatedly, like a recycled log file: its blocks are already
+ * allocated, so a sync need not write metadata.
  */
 const fileBytes = 32 * 1024 * 1024
 const sizes = [
@@ -80,7 +80,7 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
       if (typeof fallback === 'string') report.note(`${impl} used a fallback: ${fallback}`)
     }
     report.note(
-      'native: pwritev and fdatasync on its own threads. node: the same two calls as two jobs of libuv’s threads.',
+      'native: pwritev and fdatasync on its own threads. node: the same two calls as two jobs in the libuv thread pool.',
     )
     report.note('p50 and p99 are over the writes of all trials; MiB/s is the median of the trials.')
   } finally {
@@ -113,7 +113,10 @@ interface MeasureOptions {
   readonly random: Random
 }
 
-/** Runs one trial per backend and round, in random order, so that machine or disk drift affects all of them. */
+/**
+ * Runs one trial per backend and round, in random order, so that changes in machine or disk performance over time
+ * affect all backends.
+ */
 async function measure(variants: readonly Variant[], options: MeasureOptions): Promise<Map<string, Samples>> {
   const { scenario, sizeBytes, roundCount, trialMs, random } = options
   const samples = new Map(variants.map(({ impl }) => [impl, { latenciesMs: [], mibPerSecond: [] } as Samples]))
@@ -159,7 +162,7 @@ interface CaseResults {
   readonly samples: ReadonlyMap<string, Samples>
 }
 
-/** Reports ratios relative to `native`. Without it, only the results of `node` are reported. */
+/** Reports ratios relative to `native`. If `native` is unavailable, reports the measurements without ratios. */
 function reportCase({ report, name, variants, samples }: CaseResults): void {
   const metrics = [
     { metric: 'p50', unit: 'ms', better: 'lower', of: ({ latenciesMs }: Samples) => quantile(latenciesMs, 0.5) },

@@ -9,7 +9,7 @@ import { putAndGetTikv } from '../start/first-request.ts'
 /** Measures the setup and build times that a new user or a developer experiences. */
 export const firstMinuteBench: Bench = {
   name: 'first-minute',
-  summary: 'from a fresh clone: install, first response, tests, build; with --against COMMIT beside another commit',
+  summary: 'from a fresh clone: install, first response, tests, build; --against COMMIT compares with another commit',
   comparesBuilds: true,
   run,
 }
@@ -70,7 +70,10 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
   for (const [name, description] of Object.entries(cases)) report.note(`${name}: ${description}.`)
 }
 
-/** @param lastStep the last step to run; later steps take longer */
+/**
+ * @param lastStep selects the steps to run after the install and start steps: none (`start`), the build (`build`), the
+ * tests and the build (`test`), or also the repeated tests (`all`)
+ */
 async function measure(
   clone: Clone,
   seconds: Record<Case, number[]>,

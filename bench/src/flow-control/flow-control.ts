@@ -22,7 +22,7 @@ const variants = [
 
 type VariantName = (typeof variants)[number]['impl']
 
-/** Offered load, as a multiple of what compaction sustains. */
+/** Offered load, as a multiple of the write rate that compaction can sustain. */
 const loads = [
   { name: '1.5x', factor: 1.5 },
   { name: '2x', factor: 2 },
@@ -31,9 +31,9 @@ const loads = [
 const defaultStoreCount = 3
 
 /**
- * Simulates a small, slow disk, for which stores choose 4 MiB memtables. Write stalls depend on the number of
- * memtables, not their size, so they last as long as with 32 MiB memtables at 12 MiB/s, while nine concurrent stores
- * still do not saturate the CPU.
+ * The size and SST write rate of a simulated small, slow disk. On a disk of this size, a store uses 4 MiB memtables.
+ * Write stalls are triggered by the number of flushed memtables, not by their size, so they last as long as they would
+ * with 32 MiB memtables at 12 MiB/s. Scaling both down lets nine stores run concurrently without saturating the CPU.
  */
 const diskBytes = MiB(256)
 const tableBytesPerSecond = MiB(1.5)
@@ -87,7 +87,7 @@ const metrics: readonly Metric[] = [
 export const flowControlBench: Bench = {
   name: 'flow-control',
   summary:
-    'More writes than compaction sustains: flow control against the write stalls of the engine, three replicas each',
+    'Write load above compaction throughput: flow control compared with engine write stalls, three replicas each',
   hasParts: true,
   run,
 }
@@ -161,7 +161,7 @@ async function run(context: BenchContext): Promise<void> {
     report.note(
       'All variants run concurrently, each on its own cluster. Latencies are measured from the scheduled start of a write.',
     )
-    report.note('qps-swing: standard deviation of the writes of each second, divided by their mean.')
+    report.note('qps-swing: standard deviation of the per-second write counts, divided by their mean.')
   } finally {
     // A graceful shutdown would flush all acknowledged writes to the slow disk.
     for (const { cluster } of running) await cluster.stop('SIGKILL')
@@ -170,8 +170,8 @@ async function run(context: BenchContext): Promise<void> {
 }
 
 /**
- * Fills the LSM trees of all variants, and returns the write rate that the engine sustains with only its own write
- * stalls.
+ * Fills the LSM trees of all variants. Returns the writes per second of the `off` variant, which only the engine's
+ * write stalls throttle, or of the first variant if `off` is not selected.
  */
 async function measureSustained(
   running: readonly Variant[],
@@ -180,7 +180,7 @@ async function measureSustained(
 ): Promise<number> {
   const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
   const baseline = running.findIndex(({ impl }) => impl === 'off')
-  // A short run may complete no writes, and a rate of 0 would mean unthrottled.
+  // A short run may complete no writes. Return at least 1, because the driver treats a rate of 0 as unthrottled.
   return Math.max(1, writesPerSecond(timelines[Math.max(0, baseline)]!))
 }
 

@@ -3,7 +3,7 @@ import { runCommand } from '../kv/process.ts'
 
 /** The parameters of one run of the Go timeline driver. */
 export interface TimelineLoad {
-  /** Writes per second (open loop). 0: a closed loop of 32 callers. */
+  /** Offered writes per second (open loop). If 0, the driver runs a closed loop with 32 concurrent callers. */
   readonly writesPerSecond: number
   /** Warm-up time before measuring. */
   readonly warmupSeconds: number
@@ -22,7 +22,10 @@ export interface TimelineSecond {
   readonly p99Ms: number
 }
 
-/** The driver's results. Latencies count from a write's scheduled start; rejected writes have none. */
+/**
+ * The driver's results. Latency is measured from a write's scheduled start time. Rejected writes are excluded from the
+ * latencies.
+ */
 export interface Timeline {
   /** Start of the first second, as Unix time in milliseconds. */
   readonly startedAt: number

@@ -21,7 +21,10 @@ export interface DriveOptions {
   readonly durationMs: number
   /** Warm-up time before measuring. Default: none. */
   readonly warmupMs?: number
-  /** Offered operations per second; latencies then count from the scheduled start. Default: unthrottled. */
+  /**
+   * Offered operations per second. If set, latency is measured from each operation's scheduled start time. Default:
+   * unthrottled.
+   */
   readonly ratePerSecond?: number
   readonly recordCount: number
   readonly valueBytes: number

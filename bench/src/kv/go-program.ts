@@ -9,7 +9,7 @@ const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
  */
 const programDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
-/** Builds a command of the module `go-kv`, for example `./phases`. @returns the path of the binary */
+/** Builds a main package of the Go module `go-kv`, for example `./phases`. @returns the path of the binary */
 export async function buildGoProgram(command: '.' | './phases' | './timeline'): Promise<string> {
   const binary = join(programDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
   await runCommand('go', ['build', '-o', binary, command], moduleDirectory)

@@ -16,7 +16,7 @@ const loadCallerCount = 64
 
 interface Workload {
   readonly name: 'raw-get' | 'raw-put' | 'txn-rmw'
-  /** Prepares the records. */
+  /** The operation that loads the initial records. */
   readonly load: Operation
   /** The equivalent etcd operation. */
   readonly etcdOperation: string
@@ -84,7 +84,8 @@ interface Comparison {
 }
 
 /**
- * Uses fresh servers on the same disk for each workload, and alternates between them so that machine drift affects all.
+ * Runs one workload on fresh servers that share a disk. The servers take turns, so that changes in machine performance
+ * affect all of them equally.
  */
 async function compare(comparison: Comparison): Promise<void> {
   const { workload, driver, report, seed, roundCount, durationMs, recordCount } = comparison
@@ -126,7 +127,7 @@ interface ResultSpec {
   readonly report: Report
   readonly workload: Workload
   readonly callerCount: number
-  /** By `callerCount/impl`. */
+  /** The results of all rounds, keyed by `callerCount/impl`. */
   readonly results: ReadonlyMap<string, readonly DriveResult[]>
   /** Implementation names, with the current StrataKV build first. */
   readonly impls: readonly string[]

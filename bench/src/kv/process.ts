@@ -26,7 +26,7 @@ export interface ServerOptions {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Starts a server and resolves when it reports that it is ready. It is stopped by its process id, never by name. */
+/** Starts a server and resolves when it reports that it is ready. */
 export async function startServer(start: ServerOptions): Promise<ServerProcess> {
   const { command, args, cwd, useProcessGroup = false, env = {} } = start
   const child = spawn(command, args, {
@@ -77,7 +77,7 @@ function waitForReady(child: ChildProcess, start: ServerOptions): Promise<string
   })
 }
 
-/** Runs a command to completion and resolves to its standard output. `env` is added to our environment. */
+/** Runs a command to completion and resolves to its standard output. `env` is added to this process's environment. */
 export function runCommand(
   command: string,
   args: readonly string[],
@@ -102,7 +102,7 @@ export function runCommand(
   })
 }
 
-/** True when `command` can be started at all. */
+/** Returns whether `command` is installed, by running it with `versionFlag`. */
 export async function hasCommand(command: string, versionFlag: string): Promise<boolean> {
   try {
     await runCommand(command, [versionFlag], '.')

@@ -8,7 +8,7 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
   readonly target: 'stratakv' | 'etcd'
   /** The server's name in the report: `target`, or the commit that it was built from. */
   readonly impl: string
-  /** What the driver connects to. */
+  /** The address that the driver connects to. */
   readonly address: string
   /** `storage.api-version`, which clients must know; default: 1. */
   readonly apiVersion?: 2
@@ -58,7 +58,7 @@ export async function startStrata(
     readyText: 'Ctrl-C',
   })
   const address = /placement driver\s+(\S+)/.exec(server.output)?.[1]
-  if (address === undefined) throw new Error(`no address in:\n${server.output}`)
+  if (address === undefined) throw new Error(`no PD address in the server output:\n${server.output}`)
   return { target: 'stratakv', impl, address, pid: server.pid, stop: server.stop }
 }
 

@@ -7,8 +7,9 @@ export interface BusyLoop {
 }
 
 /**
- * Simulates the event loop of a PD whose scheduling pass takes `passMs` of simulated time. A pass is detected through
- * the metric `pd_scheduler_event_count`; timers are then delayed until the pass would have finished.
+ * Simulates the event loop of a PD in which each scheduling pass takes `passMs` of simulated time. The returned
+ * telemetry detects a pass when the metric `pd_scheduler_event_count` is incremented. The returned clock then jumps to
+ * the end of the pass, and timers that are set afterwards count from that time.
  */
 export function busyLoop(time: SimulatedClock, passMs: number): BusyLoop {
   let busyUntil = 0

@@ -2,10 +2,10 @@ import type { PlacementConfig } from '@stratakv/pd-scheduler'
 import type { Bench, BenchContext } from '../bench.ts'
 import { createEvenRegions, rebalanceLeaders } from './restarted-store.ts'
 
-/** Measures how fast PD transfers leaders back to a restarted store, which initially has none. */
+/** Measures how fast PD transfers leaders back to a restarted store, which starts with no leaders. */
 export const leaderBalanceBench: Bench = {
   name: 'leader-balance',
-  summary: 'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive and as in PD 6.1',
+  summary: 'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive policy and PD 6.1 policy',
   hasParts: true,
   run,
 }
@@ -25,8 +25,9 @@ const variants: readonly Variant[] = [
 ]
 
 /**
- * PD 6.1 checks the limit once per batch, so up to `limit - 1 + batch` transfers run at a time. StrataKV's PD enforces
- * the limit strictly, so the limit is raised to match.
+ * Returns a variant that behaves like PD 6.1 with the given batch size. PD 6.1 checks `leader-schedule-limit` only once
+ * per batch, so up to `limit - 1 + batch` transfers run at a time. StrataKV's PD enforces the limit strictly, so the
+ * variant raises the limit to that number.
  */
 function createBatchVariant(batch: number): Variant {
   const leaderScheduleLimit = defaultLimit - 1 + batch
@@ -36,7 +37,8 @@ function createBatchVariant(batch: number): Variant {
 const passMs = 15
 
 async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
-  // With fewer regions, 5% of a store's leaders in the 30-store case would be below PD's balance tolerance.
+  // With fewer regions, PD's balance tolerance would exceed 5% of a store's leader count in the 30-store case, so PD
+  // would stop before this benchmark considers the stores balanced.
   const regionCounts = quick ? [3000] : [300_000, 300_000, 300_000]
   report.begin({ regions: regionCounts, replicas: 3, passMs, balancedWithin: 0.05 })
   const clusters = [
@@ -72,6 +74,6 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
   }
   report.note('Time is simulated. PD is the production code; stores are simulated, without data.')
   report.note(
-    'CPU time is real and covers region heartbeats, schedulers and the simulation. Moves are relative to the minimum that balances the stores.',
+    'CPU time is real and covers region heartbeats, schedulers and the simulation. moves: leader transfers relative to the minimum needed to balance the stores.',
   )
 }

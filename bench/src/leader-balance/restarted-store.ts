@@ -9,9 +9,9 @@ import { busyLoop } from './busy-loop.ts'
 export interface RestartedStoreCase {
   readonly storeCount: number
   readonly regions: readonly Region[]
-  /** Time from a transfer-leader operator until the new leader's heartbeat, ms. */
+  /** Time from dispatching a transfer-leader operator until the new leader's heartbeat, in milliseconds. */
   readonly transferMs: number
-  /** Time for which a scheduling pass keeps PD busy, ms. */
+  /** Time for which one scheduling pass keeps PD busy, in milliseconds. */
   readonly passMs: number
   readonly placement: Partial<PlacementConfig>
   readonly settings: { readonly batch?: number }
@@ -24,7 +24,7 @@ export interface RestartedStoreResult {
   readonly transferCount: number
   /** Minimum number of transfers that balances all stores. */
   readonly minTransferCount: number
-  /** Number of regions whose leader was transferred more than once. */
+  /** Number of transfers of regions whose leader had already been transferred in this run. */
   readonly repeatedCount: number
   /** Maximum number of concurrent transfers. */
   readonly maxInFlight: number
@@ -34,13 +34,16 @@ export interface RestartedStoreResult {
 
 const balanceTolerance = 0.05
 const storeHeartbeatMs = 10_000
-/** The run ends when no leader has been transferred for this long. It exceeds the maximum interval of any scheduler. */
+/**
+ * The run ends when no leader has been transferred for this long. The value exceeds the maximum interval of every
+ * scheduler.
+ */
 const idleMs = 12_000
 const stepMs = 1000
 const persistWaitMs = 10_000
 const scheduler = 'balance-leader-scheduler'
 
-/** Regions that cover all keys, with three replicas each, evenly spread. */
+/** Creates regions that cover the whole key space, with three replicas each, spread evenly over the stores. */
 export function createEvenRegions(regionCount: number, storeCount: number): Region[] {
   const boundary = (index: number) =>
     new TextEncoder().encode(index === 0 || index === regionCount ? '' : `k${index.toString().padStart(7, '0')}`)
@@ -102,7 +105,7 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   }
   for (const region of regions) {
     const others = region.peers.filter(({ storeId }) => storeId !== restarted)
-    // After the restart, the leaders of the store are spread evenly over the other replicas.
+    // The leaders that the restarted store lost are spread evenly over the other stores.
     const fewest = others.reduce((best, peer) => (counts.get(peer.storeId)! < counts.get(best.storeId)! ? peer : best))
     setLeader(region, fewest)
   }
@@ -141,7 +144,8 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
     })
   }
 
-  // Let PD persist all regions first, because a long-running PD has nothing to persist during leader transfers.
+  // Let PD persist all regions before measuring. A long-running PD would have persisted them already, and leader
+  // transfers cause no further writes.
   await time.advance(persistWaitMs)
   const startedAt = time.now()
   const cpuBefore = process.cpuUsage()

@@ -34,7 +34,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     steadySeconds,
   })
   if (!(await hasCommand('go', 'version'))) {
-    report.note('Go is missing, so nothing was measured.')
+    report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
   }
   const clock = systemClock()

@@ -4,7 +4,9 @@ import { runCommand } from '../kv/process.ts'
 
 const exitTimeoutMs = 60_000
 
-/** The writes scheduled in one phase of a run. Latencies count from a write's scheduled start. */
+/**
+ * Statistics of the writes scheduled in one phase of a run. Latency is measured from a write's scheduled start time.
+ */
 export interface Phase {
   readonly seconds: number
   readonly written: number
@@ -21,7 +23,7 @@ export interface SteadyLoad {
   readonly seed: number
 }
 
-/** A write load that runs until `end`. */
+/** A write load that runs until `end()` is called. */
 export interface PhasedWrites {
   nextPhase(): void
   /** Resolves with all phases when every write has completed. */

@@ -13,7 +13,9 @@ const replicaCount = 3
 const callerCount = 16
 const valueBytes = 100
 
-/** The lock modes to compare. They can be switched online, so all of them run on the same cluster. */
+/**
+ * The lock modes to compare. The mode can be changed by an online config change, so all modes run on the same cluster.
+ */
 const variants = [
   { impl: 'in-memory', pipelined: true, inMemory: true },
   { impl: 'pipelined', pipelined: true, inMemory: false },
@@ -56,7 +58,7 @@ const metrics = [
 /** Measures the benefit of in-memory pessimistic locks over pipelined and persisted locks. */
 export const pessimisticLockBench: Bench = {
   name: 'pessimistic-lock',
-  summary: 'Pessimistic locks in memory against persisted ones: three replicas, hot and spread rows',
+  summary: 'In-memory compared with persisted pessimistic locks: three replicas, high and low contention',
   hasParts: true,
   run,
 }
@@ -97,7 +99,7 @@ async function run(context: BenchContext): Promise<void> {
       }
     }
     report.note(
-      'A transaction locks, reads and writes four rows, one after another. lock: from the request until the lock is held.',
+      'A transaction locks, reads and writes four rows, one after another. Lock latency is the time from the request until the lock is held.',
     )
     report.note("bytes-written: total of all three stores, according to the kernel's I/O accounting.")
   } finally {

@@ -15,10 +15,10 @@ const valueBytes = 256
 const stepMs = 2
 
 /**
- * Issues reads, writes and transactions at a fixed rate. Latency counts from an operation's scheduled start, so a
- * server pause affects all operations scheduled during it.
+ * Issues reads, writes and transactions at a fixed rate. Latency is measured from an operation's scheduled start time,
+ * so a server pause affects all operations scheduled during it.
  *
- * @returns p50 and p99 in ms
+ * @returns the p50 and p99 latencies in milliseconds
  */
 export async function driveAtFixedRate(
   { raw, txn }: Pick<Client, 'raw' | 'txn'>,

@@ -14,9 +14,9 @@ export interface Pair {
 }
 
 /**
- * Combines the two trials of a crossover design, in which two nodes run concurrently. The treatment is applied to the
- * first node in trial `one`, and to the second node in trial `other`. Geometric means cancel out the differences
- * between the nodes and between the trials.
+ * Combines the two trials of a crossover experiment, in which two nodes run concurrently. Each trial holds one
+ * measurement per node. The change under test is applied to the first node in `firstTrial`, and to the second node in
+ * `secondTrial`. Taking geometric means cancels out the differences between the nodes and between the trials.
  */
 export function combineCrossover(one: readonly [number, number], other: readonly [number, number]): Pair {
   return { before: Math.sqrt(one[1] * other[0]), after: Math.sqrt(one[0] * other[1]) }

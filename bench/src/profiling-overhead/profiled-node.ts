@@ -26,7 +26,7 @@ export interface StopResult {
 const [directory, intervalMs] = process.argv.slice(2) as [string, string]
 const clock = systemClock()
 const node = await StorageNode.open({
-  // Compactions and fsyncs would mask the overhead.
+  // Use an in-memory node, because compactions and fsyncs would mask the profiler's overhead.
   config: memoryNodeConfig,
 })
 const { pd } = await node.serve()

@@ -18,7 +18,7 @@ export class ProfiledProcess {
     this.client = client
   }
 
-  /** @param directory the profiles are written to its subdirectory `name` */
+  /** @param directory parent directory: the profiles are written under `directory/name` */
   static async start(directory: string, name: string, intervalMs: number): Promise<ProfiledProcess> {
     const file = fileURLToPath(new URL('./profiled-node.js', import.meta.url))
     const process = fork(file, [join(directory, name), String(intervalMs)])
@@ -31,7 +31,7 @@ export class ProfiledProcess {
     }
   }
 
-  /** @returns how long the switch blocked the node, ms */
+  /** @returns how long switching the profiler blocked the node, in milliseconds */
   async switchProfiler(to: 'on' | 'off'): Promise<number> {
     return (await this.#send<{ switchDurationMs: number }>(to)).switchDurationMs
   }

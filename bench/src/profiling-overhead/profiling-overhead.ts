@@ -16,20 +16,21 @@ export const profilingOverheadBench: Bench = {
 }
 
 /**
- * Profiling interval, and the duration of a trial, so that each trial encodes and writes one profile. This is the
- * minimum that a node allows. The default is one minute, so the results overstate the default overhead.
+ * The profiling interval. A trial lasts equally long, so that each trial encodes and writes one profile. This is the
+ * shortest interval that a node allows. The default interval is one minute, so the results overstate the overhead of
+ * the default configuration.
  */
 const intervalMs = 10_000
 
 /**
- * Operations per second per node. It is far below a node's capacity, because p99 latency on a saturated machine is not
- * meaningful.
+ * Operations per second per node. The rate is far below a node's capacity, because p99 latency on a saturated machine
+ * is not meaningful.
  */
 const perSecond = 1000
 
 /**
- * Warm-up time after starting the profiler. V8 does extra work for a while after the start, which in production happens
- * only once per process.
+ * Warm-up time after starting the profiler. V8 does extra work for a while after the profiler starts. That work is not
+ * measured, because in production it happens only once per process.
  */
 const settleMs = 2000
 
@@ -129,7 +130,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   )
 }
 
-/** Drives both nodes at the same time. @returns p99 of each, ms */
+/** Runs the load on both nodes concurrently. @returns the p99 latency of each node, in milliseconds */
 async function driveAll(
   [first, second]: readonly [ProfiledProcess, ProfiledProcess],
   clock: Clock,

@@ -1,6 +1,6 @@
 import type { Better, Report } from '../report.ts'
 
-/** Target ratios (ours / theirs) of the measured value. */
+/** Targets for the ratio of our Raft Engine's measured value to a baseline's value. */
 export interface Goals {
   /** Target ratio against the better of LevelDB and RocksDB. */
   readonly kvEngine?: number

@@ -8,8 +8,8 @@ import { type ProcessUsage, processUsage } from './process-usage.ts'
 const stateKey = Uint8Array.of(0x52)
 const stateBytes = 20
 /**
- * Number of distinct payloads. It exceeds what one batch or block of any compared engine holds, so that repetition does
- * not help compression.
+ * Number of distinct payloads. It is more than fit in one batch or block of any compared engine, so that compression
+ * cannot benefit from repeated payloads.
  */
 const payloadPoolSize = 4096
 
@@ -91,15 +91,15 @@ class LoadRun {
     const next = splitmix32((load.seed + writer) >>> 0)
     // Each writer has its own regions, because the writes of one region must be ordered.
     const ownCount = Math.ceil((load.regions - writer) / load.writers)
-    // Reused for each write: the engine owns the buffers only until its promise settles.
+    // These buffers are reused for every write, because the engine uses them only until the write's promise settles.
     const arena = Buffer.alloc(load.maxEntries * (maxEntryHeaderBytes + load.entryBytes))
     const value = Buffer.alloc(stateBytes)
     for (let iteration = 0; ; iteration++) {
       const { rate } = load
       const scheduledAt =
         rate === undefined ? undefined : this.beginsAt + ((iteration * load.writers + writer) / rate) * 1000
-      // A timer may fire a millisecond late, equally for all Node engines, and that counts as latency. Busy-polling
-      // the clock instead would take a core from the writing threads.
+      // A timer may fire a millisecond late, and the delay counts as latency, equally for all engines that run in
+      // Node. Busy-polling the clock would avoid the delay, but would take a core away from the writer threads.
       if (scheduledAt !== undefined && scheduledAt > clock.now()) await sleep(clock, scheduledAt - clock.now())
       const scheduledStart = scheduledAt ?? clock.now()
       if (clock.now() >= this.endsAt) return
@@ -128,7 +128,7 @@ class LoadRun {
     }
   }
 
-  /** Compacts as a node does: one unsynced batch for all regions. */
+  /** Compacts the Raft logs of `regions` as a node does: in a single unsynced batch. */
   private async compact(regions: readonly number[]): Promise<void> {
     const changes = regions.flatMap((region): RaftLogChange[] => {
       const last = this.lastIndexes[region] ?? 0

@@ -15,7 +15,10 @@ export interface Load {
   readonly durationMs: number
   /** Offered operations per second. Default: closed loop. */
   readonly rate?: number
-  /** Every `compactMs`, each region is compacted to this many entries, all in one write. */
+  /**
+   * Number of entries that each region retains. Every `compactMs`, the logs of all regions are compacted to this length
+   * in a single write.
+   */
   readonly keep: number
   readonly compactMs: number
   readonly purgeMs: number
@@ -23,7 +26,7 @@ export interface Load {
   readonly purgeThreshold: number
 }
 
-/** The results of a load. The crate's benchmark program prints the same field names. */
+/** The results of a load. The benchmark program for the Rust crate prints the same field names. */
 export interface LoadResult {
   readonly operations: number
   readonly seconds: number
@@ -47,7 +50,7 @@ export interface LoadResult {
   readonly purgeLoopDelayMs?: number
 }
 
-/** Converts a load to arguments for the crate's benchmark program. */
+/** Converts a load to arguments for the Rust crate's benchmark program. */
 export function loadArguments(load: Load): readonly string[] {
   const { rate } = load
   return [

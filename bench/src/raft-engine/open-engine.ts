@@ -7,7 +7,9 @@ import { openRaftEngine } from '@stratakv/raft-engine'
 import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
 import { openRocksdbEngine } from '@stratakv/rocksdb-engine'
 
-/** The engines that run in a Node process: our Raft Engine, and the KV engines that it replaces. */
+/**
+ * The engines that run in a Node process: our Raft Engine, and the KV engines that could store the Raft log instead.
+ */
 export type VariantName = 'raft-engine' | 'leveldb' | 'rocksdb'
 
 export interface EngineOptions {
@@ -18,12 +20,13 @@ export interface EngineOptions {
   readonly compressionThreshold?: number
 }
 
-/** The recommended `maxPointDeletes` for RocksDB. For more entries, a range delete is cheaper. */
+/** The recommended `maxPointDeletes` for RocksDB. To delete more entries than this, a range delete is cheaper. */
 const maxRocksdbInlineDropCount = 100
 
 /**
- * Opens the file system for our engine: the native one if it is built, as a node does, or the one named by
- * `STRATA_BENCH_IO` (`node`, `native`, `native-direct`, `native-uring`).
+ * Opens the file system for our Raft Engine, with the backend named by `STRATA_BENCH_IO` (`node`, `native`,
+ * `native-direct` or `native-uring`). If the variable is unset, uses the native file system if it has been built, as a
+ * node does.
  */
 export function openFileSystem(): {
   readonly fileSystem: FileSystem

@@ -99,7 +99,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     if (process.env.STRATA_BENCH_PROFILE !== undefined) {
       await profile(directory, { ...common, ...shapes[0]!, ...purgeSizes(shapes[0]!.entryBytes, quick) }, report)
     }
-    if (!quick) for (const each of missed) report.note(`Below its goal: ${each}.`)
+    if (!quick) for (const each of missed) report.note(`Missed goal: ${each}.`)
   } finally {
     rmSync(directory, { recursive: true, force: true })
   }
@@ -157,7 +157,7 @@ async function measureMemory(
   return [`${liveEntries} live entries take more than ${maxIndexBytes / 2 ** 20} MiB`]
 }
 
-/** Takes a CPU profile in a separate run, because the profiler costs a few percent. */
+/** Takes a CPU profile in a separate run, because the profiler slows the engine by a few percent. */
 async function profile(directory: string, load: Load, report: BenchContext['report']): Promise<void> {
   const profiles = join(directory, 'profile')
   await createNodeVariant('raft-engine', ['--cpu-prof', `--cpu-prof-dir=${profiles}`]).load(

@@ -61,7 +61,7 @@ function dropPageCache(): void {
   try {
     dropPageCacheOrThrow()
   } catch {
-    // The cache then stays warm for all engines, as the report header states.
+    // The page cache then stays warm for all engines, as the report header states.
   }
 }
 

@@ -17,9 +17,9 @@ export interface SlowDisk {
   /** Returns a monitor whose environment delays each sync by `delayUs` and counts the syncs. */
   delaySyncs(delayUs: number): SyncMonitor
   /**
-   * Returns an environment that limits a process's write rate to LevelDB's SST files. Flushes and compactions become
-   * slow, as on a cloud disk; WAL writes do not. `diskBytes` is the reported disk size: a store on a small disk uses
-   * small memtables.
+   * Returns the environment variables that limit the rate at which a process writes LevelDB's SST files. Flushes and
+   * compactions become slow, as on a cloud disk, but WAL writes are not throttled. `diskBytes` is the disk size that
+   * the process sees. A small size makes a store use small memtables.
    */
   throttleSstWrites(bytesPerSecond: number, diskBytes: number): Readonly<Record<string, string>>
 }

@@ -45,14 +45,14 @@ export function createNodeVariant(name: VariantName, nodeArguments: readonly str
 }
 
 /**
- * Returns the variant for the Rust crate, which uses the binary that the conformance suites build, or the reason why it
- * is unavailable.
+ * Returns the variant for the Rust crate, which runs the binary that the conformance suites build. If the toolchain is
+ * not installed, returns the reason in `missing`.
  */
 export async function createCrateVariant(): Promise<Variant | { readonly missing: string }> {
   const found = await raftEngineToolchain.find()
   if ('missing' in found) return { missing: `${found.missing}; ${raftEngineToolchain.installHint}` }
   const { raftEngine04 } = await raftEngineToolchain.build(conformanceDir)
-  if (raftEngine04 === undefined) throw new Error('the toolchain built another program')
+  if (raftEngine04 === undefined) throw new Error('the toolchain did not build the raft-engine 0.4 binary')
   const bench = <T>(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<T> =>
     runForJson<T>('raft-engine-rs', raftEngine04.command, ['bench', ...args], env)
   return {

@@ -9,7 +9,7 @@ import type { Variant } from './variants.ts'
 
 /** A disk configuration. */
 export interface Disk {
-  /** Appended to the names of its cases. */
+  /** Appended to the names of the cases that run on this disk. */
   readonly suffix: string
   readonly syncDelayUs: number
 }
@@ -26,7 +26,8 @@ export interface WriteCase {
 }
 
 /**
- * The offered load in the latency runs, as a fraction of the slowest engine's throughput, so that none is saturated.
+ * The offered load in the latency runs, as a fraction of the slowest engine's throughput, so that no engine is
+ * saturated.
  */
 const offeredLoadFraction = 0.5
 
@@ -151,7 +152,7 @@ async function measureRounds(benchCase: WriteCase, load: Load): Promise<Readonly
       rmSync(directory, { recursive: true })
       const syncs = syncMonitor?.count()
       if (result.operations === 0) throw new Error(`${variant.name} completed no operations`)
-      // One sync can cover at most one write of each writer.
+      // Each writer has one write in flight, so one sync covers at most `load.writers` writes.
       if (syncs !== undefined && syncs < result.operations / load.writers) {
         throw new Error(`${variant.name}: only ${syncs} syncs were observed for ${result.operations} synced writes`)
       }

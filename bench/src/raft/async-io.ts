@@ -12,7 +12,7 @@ export interface AsyncTrialResult {
   readonly p99Ms: number
   /** Delay of the event loop, which all three stores share. */
   readonly loopDelayP99Ms: number
-  /** Total term increases of all regions during the load. */
+  /** Number of elections during the load, computed as the sum of the term increases of all regions. */
   readonly elections: number
   readonly failed: number
 }

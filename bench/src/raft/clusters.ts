@@ -32,7 +32,7 @@ export async function startStrataCluster(
   storeCount: number,
   { build, storeEnv = {}, config: ownConfig = '' }: StrataClusterOptions = {},
 ): Promise<StrataCluster> {
-  // Use a 100 ms tick, so that the election timeout matches etcd's one second.
+  // Use a 100 ms tick, so that the election timeout matches etcd's default of one second.
   const config = `[raftstore]
 raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"

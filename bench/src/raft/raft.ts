@@ -17,7 +17,7 @@ const callerCounts = [32, 256]
 /** Measures the cost of replication, compared with etcd and with an unreplicated store. */
 export const raftBench: Bench = {
   name: 'raft',
-  summary: 'Writes to three replicas against a three-member etcd; one replica on Raft against none',
+  summary: 'Writes to three replicas compared with a three-member etcd; single-replica Raft compared with no Raft',
   hasParts: true,
   comparesBuilds: true,
   run,
@@ -56,8 +56,8 @@ async function run(context: BenchContext): Promise<void> {
 }
 
 /**
- * Alternates between the clusters, which use the same disk: first at maximum throughput, then at half of the slowest
- * cluster's throughput.
+ * Compares the clusters, which share a disk and take turns under load. Measures maximum throughput first, and then
+ * latency at half of the slowest cluster's throughput.
  */
 async function compare(
   context: BenchContext,

@@ -24,11 +24,12 @@ import { describeStore, openMemoryPlacementDriver } from '../placement-driver.ts
 
 const valueBytes = 1024
 const keyCount = 10_000
-/** The workloads. `name` follows the slash in the case name. */
+/** The workloads. Each is reported as the case `single-replica-overhead/<name>`. */
 const loads = [
   { name: '1', callerCount: 1, readsBack: false },
   { name: '32', callerCount: 32, readsBack: false },
-  // The read needs the write to be applied, so acknowledging it early saves nothing here.
+  // The read has to wait until the write is applied, so acknowledging a write before it is applied saves no time in
+  // this workload.
   { name: '1-read-back', callerCount: 1, readsBack: true },
 ] as const
 type Load = (typeof loads)[number]

@@ -13,7 +13,10 @@ const valueBytes = 1024
 const keyCount = 100
 const callerCounts = [1, 32]
 
-/** Measures how much code a request executes in the node. Unlike time, this is nearly independent of the machine. */
+/**
+ * Measures how much code a request executes in the node. Unlike execution time, these counts are nearly independent of
+ * the machine.
+ */
 export const requestCostBench: Bench = {
   name: 'request-cost',
   summary: 'function calls, files and promises of one request in the node',
@@ -80,7 +83,7 @@ async function prepareRequests({ raw, txn, snapshot }: Client): Promise<Readonly
   await txn((writes) => {
     for (const key of txnKeys) writes.put(key, value)
   })
-  // Use one timestamp for all reads, because TSO requests to the embedded PD would also be counted.
+  // Use one timestamp for all reads, because otherwise the TSO requests to the embedded PD would be counted too.
   const reads = await snapshot()
   return {
     'raw-put': (index) => raw.put(keys[index % keyCount]!, value),

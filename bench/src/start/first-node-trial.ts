@@ -1,4 +1,5 @@
-// A child process that runs one node trial from a cold start and prints it as JSON. It first times its own imports.
+// A child process that runs one node trial from a cold start and prints the result as JSON. It also measures how long
+// its imports take.
 const loadingAt = performance.now()
 const [{ systemClock }, { runNodeTrial }] = await Promise.all([import('@stratakv/core'), import('./node-trial.ts')])
 const loadedMs = performance.now() - loadingAt

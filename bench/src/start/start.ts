@@ -9,7 +9,7 @@ import { hasCommand } from '../kv/process.ts'
 import type { Trial } from './trial.ts'
 import { commandPath, etcdTrial, firstNodeTrial, playgroundTrial, warmNodeTrial } from './trials.ts'
 
-/** Measures startup and shutdown time, which a test that starts its own store has to wait for. */
+/** Measures startup and shutdown time. Every test that starts its own store has to wait for both. */
 export const startBench: Bench = {
   name: 'start',
   summary:

@@ -2,6 +2,6 @@
 export interface Trial {
   /** From the start until one put and one get have completed. */
   readonly respondedMs: number
-  /** From the first responses until shutdown has completed. */
+  /** From the completion of the put and the get until shutdown has completed. */
   readonly stoppedMs: number
 }

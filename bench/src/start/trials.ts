@@ -48,7 +48,7 @@ export async function playgroundTrial(command: string): Promise<ProcessTrial> {
   })
   const readyMs = clock.now() - startedAt
   const address = /placement driver\s+(\S+)/.exec(server.output)?.[1]
-  if (address === undefined) throw new Error(`no address in:\n${server.output}`)
+  if (address === undefined) throw new Error(`no PD address in the server output:\n${server.output}`)
   await putAndGetTikv(address)
   const respondedAt = clock.now()
   await server.stop()

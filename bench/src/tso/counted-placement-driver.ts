@@ -10,7 +10,7 @@ import { countingFileSystem } from '@stratakv/testkit'
 export interface Usage {
   /** User and system time of all threads. */
   readonly cpuSeconds: number
-  /** Number of syncs. */
+  /** Number of file system sync calls. */
   readonly durableWriteCount: number
 }
 

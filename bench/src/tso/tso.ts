@@ -24,7 +24,7 @@ const clientCounts = [1, 10]
  */
 export const tsoBench: Bench = {
   name: 'tso',
-  summary: 'timestamps for 1,000 callers over gRPC, per CPU second of PD, and its durable writes',
+  summary: 'TSO throughput per PD CPU second with 1,000 gRPC callers, and the rate of durable writes',
   run,
 }
 

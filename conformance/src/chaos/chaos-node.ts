@@ -4,10 +4,12 @@ import { type Clock, sleep } from '@stratakv/core'
 import type { Machine } from '../machine-cluster.ts'
 import { LinkProxy } from './link-proxy.ts'
 
-/** Wraps a machine with fault injection. Create it and call `route` before the machine starts. */
+/** Wraps a machine with fault injection. Create the wrapper and call `setUpProxies` before the machine starts. */
 export class ChaosNode {
   readonly machine: Machine
-  /** The proxies of this node's connections to each other node: one for the store and one for PD. */
+  /**
+   * For each other node, the proxies that carry this node's connections to it: one for its store and one for its PD.
+   */
   readonly links = new Map<ChaosNode, LinkProxy[]>()
   readonly #clock: Clock
   readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_ROUTES: '{}' }
@@ -64,7 +66,12 @@ export class ChaosNode {
     return end === 'SIGKILL'
   }
 
-  /** @returns whether the process was unresponsive during the pause */
+  /**
+   * Suspends the process with SIGSTOP for `durationMs`. Halfway through, resends the current clock offset as a probe,
+   * which a running process would confirm.
+   *
+   * @returns whether the process was unresponsive during the pause
+   */
   async pause(durationMs: number): Promise<boolean> {
     const { program } = this.machine.process
     program?.signal('SIGSTOP')
@@ -76,7 +83,10 @@ export class ChaosNode {
   }
 
   /**
-   * Shifts the wall clock, also across restarts, and then restores it. @returns whether the process confirmed the jump
+   * Shifts the node's wall clock by `offsetMs` for `durationMs`, and then restores it. The offset stays in effect if
+   * the node restarts in the meantime.
+   *
+   * @returns whether the process confirmed the jump
    */
   async jumpClock(offsetMs: number, durationMs: number): Promise<boolean> {
     this.#setOffset(offsetMs)

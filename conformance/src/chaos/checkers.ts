@@ -16,7 +16,12 @@ import {
 
 const maxPorcupineMs = 600_000
 
-/** @returns the path of the program. @throws ProgramFailedError, also when Go is missing */
+/**
+ * Builds the Porcupine linearizability checker.
+ *
+ * @returns the path of the executable
+ * @throws ProgramFailedError if the build fails or Go is missing
+ */
 export function buildPorcupine(): Promise<string> {
   const root = join(import.meta.dirname, '..', '..')
   return buildGo(join(root, 'porcupine'), '.', join(root, '.bin', 'porcupine'))
@@ -46,7 +51,10 @@ export async function findRegisterAnomalies(
   return anomalies
 }
 
-/** Checks snapshot isolation, and that no transaction starts before a commit that was already acknowledged. */
+/**
+ * Checks snapshot isolation, and that no transaction has a `start_ts` lower than a `commit_ts` that was acknowledged
+ * before the transaction began.
+ */
 export function* findTxnAnomalies(txns: readonly RecordedTxn[], lists: FinalState['lists']): Iterable<string> {
   const txnGroups = groupBy(txns, ({ reads, appends }) => generationOf([...reads.keys(), ...appends.keys()][0] ?? ''))
   const listGroups = groupBy(lists, ([key]) => generationOf(key))
@@ -79,7 +87,8 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
   }
   if (earliest <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
 
-  // A CAS that timed out may be applied after the final read, with an earlier timestamp that its store had prefetched.
+  // A CAS that timed out may be applied after the final read and still get a lower timestamp than that read, because
+  // stores prefetch timestamps. Such writes are excluded from the comparison.
   const lateWrites = new Set(
     history.registers
       .filter(({ key, outcome, found }) => outcome === 'unknown' && found === final.registers.get(key))

@@ -50,8 +50,8 @@ export const slotCount = 6
 
 /**
  * Returns the key of a slot in a generation. Workloads regularly switch to a new generation of keys, and no operation
- * spans two generations, so each can be checked separately and checking takes linear time. The key starts with the
- * slot, which spreads a generation over several regions.
+ * spans two generations, so each generation can be checked separately and checking takes linear time. The slot precedes
+ * the generation in the key, which spreads a generation over several regions.
  */
 export function keyOf(mode: 'raw' | 'txn', slot: number, generation: number): string {
   return `${mode}${slot}/${generation}`

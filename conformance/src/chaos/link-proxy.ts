@@ -1,7 +1,10 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
-/** `stall` holds bytes back and delivers them late, as TCP does after packet loss. `reset` breaks connections and loses their bytes. */
+/**
+ * `open` forwards data. `stall` buffers data and delivers it late, as TCP does after packet loss. `reset` closes a
+ * connection when data arrives on it, and drops that data.
+ */
 export type LinkState = 'open' | 'stall' | 'reset'
 
 /**

@@ -45,7 +45,7 @@ let fail: (error: unknown) => void = () => {}
 const failure = new Promise<never>((_, reject) => {
   fail = reject
 })
-// An uncaught exception in the client is also an anomaly, and the history must still be saved.
+// An uncaught exception in the client is also an anomaly. Catch it so that the history is still saved.
 process.on('uncaughtException', (error) => fail(error.stack ?? error))
 const nodes = cluster.machines.map((machine) => new ChaosNode(machine, cluster.directory, clock, fail))
 const workloads = new Workloads(clock, random)
@@ -100,7 +100,7 @@ async function waitForRecovery(): Promise<void> {
 }
 
 /**
- * Waits until every region has a voter on each node. Two nodes can serve all requests, so no other check detects a
+ * Waits until every region has a voter on each node. Two nodes can serve all requests, so no other check would detect a
  * third node that never catches up.
  */
 function waitForReplication(): Promise<void> {

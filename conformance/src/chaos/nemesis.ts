@@ -20,7 +20,7 @@ export interface NemesisDeps {
   readonly clock: Clock
   readonly random: SeededRandom
   readonly log: (line: string) => void
-  /** Resolves when the cluster serves again, and rejects if it does not. */
+  /** Resolves when the cluster serves requests again, and rejects if it does not recover in time. */
   readonly waitForRecovery: () => Promise<void>
 }
 
@@ -37,7 +37,7 @@ export class Nemesis {
     merge: 0,
   }
   readonly #deps: NemesisDeps
-  /** Outages are drawn without replacement, so that a short run has every kind. */
+  /** Outages are drawn without replacement, so that even a short run includes every kind. */
   #remainingOutages: OutageKind[] = [...outageKinds]
 
   constructor(deps: NemesisDeps) {
@@ -114,8 +114,8 @@ export class Nemesis {
 
   #jumpClock(random: Random): Promise<void> {
     const node = pick(random, this.#deps.nodes)
-    // Forward jumps are kept small: timestamps never decrease, so after the clock is restored no lock expires until
-    // real time has caught up.
+    // Forward jumps are kept small. Timestamps never decrease, so after the clock is restored their physical part
+    // stands still until real time catches up, and no lock TTL expires in the meantime.
     const offsetMs = pick(random, [-3_600_000, -20_000, -2000, 500, 4000, 15_000])
     const durationMs = 2000 + randomBelow(random, 8000)
     return this.#inject('clock-jump', `${node.name} by ${offsetMs} ms`, () => node.jumpClock(offsetMs, durationMs))
@@ -156,8 +156,8 @@ export class Nemesis {
         })
       })
     } catch (error) {
-      // Failures are expected during outages. If no split or merge ever succeeds, the run fails through
-      // `missingKinds`.
+      // Failures are expected during outages. If no split or no merge ever succeeds, `missingKinds` reports that and
+      // the run fails.
       log(`no split or merge at ${key}: ${String(error).trim()}`)
     }
   }

@@ -16,7 +16,7 @@ if (isMainThread) {
       offsetMs = Number(line)
       console.log(`chaos: clock offset ${offsetMs}`)
     })
-    // The runner was killed and could not clean up.
+    // Standard input closes if the runner was killed before it could stop this node.
     .on('close', () => process.kill(process.pid, 'SIGKILL'))
   process.stdin.unref()
 

@@ -64,7 +64,7 @@ export class Workloads {
   readonly unexpectedErrors: string[] = []
   readonly #clock: Clock
   readonly #random: SeededRandom
-  /** Start time of the latest acknowledged write to each slot, keyed by the slot's key in generation 0. */
+  /** Start time of the latest acknowledged write to each slot. A slot is identified by its key in generation 0. */
   readonly #writtenAt = new Map<string, number>()
   /** The last value that any caller observed in each register. It is the expected value of the next CAS. */
   readonly #lastSeen = new Map<string, string>()
@@ -115,7 +115,7 @@ export class Workloads {
     throw new Error('the change stream ended')
   }
 
-  /** @throws unless every slot of both workloads has accepted a write that began at `since` or later */
+  /** @throws unless every slot of both workloads has an acknowledged write that began at `since` or later */
   assertWritten(since: number): void {
     for (const mode of ['raw', 'txn'] as const) {
       for (let slot = 0; slot < slotCount; slot++) {
@@ -155,8 +155,8 @@ export class Workloads {
     const random = this.#random.fork(`${name} ${index}`)
     while (!this.#isStopped) {
       const abort = new AbortController()
-      // Some calls are abandoned halfway. Half of the register callers time out early, so that they reach other
-      // regions during an outage.
+      // A few calls get a tiny timeout, so that they are aborted in flight. Half of the register callers use a short
+      // timeout, so that during an outage they move on to other regions instead of blocking on an unavailable one.
       const defaultTimeoutMs = name === 'register' && index % 2 === 1 ? shortTimeoutMs : timeoutMs
       const callTimeoutMs = randomBelow(random, 50) === 0 ? randomBelow(random, 20) : defaultTimeoutMs
       const startedAt = this.#clock.now()
@@ -165,7 +165,7 @@ export class Workloads {
       try {
         await operation(random, abort.signal)
       } catch (error) {
-        // Without a backoff, transactions on a busy machine do little but abort each other.
+        // Without a backoff, transactions on a busy machine mostly abort each other and rarely commit.
         if (name === 'txn') backoffMs = Math.min(3 * (this.#clock.now() - startedAt), maxBackoffMs)
         const type = (error as Error).name
         this.errorCounts[type] = (this.errorCounts[type] ?? 0) + 1
@@ -179,8 +179,8 @@ export class Workloads {
   }
 
   /**
-   * Runs one register operation. Writes use CAS with unique values, because the client may execute a plain put twice,
-   * which is documented behavior but not linearizable.
+   * Runs one register operation. Writes use CAS with unique values instead of plain puts, because the client may
+   * execute a put twice. That behavior is documented, but it is not linearizable.
    */
   async #register({ raw }: TikvClient, client: number, random: Random, signal: AbortSignal): Promise<void> {
     const id = ++this.#operationCount
@@ -243,7 +243,8 @@ export class Workloads {
     const record = (result: Pick<RecordedTxn, 'outcome' | 'commitTs'>) =>
       this.history.txns.push({ id, startTs: txn.startTs, minStartTs, reads, appends, ...result })
     try {
-      // Locking reads see newer data than the snapshot, so pessimistic transactions are checked by their writes alone.
+      // Locking reads can see newer data than the snapshot, so only the writes of pessimistic transactions are
+      // recorded and checked.
       if (mode === 'optimistic') {
         const read = keys.filter((_, slot) => slots.has(slot) || randomBelow(random, 4) === 0)
         for (const [at, value] of (await txn.batchGet(read, { signal })).entries())

@@ -13,10 +13,12 @@ import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
 
 /**
- * Checks that a directory that one implementation wrote, and that our tools converted to either format version, has the
- * same contents for every reader of that version. The directory includes rewrite queue files, and atomic groups if the
- * writer creates them. Version 1 must not contain atomic groups, because the older crate reads that version. The writer
- * ends with a crash, and our log checker must find no problem.
+ * Checks format conversion. `writer` writes a log directory, our tools convert it to each format version, and every
+ * reader of that version must find the original contents.
+ *
+ * The directory includes rewrite queue files, and atomic groups if the writer creates them. The version 1 output must
+ * not contain atomic groups, because the older crate reads that version and does not support them. Although the writer
+ * ends with a crash, our log checker must find no problem in the original or the converted directory.
  */
 export async function checkConversion(
   writer: LogImplementation,

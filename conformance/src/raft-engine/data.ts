@@ -1,4 +1,4 @@
-/** Literal or generated test data: `raft-engine-rs/src/data.rs` generates the same bytes. */
+/** Literal or generated test data. `raft-engine-rs/src/data.rs` generates the same bytes. */
 export type Data =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
   | { readonly kind: 'incompressible' | 'json'; readonly seed: number; readonly length: number }
@@ -17,14 +17,14 @@ export function toHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex')
 }
 
-/** `eraftpb.Entry` with the fields that a node writes: 2 term, 3 index, 4 data; zero values are left out. */
+/** Encodes an `eraftpb.Entry` with the fields term (2), index (3) and data (4). Fields with zero values are omitted. */
 export function encodeEntry(term: number, index: number, data: Uint8Array): Uint8Array {
   const bytes = Buffer.allocUnsafe(fieldBytes(term) + fieldBytes(index) + fieldBytes(data.length) + data.length)
   writeEntry(bytes, 0, term, index, data)
   return bytes
 }
 
-/** Maximum size of the fields other than the data. */
+/** Maximum encoded size of an entry, excluding its data bytes. */
 export const maxEntryHeaderBytes = 3 * (1 + 8)
 
 /** Like {@link encodeEntry}, but writes into `bytes` at `start`. Returns the end offset. */

@@ -61,7 +61,10 @@ export async function summarizeDirectory(dir: string): Promise<DirectorySummary>
   return { formatVersions, ...counts, hasAtomicGroups, isPurged, hasGap, hasZeroTail, hasStaleTail }
 }
 
-/** Parses a batch from the two words of its header only. */
+/**
+ * Parses the two 64-bit words of a batch header, without reading the body. Returns `undefined` if the header is
+ * invalid.
+ */
 function batchAt(
   bytes: Buffer,
   at: number,

@@ -18,15 +18,18 @@ export interface Scenario {
   /** Whether data is rewritten. Rewritten data may reappear after a purge: see `firstDifferenceAfterPurge`. */
   readonly rewritesData: boolean
   readonly overwritesLogTails: boolean
-  /** Readers without atomic groups mistake their markers for user data, and are skipped. */
+  /**
+   * Whether the directory contains atomic groups. If so, readers that do not support them are skipped, because they
+   * would mistake the group markers for user data.
+   */
   readonly atomicGroups?: boolean
   readonly open?: Omit<OpenOptions, 'formatVersion' | 'compressionThreshold'>
   readonly writeCount: number
   readonly maxDataBytes: number
   readonly between?: RandomScriptOptions['between']
-  /** If set, the engine is closed and reopened after this many writes, repeatedly. */
+  /** If set, the engine is closed and reopened once per this many writes. */
   readonly reopenEvery?: number
-  /** Format version of the first open, if it differs from that of the case. */
+  /** Format version with which the engine is first opened, if it differs from the test case's format version. */
   readonly firstFormatVersion?: 1
   readonly end?: (model: LogModel) => Script
   /**
@@ -105,8 +108,8 @@ export const scenarios: readonly Scenario[] = [
     formatVersions: [2],
     rewritesData: true,
     overwritesLogTails: true,
-    // Large enough to recycle all files of one purge, so that the recycled files' sequence numbers are contiguous with
-    // the log.
+    // The purge threshold is large enough for the engine to recycle every file that a purge frees, so no gap arises
+    // between the sequence numbers of the recycled files and those of the log.
     open: { ...smallFiles, purgeThreshold: 262_144 },
     writeCount: 400,
     maxDataBytes: 4_000,
@@ -182,8 +185,8 @@ export class ExchangeError extends Error {
 
 /**
  * Runs one interoperability case. One implementation writes a directory, and every implementation that can read it must
- * find exactly what was written. Each reader then continues writing to a copy, and all readers must agree again.
- * Returns the readers.
+ * find exactly what was written. Each reader then appends more writes to its own copy of the directory, and all readers
+ * must agree on the result. Returns the readers.
  */
 export async function exchange(testCase: ExchangeCase): Promise<readonly LogImplementation[]> {
   const { writer, scenario, formatVersion } = testCase
@@ -282,7 +285,7 @@ async function readByAll(
     failIf(disagreement && `${reader.name} and ${readers[0]?.name} disagree: ${disagreement}`)
     agreed ??= dump
   }
-  assert(agreed !== undefined, 'no peer can read what was written')
+  assert(agreed !== undefined, 'no implementation can read what was written')
   return agreed
 }
 

@@ -8,8 +8,9 @@ export function createPutStep(valueBytes: number): Step {
 }
 
 /**
- * Returns steps that make a purge write atomic groups: more than one batch of live entries of region 1 is rewritten,
- * and then most of the rewrite queue becomes garbage, so that the rewrite queue itself is rewritten.
+ * Returns steps that make a purge write atomic groups. The first purge moves more than one batch of region 1's live
+ * entries into the rewrite queue, together with the entries of temporary regions. Those regions are then cleaned, which
+ * turns most of the rewrite queue into garbage, so the second purge rewrites the rewrite queue itself.
  */
 export function createAtomicGroupPurgeSteps(model: LogModel): Script {
   const garbage = Array.from({ length: 30 }, (_, at) => 1_000 + at)

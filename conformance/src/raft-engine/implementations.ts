@@ -8,7 +8,7 @@ import { formatScript } from './script.ts'
 /** An implementation of the Raft Engine file format. */
 export interface LogImplementation {
   readonly name: string
-  /** Versions that it reads and writes. */
+  /** Format versions that the implementation reads and writes. */
   readonly formatVersions: readonly (1 | 2)[]
   /** Can rewrite a queue on demand. */
   readonly rewritesOnDemand: boolean
@@ -22,13 +22,14 @@ export interface LogImplementation {
   /** Preallocates files. */
   readonly preallocates: boolean
   /**
-   * Can recover a log whose tail was overwritten starting at an index in an older file that has since been purged.
-   * 0.2.0 panics, because it mistakes the append for a write into the compacted range.
+   * Whether the implementation can recover a log whose tail was overwritten, when the first overwritten entry was in a
+   * file that has since been purged. raft-engine 0.2.0 panics in that case, because it mistakes the overwriting append
+   * for a write into the compacted range.
    */
   readonly recoversOverwrittenTails: boolean
   /**
-   * Runs a script on a directory, creating it if needed. The script may be saved at `scriptPath`, which a failure then
-   * reports.
+   * Runs a script on a directory, creating the directory if needed. The implementation may save the script at
+   * `scriptPath`, and then includes that path in error messages.
    */
   run(dir: string, script: Script, scriptPath: string): Promise<void>
   /** Dumps the non-empty regions of a directory. May modify the directory. */

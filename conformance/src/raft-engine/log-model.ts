@@ -8,7 +8,7 @@ export interface RegionDump {
   readonly last: number | null
   /** Index and payload in hex, in order. */
   readonly entries: readonly (readonly [index: number, payload: string])[]
-  /** Key and value in hex, in the order of the keys. */
+  /** Keys and values in hex, sorted by key. */
   readonly pairs: readonly (readonly [key: string, value: string])[]
 }
 
@@ -41,7 +41,10 @@ export class LogModel {
     return log === undefined || log.payloads.length === 0 ? undefined : log.first + log.payloads.length
   }
 
-  /** For a fully compacted log, the index after its last entry. 0 if the region has no log. */
+  /**
+   * Returns the index of the first entry or, if the log is fully compacted, the index after the last compacted entry.
+   * Returns 0 if the region has no log.
+   */
   floorIndex(region: number): number {
     return this.regions.get(region)?.first ?? 0
   }
@@ -125,9 +128,10 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
 }
 
 /**
- * Like `firstDifference`, for purged directories. Compact and Del commands exist only in the append queue, so once
- * their file is purged, data that was rewritten before them reappears after a restart (raft-engine issue 141; Raft
- * tolerates this). No other extra data is allowed, and no data may be missing.
+ * Like `firstDifference`, for purged directories. Compact and Del commands exist only in the append queue. Once the
+ * file with such a command is purged, the data that the command removed reappears after a restart if it had already
+ * been copied to the rewrite queue (raft-engine issue 141; Raft tolerates this). No other extra data is allowed, and no
+ * data may be missing.
  */
 export function firstDifferenceAfterPurge(
   expected: readonly RegionDump[],

@@ -7,7 +7,7 @@ import type { LogImplementation } from './implementations.ts'
 import { isNotEmpty, type RegionDump } from './log-model.ts'
 import type { OpenOptions, ScriptChange } from './script.ts'
 
-/** Our engine, on real files, in this process. */
+/** StrataKV's Raft Engine, running in this process on real files. */
 export const ourImplementation: LogImplementation = {
   name: 'ours',
   formatVersions: [1, 2],

@@ -5,7 +5,7 @@ import type { OpenOptions, Script, ScriptChange, Step } from './script.ts'
 
 export interface RandomScriptOptions {
   readonly random: Random
-  /** The state left by earlier scripts; updated by this one. */
+  /** The log contents after earlier scripts. Generating this script applies its changes to the model. */
   readonly model: LogModel
   readonly writeCount: number
   readonly open: OpenOptions
@@ -14,8 +14,9 @@ export interface RandomScriptOptions {
   /** If true, appends occasionally overwrite the tail of a log, as after a leader change. */
   readonly overwritesLogTails: boolean
   /**
-   * A compaction occasionally empties a log, which then continues at a higher index, as after a snapshot. Never set
-   * this if queues are rewritten: a Compact lost with its file can leave a hole that makes the crate panic.
+   * If true, a compaction occasionally empties a log, which then continues at a higher index, as after a snapshot.
+   * Never set this if queues are rewritten: if the file with the Compact command is purged, the compacted entries can
+   * reappear and leave a hole in the log, which makes the crate panic.
    */
   readonly emptiesLogs: boolean
   /** Maximum size of an entry's data, in bytes. */
@@ -27,8 +28,8 @@ const regions = [1, 2, 3, 127, 128, 300, 2 ** 31 + 7, 2 ** 53 - 1]
 const keys = ['R', 'S', 'state', 'x'.repeat(200)].map((key) => new TextEncoder().encode(key))
 
 /**
- * Generates a script that opens the engine and performs only writes that the interface allows: no holes, and nothing
- * below the first index.
+ * Generates a script that opens the engine and performs only valid writes: no append leaves a hole in a log or starts
+ * below its first index.
  */
 export function randomScript(options: RandomScriptOptions): Script {
   const { random, model } = options
@@ -64,8 +65,8 @@ function randomChange(
   }
   const replaces = overwritesLogTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
   const overlap = replaces ? randomBelow(random, next - first) : 0
-  // An empty log restarts at a higher index, as after a snapshot. Version 0.2.0 accepts an index below the compacted
-  // range, but panics on recovery.
+  // An empty log restarts at a higher index, as after a snapshot. Lower indexes are avoided: raft-engine 0.2.0 accepts
+  // an append to the compacted range, but then panics on recovery.
   const firstIndex = next === undefined ? model.floorIndex(region) + 1 + randomBelow(random, 1_000) : next - overlap
   const entries = Array.from({ length: 1 + randomBelow(random, 6) }, () => randomData(random, maxDataBytes))
   return { type: 'append', region, firstIndex, term: 1 + randomBelow(random, 300), entries }

@@ -17,8 +17,8 @@ export const raftEngineSuites: readonly Suite[] = [
 ]
 
 /**
- * Runs every combination of writer, format version, compression and scenario. Each result is read and continued by
- * every implementation that supports it.
+ * Runs every combination of writer, format version, compression and scenario. Every implementation that supports the
+ * resulting directory reads it and then writes more data to a copy.
  */
 async function exchangeAll({ programs, reporter, long, seed }: SuiteContext): Promise<void> {
   const implementations: readonly LogImplementation[] = [
@@ -90,7 +90,7 @@ async function checkGapRejected(reporter: TestReporter, writer: LogImplementatio
   const name = `raft-engine/${writer.name}-v2-gap`
   try {
     await checkFileSequenceGap(writer, seed)
-    reporter.pass(name, 'rejected by ours, and read in tolerate-any-corruption mode')
+    reporter.pass(name, 'rejected by StrataKV, except in tolerate-any-corruption mode')
   } catch (error) {
     reporter.fail(name, errorMessage(error))
   }

@@ -2,8 +2,8 @@ import { StrataError } from '@stratakv/core'
 import type { ScenarioCommand } from '@stratakv/testkit'
 
 /**
- * An unknown command or invalid arguments in a scenario file. Unlike a node's error, it is not part of the expected
- * output, and aborts the file.
+ * An unknown command or invalid arguments in a scenario file. Unlike an error from a Raft node, this error is not part
+ * of the expected output, and aborts the scenario.
  */
 export class ScenarioCommandError extends StrataError {
   readonly code = 'SCENARIO_COMMAND'
@@ -19,7 +19,7 @@ export class Arguments {
     this.#command = command
   }
 
-  /** Consumes the next positional argument. `what` describes it in the error message. */
+  /** Consumes the next positional argument. `description` describes it in the error message. */
   next(what: string): string {
     const positionals = this.rest
     const found = positionals[0]

@@ -3,7 +3,10 @@ import { ScenarioCommandError } from './arguments.ts'
 
 const empty: ConfChange = { transition: 'auto', changes: [], context: new Uint8Array(0) }
 
-/** Codec for conf changes in scenario entries, which are read nowhere else. */
+/**
+ * JSON codec for the conf changes in scenario entries. Only the scenario runner reads these entries, so the encoding
+ * need not match etcd's.
+ */
 export const scenarioConfChanges: ConfChangeCodec = {
   encode({ transition, changes, context }: ConfChange): Uint8Array {
     return new TextEncoder().encode(JSON.stringify({ transition, changes, context: [...context] }))

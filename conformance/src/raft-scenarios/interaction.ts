@@ -127,7 +127,7 @@ export class Interaction {
     }
   }
 
-  /** Processes Readies, messages and storage work of the given nodes until none is left. */
+  /** Processes the Ready structs, messages and storage work of the given nodes until nothing is pending. */
   stabilize(ids: readonly NodeId[]): void {
     for (let isDone = false; !isDone; ) {
       isDone = true

@@ -8,8 +8,8 @@ import { runScenarioText } from './scenario-run.ts'
 const sharedDirectory = fileURLToPath(new URL('../../../../shared/conformance/etcd-raft', import.meta.url))
 
 /**
- * `npm run test:raft-scenarios -- DIRECTORY...`: prints one line per file. Exits with 1 if one fails, 2 if there is
- * nothing to run.
+ * `npm run test:raft-scenarios -- DIRECTORY...`: prints one line per file. Exits with 1 if any file fails, or 2 if a
+ * directory has no scenario files.
  */
 async function main(directories: readonly string[]): Promise<number> {
   if (directories.length === 0) {

@@ -16,14 +16,13 @@ const voteNames: Readonly<Record<VoteResult, string>> = {
 }
 
 /**
- * Runs `committed` or `vote` on a majority or joint configuration, and checks that swapping the halves gives the same
- * result.
+ * Runs `committed` or `vote` on a majority or joint configuration, and checks that swapping the incoming and outgoing
+ * voters gives the same result.
  */
 export function runQuorumCommand(command: ScenarioCommand): string {
   const args = new Arguments(command)
   const incoming = args.ids('cfg') ?? []
-  // `cfgj=zero` is a joint configuration with an empty outgoing half, so the incoming half alone determines the
-  // result.
+  // `cfgj=zero` is a joint configuration with no outgoing voters, so the incoming voters alone determine the result.
   const second = args.text('cfgj') === 'zero' && args.list('cfgj')?.length === 1 ? [] : (args.ids('cfgj') ?? [])
   const voters: JointVoters = { incoming: new Set(incoming), outgoing: new Set(second) }
   const ids = [...new Set([...incoming, ...second])]

@@ -13,7 +13,9 @@ import {
 import { ScenarioCommandError } from './arguments.ts'
 import { scenarioConfChanges } from './conf-changes.ts'
 
-/** The state machine concatenates the data of all entries; its snapshot is the newest state. */
+/**
+ * Storage whose snapshot is the latest state of the state machine, which concatenates the data of all applied entries.
+ */
 class ScenarioStorage extends MemoryRaftStorage {
   newest: Snapshot | undefined
 

@@ -3,7 +3,7 @@ import { Interaction } from './interaction.ts'
 import { MembershipScenario } from './membership.ts'
 import { runQuorumCommand } from './quorum.ts'
 
-/** The result of running a scenario file. `at` is the line number of the command that failed. */
+/** The result of running a scenario file. `line` is the line number of the command that failed. */
 export type ScenarioOutcome =
   | { readonly passed: true; readonly commandCount: number }
   | {
@@ -14,7 +14,10 @@ export type ScenarioOutcome =
       readonly actual: string
     }
 
-/** Runs the text of a scenario file. Its first command determines the suite. */
+/**
+ * Runs the text of a scenario file. Its first command determines the kind of scenario: quorum, confchange or
+ * interaction.
+ */
 export async function runScenarioText(text: string): Promise<ScenarioOutcome> {
   const commands = parseScenarioFile(text)
   const mismatch = await runScenario(commands, runnerFor(commands[0]))

@@ -18,12 +18,13 @@ export function keyModeOf(key: Uint8Array): KeyMode | undefined {
 }
 
 /**
- * Returns the mode shared by all keys in a range, or `undefined` if they have none or several. The bounds may be
- * encoded or not, and in either order, as in a reverse scan. An empty bound is unbounded, so such a range always spans
- * several modes.
+ * Returns the mode shared by all keys in a range, or `undefined` if the keys have no mode or different modes. The
+ * bounds may be memcomparable-encoded or not, and in either order, as in a reverse scan. An empty bound is unbounded,
+ * so such a range always spans several modes.
  *
- * TiKV 6.1 also rejects the transactional range `[t, u)` and the full range of the last keyspace,
- * `[78 FF FF FF, 79 00 00 00)`. This function accepts any representation of the end of a mode as the upper bound.
+ * The upper bound may be the exclusive end of the mode: the next byte value, optionally padded with zeros. This is more
+ * permissive than TiKV 6.1, which rejects the transactional range `[t, u)` and the full range of the last keyspace,
+ * `[78 FF FF FF, 79 00 00 00)`.
  */
 export function rangeModeOf(range: KeyRange): KeyMode | undefined {
   checkArgument('range', range, keyRangeCheck)
@@ -36,9 +37,12 @@ export function rangeModeOf(range: KeyRange): KeyMode | undefined {
 
 const encodedGroupBytes = 9
 
-/** True if `bound` is `modeByte + 1` followed by zeros, encoded or not. No other mode starts before such a bound. */
+/**
+ * True if `bound` is the exclusive end of the mode: `modeByte + 1` followed only by zeros, memcomparable-encoded or
+ * not. A range that ends at such a bound contains no key of the next mode.
+ */
 function isEndOf(bound: Uint8Array, modeByte: number): boolean {
   if (bound[0] !== modeByte + 1 || bound.length > encodedGroupBytes) return false
-  // The ninth byte of an encoded bound is its marker.
+  // Skip the ninth byte: in a memcomparable-encoded bound, it is the group's marker byte.
   return bound.subarray(1, encodedGroupBytes - 1).every((byte) => byte === 0)
 }

@@ -10,7 +10,7 @@ export function v1ColumnFamily(requested: string): ColumnFamily {
     case 'write':
       return requested
     default:
-      // This includes `raft`: clients must not touch the state of regions.
+      // `raft` is rejected too, because clients must not access the Raft state of regions.
       throw new InvalidColumnFamilyError(requested)
   }
 }

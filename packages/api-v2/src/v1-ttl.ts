@@ -12,7 +12,8 @@ import { v1ColumnFamily } from './v1-column-family.ts'
 
 /**
  * API V1 with TTL: each raw value is followed by its expiry time. Transactions are unsupported, because their records
- * have no such suffix (TiKV `components/api_version/src/api_v1ttl.rs`). Clients send their requests as V1, not V1TTL.
+ * have no such suffix (TiKV `components/api_version/src/api_v1ttl.rs`). Clients must set the API version of their
+ * requests to V1, not V1TTL.
  */
 export function v1Ttl(): ApiVersion {
   const check = (requestVersion: number, kind: 'raw' | 'txn', command: string) => {

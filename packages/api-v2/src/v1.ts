@@ -12,7 +12,7 @@ import { v1ColumnFamily } from './v1-column-family.ts'
 /**
  * API V1: raw keys and values are stored as sent, in the requested column family. Raw and transactional keys are
  * indistinguishable, so raw and transactional writes can overwrite each other's data; V2 prevents this. The returned
- * object is stateless, so a node needs only one.
+ * object is stateless, so one instance can be shared by the whole node.
  */
 export function v1(): ApiVersion {
   return {

@@ -75,8 +75,9 @@ function modeFor(requestVersion: number, kind: CommandKind, command: string): Ke
 }
 
 /**
- * Scratch buffer for encoding and decoding timestamps. In a key, all bits are inverted so that greater timestamps sort
- * first. A DataView per key would dominate the cost, because it forces V8 to move a short key's bytes off-heap.
+ * Scratch buffer for encoding and decoding the timestamp suffix of a key. The suffix is stored with all bits inverted,
+ * so that greater timestamps sort first. The buffer is shared because creating a DataView over each key would dominate
+ * the cost: V8 would have to move the bytes of a short key off-heap.
  */
 const suffix = new DataView(new ArrayBuffer(timestampBytes))
 const suffixBytes = new Uint8Array(suffix.buffer)
@@ -87,7 +88,8 @@ const rawVersions: RawVersionFormat = {
   range: { start: Uint8Array.of(0x72), end: Uint8Array.of(0x73) },
 
   versionKey(key, timestamp) {
-    // Readers use the maximum suffix as an exclusive bound, and a timestamp of 0 would encode to exactly that.
+    // Readers use a suffix of all 0xff bytes as the exclusive upper bound of a key's versions. A timestamp of 0 would
+    // encode to exactly that suffix.
     assert(timestamp > 0n, 'a raw version must have a non-zero timestamp')
     const stored = new Uint8Array(key.length + timestampBytes)
     stored.set(key)

@@ -36,8 +36,9 @@ export interface ChangeCaptureDeps extends CaptureSource {
   /** The region's last resolved timestamp (see `resolve`); `undefined` if there is none yet. */
   resolvedTs(regionId: RegionId): Timestamp | undefined
   /**
-   * Requests a new resolved timestamp. Called when a subscriber has received a committed change or has just finished
-   * its incremental scan, and now waits for `resolve`. Called frequently. Must not throw.
+   * Requests that the resolved timestamp be advanced. Called whenever a subscriber starts waiting for a resolved
+   * timestamp: after it has received a committed change, and after its incremental scan has finished. Called
+   * frequently. Must not throw.
    */
   requestResolvedTs(): void
 }
@@ -86,8 +87,8 @@ export class ChangeCapture {
   }
 
   /**
-   * Starts a subscription. Its events are pushed to `queue`, possibly before this call returns. The caller may `end` it
-   * at any time.
+   * Starts a subscription. Its events are pushed to `queue`, possibly before this call returns. The caller may `end`
+   * the subscription at any time.
    */
   subscribe(request: SubscriptionRequest, queue: ChangeQueue): Subscription {
     checkArgument('request', request, subscriptionRequestCheck)
@@ -114,7 +115,8 @@ export class ChangeCapture {
   async #initialize(subscription: Subscription): Promise<void> {
     try {
       await this.#scans.run(subscription, () => this.#register(subscription))
-      // Send the current resolved timestamp, because no newer one arrives while a lock holds it back.
+      // Send the current resolved timestamp now. If a lock blocks it from advancing, `resolve` is not called again
+      // until that lock is released.
       subscription.resolve(this.#deps.resolvedTs(subscription.request.regionId) ?? 0n)
       if (!subscription.isEnded) this.#deps.requestResolvedTs()
     } catch (error) {
@@ -153,7 +155,7 @@ export class ChangeCapture {
   }
 
   #onWrite(subscriptions: ReadonlySet<Subscription>, { index, changes }: AppliedWrite): void {
-    // Rows are built once per kind (raw or transactional) and shared by its subscribers.
+    // Rows are built once per kind (raw or transactional) and shared by all subscribers of that kind.
     const rowsByKind = new Map<'raw' | 'transactional', readonly ChangeRow[]>()
     let hasCommittedRows = false
     for (const subscription of [...subscriptions]) {
@@ -177,8 +179,8 @@ export class ChangeCapture {
     const { region } = change
     const regions = change.type === 'split' ? [region, ...change.created] : [region]
     this.#endSubscriptions(region.id, ({ epoch }) => {
-      // Only a newer epoch version ends a subscription. A conf change keeps the version, and older versions are seen
-      // while this store catches up.
+      // Only a newer epoch version ends a subscription. A conf change does not change the version. A version older
+      // than the subscriber's only means that this store is still catching up on the Raft log.
       if (region.epoch.version <= epoch.version) return undefined
       return new EpochNotMatchError(region.id, epoch, regions)
     })

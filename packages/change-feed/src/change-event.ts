@@ -10,7 +10,7 @@ export interface SubscriptionId {
 export interface ChangedRows {
   readonly type: 'rows'
   readonly subscription: SubscriptionId
-  /** Position of the write in the region's log; 0 for rows from the incremental scan. */
+  /** Raft log index of the write, or 0 for rows from the incremental scan. */
   readonly index: LogIndex
   readonly rows: readonly ChangeRow[]
   readonly sizeBytes: number

@@ -7,16 +7,16 @@ export interface ChangeQueueOptions {
   /** Memory limit for this stream, so that one slow reader cannot use up the shared quota. */
   readonly maxStreamBytes: number
   /**
-   * Called when events are ready to be sent. `soon`: there are a few rows and more may follow, so batching saves work.
-   * `now`: there are many rows, or another kind of event. Must not throw, and must not dequeue the events
-   * synchronously.
+   * Called when events are ready to be sent. `urgency` is `soon` if only a few rows are queued, so the sender may wait
+   * to batch them with later rows. It is `now` if many rows are queued, or if the new event is not a `rows` event. Must
+   * not throw, and must not dequeue the events synchronously.
    */
   readonly onEvent: (when: 'soon' | 'now') => void
 }
 
 /**
- * Once half of the shared quota is used, a stream may use only this fraction of its own limit. The rest is kept for
- * subscribers that keep up.
+ * Once half of the shared quota is used, a stream may use only this fraction of its own limit. This leaves the
+ * remaining shared quota for subscribers that are not lagging.
  */
 const fractionUnderPressure = 1 / 16
 /**
@@ -35,8 +35,9 @@ const changeQueueOptionsCheck = is.object<ChangeQueueOptions>({
 })
 
 /**
- * The send queue of one stream. Rows reserve memory from two quotas before they are added. Scans are subject to
- * backpressure. Rows of a write are rejected when a quota is exhausted, because writers must not wait for a subscriber.
+ * The send queue of one stream. Before rows are added, their memory is reserved from both the store's shared quota and
+ * the stream's own quota. Incremental scans are paused while the queue is full. Rows from live writes are instead
+ * rejected when a quota is exhausted, because writers must not wait for a subscriber.
  */
 export class ChangeQueue {
   readonly #options: ChangeQueueOptions
@@ -100,9 +101,9 @@ export class ChangeQueue {
   }
 
   /**
-   * Queues a resolved timestamp after all queued events. It is dropped if an earlier `resolved` event is still queued
-   * ahead of other events, so a slow reader receives fewer timestamps. That is safe, because the next timestamp
-   * supersedes it.
+   * Queues a resolved timestamp after all queued events. If the last queued event is a `resolved` event, the timestamp
+   * is merged into that event. If a `resolved` event is queued further ahead, the new timestamp is dropped, so a slow
+   * reader receives fewer timestamps. Dropping is safe, because a later timestamp supersedes the dropped one.
    */
   resolve(id: SubscriptionId, timestamp: Timestamp): void {
     const last = this.#events.at(-1)

@@ -26,7 +26,8 @@ export interface ChangeRow {
   /** Expiry time of a raw key, in Unix seconds. 0 means that it never expires. */
   readonly expiresAtUnixSeconds: number
   /**
-   * The timestamp at which to read the old value. `undefined` if the row has no old value, or if it is already loaded.
+   * The timestamp at which to read the old value. `undefined` if the row has no old value, or if the old value is
+   * already loaded.
    */
   readonly oldValueTs: Timestamp | undefined
   /** `undefined` if the key did not exist before, or if the subscriber did not request old values. */
@@ -42,7 +43,7 @@ export function rowBytes({ key, value, oldValue }: ChangeRow): number {
 
 export const noBytes: Uint8Array = new Uint8Array(0)
 
-/** Copies the bytes. It avoids `slice()`, which returns a view for a Buffer. */
+/** Copies the bytes. Does not use `slice()`, because on a Buffer that method returns a view instead of a copy. */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length)
   copy.set(bytes)

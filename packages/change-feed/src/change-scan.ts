@@ -13,9 +13,9 @@ export interface ChangeScan {
   close(): void
 }
 
-/** Maximum number of records visited per page. A thousand take a few milliseconds. */
+/** Maximum number of records visited per page. Visiting this many takes a few milliseconds. */
 export const maxPageRecords = 1024
-/** Size at which a page is full. The row that reaches it is still included. */
+/** Size at which a page is full. The row that crosses this limit is still included in the page. */
 export const maxPageBytes = 1024 * 1024
 
 /**

@@ -2,12 +2,15 @@ import { is, type Region, type Timestamp } from '@stratakv/core'
 
 /**
  * The concurrency manager's view of in-flight writes that choose their own commit timestamps: async commits, one-phase
- * commits and versioned raw writes. They are not visible in the region's data yet.
+ * commits and versioned raw writes. These writes are not visible in the region's data yet.
  */
 export interface InFlightWrites {
   /** Raises `max_ts`: from this call on, no write chooses a timestamp at or below `timestamp`. */
   updateMaxTs(timestamp: Timestamp): void
-  /** All in-flight writes to the region will commit above this timestamp. `undefined` if there are none. */
+  /**
+   * Returns a timestamp that is lower than the commit timestamp of every in-flight write to the region, or `undefined`
+   * if the region has no in-flight writes.
+   */
   minLockTs(region: Region): Timestamp | undefined
 }
 

@@ -103,8 +103,8 @@ export class IncrementalScanRunner {
     const { snapshot, index } = await this.#deps.snapshot({ regionId, epoch })
     try {
       subscription.onScanStart(index)
-      // Fetch the safe point after taking the snapshot. Any version that GC removed before the snapshot is then below
-      // the fetched safe point.
+      // Fetch the safe point after taking the snapshot. This guarantees that any GC that affected the snapshot ran
+      // with a safe point no higher than the fetched one.
       const safePoint = await this.#safePoint()
       if (checkpoint < safePoint) throw new CheckpointBelowSafePointError(regionId, checkpoint, safePoint)
       await this.#read(subscription, snapshot)

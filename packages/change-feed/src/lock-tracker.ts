@@ -20,8 +20,9 @@ export function dataLockStartTs(record: Uint8Array): Timestamp | undefined {
 }
 
 /**
- * Tracks the put and delete locks of one region with their start timestamps (TiKV's `Resolver`). The set is complete
- * once a scan has finished and `onWrite` was called for every write since the scan started.
+ * Tracks the put and delete locks of one region with their start timestamps (TiKV's `Resolver`). The tracker is
+ * populated by a scan of the lock column family. It is complete once that scan has finished, provided that `onWrite`
+ * has been called for every write since the scan started.
  */
 export class LockTracker {
   readonly #quota: ByteQuota

@@ -23,8 +23,9 @@ export interface RawScanOptions {
 
 /**
  * Reads all versions of raw keys written after the checkpoint, including deletions and expired values, in key order and
- * newest first. TiKV returns only the newest version, but then a subscriber that was briefly disconnected would miss
- * earlier ones, and could not reconstruct the keys at intermediate times.
+ * newest first. This differs from TiKV, which returns only the newest version. With that behavior, a subscriber that
+ * was briefly disconnected would miss the earlier versions, and could not reconstruct the values at intermediate
+ * timestamps.
  */
 export class RawScan implements ChangeScan {
   readonly #options: RawScanOptions

@@ -20,13 +20,17 @@ export interface RegionLeaders {
    * returns `undefined` while the region is being merged into another.
    */
   view(regionId: RegionId): LeaderView | undefined
-  /** A local snapshot of the region, without contacting other stores. `undefined` if it has no local replica. */
+  /**
+   * Takes a local snapshot of the region, without contacting other stores. Returns `undefined` if this store has no
+   * replica of the region.
+   */
   snapshot(regionId: RegionId): KvSnapshot | undefined
   /** Resolves when every write acknowledged before the call is in the engine and has been reported to the observers. */
   awaitApplied(): Promise<void>
   /**
    * Checks leadership with the other stores (CheckLeader). Resolves to the regions for which a majority of the voters
-   * still has the same leader, term and version as in `views`. Regions without a response are omitted after a timeout.
+   * still reports the same leader, term and epoch version as in `views`. Regions without a response are omitted after a
+   * timeout.
    */
   confirm(views: readonly LeaderView[]): Promise<ReadonlySet<RegionId>>
 }

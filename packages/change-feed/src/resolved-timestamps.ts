@@ -35,7 +35,7 @@ export interface ResolvedTimestampsDeps {
 export interface ResolvedTimestampsOptions {
   /**
    * Memory quota for the locks of all regions. If a region's locks do not fit, its resolved timestamp stops advancing,
-   * and the region is rescanned on each `advance` until they fit.
+   * and the region is rescanned on each `advance` until the locks fit.
    */
   readonly maxLockBytes: number
 }
@@ -84,22 +84,22 @@ const resolvedTimestampsDepsCheck = is.object<ResolvedTimestampsDeps>({
 const resolvedTimestampsOptionsCheck = is.object<ResolvedTimestampsOptions>({ maxLockBytes: is.nonNegative })
 
 /**
- * Tracks the resolved timestamp of each region that this store leads: no further change will commit at or below it
- * (TiKV components/resolved_ts). The data at or below it is final.
+ * Tracks the resolved timestamp of each region that this store leads. No further change will commit at or below a
+ * resolved timestamp, so the data up to that timestamp is final (TiKV components/resolved_ts).
  *
  * `advance` fetches a new timestamp from PD. It then confirms that this store still leads the region, and that every
- * acknowledged write is in the engine. A transaction that commits later gets a later timestamp, unless it already holds
- * its locks. So the resolved timestamp is the minimum of the new timestamp and the start timestamps of the put and
- * delete locks.
+ * acknowledged write is in the engine. A transaction that has not locked its keys by then will get a commit timestamp
+ * above the new timestamp. A transaction that already holds locks will commit above its start timestamp. So the
+ * resolved timestamp is the minimum of the new timestamp and the start timestamps of the put and delete locks.
  *
  * A resolved timestamp applies to a specific key range, so it is monotonic only within one term and epoch version of a
- * region. For example, a merge can bring in older locks.
+ * region. For example, a merge can add locks with older start timestamps to the region.
  */
 export class ResolvedTimestamps implements RegionObserver {
   readonly #deps: ResolvedTimestampsDeps
   readonly #quota: ByteQuota
   readonly #tracked = new Map<RegionId, LeaderRegion>()
-  /** The safe timestamps of all local replicas. A follower receives them from its leader. */
+  /** The safe timestamps of all local replicas. A follower receives its safe timestamp from its leader. */
   readonly safe = new SafeTimestamps()
   readonly #listeners = new Set<(regions: readonly ResolvedRegion[]) => void>()
   readonly #scanQueue = new Set<LeaderRegion>()
@@ -115,9 +115,9 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   /**
-   * Calls `listener` with each batch of regions whose timestamps have advanced. Returns a function that unregisters it.
-   * Before the call, the store's observers have been notified of all changes at or below the timestamps. The call is
-   * synchronous and must not throw.
+   * Calls `listener` with each batch of regions whose resolved timestamps have advanced. Returns a function that
+   * unregisters the listener. By the time the listener is called, the store's observers have been notified of all
+   * changes at or below these timestamps. The listener is called synchronously and must not throw.
    */
   onAdvance(listener: (regions: readonly ResolvedRegion[]) => void): () => void {
     this.#listeners.add(listener)
@@ -131,7 +131,8 @@ export class ResolvedTimestamps implements RegionObserver {
 
   /**
    * The local leader regions whose timestamps may be held back by locks, with the start timestamps of those locks.
-   * `startTimestamps` is `undefined` while the locks are unknown: they are being scanned, or exceed `maxLockBytes`.
+   * `startTimestamps` is `undefined` while the locks are unknown: either the lock scan is still running, or the locks
+   * exceed `maxLockBytes`.
    */
   *lockedRegions(): Generator<{
     readonly region: Region
@@ -163,8 +164,9 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   /**
-   * Advances the timestamps of these regions, by default of all that this store leads. Calls may overlap. Resolves when
-   * every region has been attempted. Rejects with PD's error if no timestamp can be fetched.
+   * Advances the resolved timestamps of the given regions, or by default of all regions that this store leads. Calls
+   * may overlap. Resolves once every region has been processed, whether or not its timestamp advanced. Rejects with
+   * PD's error if no timestamp can be fetched.
    */
   async advance(regionIds: Iterable<RegionId> = this.#tracked.keys()): Promise<void> {
     checkArgument('regionIds', regionIds, is.iterable)
@@ -226,11 +228,11 @@ export class ResolvedTimestamps implements RegionObserver {
     if (tracked === undefined) return
     if (tracked.region.epoch.version !== region.epoch.version) tracked.latest = undefined
     tracked.region = region
-    // A scan that runs during a split would still find locks on keys that the region no longer owns, and they would
-    // never be removed.
+    // Filtering is enough only if the lock scan has finished. A scan that started before the split would keep adding
+    // locks on keys that the region no longer owns, and those locks would never be removed.
     if (type === 'split' && tracked.locks.isComplete) tracked.locks.retainRange(region)
-    // A merge needs a rescan, because the source's leader may have been on another store, so its locks were not
-    // tracked here.
+    // A merge needs a rescan, because the source region's leader may have been on another store, in which case this
+    // store has not tracked the source region's locks.
     else if (type === 'split' || type === 'merge') this.#scheduleScan(tracked)
   }
 
@@ -272,8 +274,8 @@ export class ResolvedTimestamps implements RegionObserver {
     const { region, term, appliedIndex } = view
     const { minStartTs } = tracked.locks
     const resolvedTs = minStartTs === undefined || minStartTs > maxResolvedTs ? maxResolvedTs : minStartTs
-    // Never move backward. A transaction with an older start timestamp may have locked a key since, but the previous
-    // resolved timestamp remains valid.
+    // Never move backward. A transaction with an older start timestamp may have locked a key since the previous
+    // resolved timestamp was computed, but that resolved timestamp remains valid.
     if (tracked.latest !== undefined && tracked.latest.resolvedTs >= resolvedTs) return
     tracked.latest = { region, term, resolvedTs, appliedIndex }
     this.safe.update(region, { appliedIndex, safeTs: resolvedTs })
@@ -304,13 +306,14 @@ export class ResolvedTimestamps implements RegionObserver {
         if (snapshot === undefined) locks.invalidate()
         else await this.#scanRegion(locks, snapshot)
       } catch (error) {
-        // The region stops advancing until a later `advance` rescans it. When a store closes, its engine may close in
-        // the middle of a scan.
+        // The region's resolved timestamp stops advancing until a later `advance` rescans the region. Errors after
+        // `close` are not reported, because the engine may be closed in the middle of a scan during shutdown.
         locks.invalidate()
         if (!this.#isClosed) this.#deps.onError(error as Error, tracked.region.id)
       }
     }
-    // Cleared synchronously after the queue was found empty, so that the next scan starts a new run.
+    // Clear this in the same tick in which the queue was found empty, so that the next `#scheduleScan` starts a new
+    // run.
     this.#scanning = undefined
   }
 

@@ -26,8 +26,9 @@ interface ReadProgress {
 }
 
 /**
- * Maximum number of pending states per region. When the list is full, a new state replaces the newest one, so that the
- * oldest can still take effect.
+ * Maximum number of pending states per region. When the list is full, a new state replaces the newest entry. The oldest
+ * entries are kept because their indexes will be applied first, so the safe timestamp of a lagging replica still
+ * advances.
  */
 const maxPendingStates = 8
 
@@ -43,8 +44,8 @@ export class SafeTimestamps implements RegionObserver {
   readonly #regions = new Map<RegionId, ReadProgress>()
 
   /**
-   * Records a read state from the leader. `region` is the local region, and must have the version that the leader sent
-   * with the state. A leader also calls this for its own regions.
+   * Records a read state from the leader. `region` is the local replica's region, and its epoch version must match the
+   * version that the leader sent with the state. A leader also calls this for its own regions.
    */
   update(region: Region, state: ReadState): void {
     checkArgument('region', region, regionCheck)
@@ -81,7 +82,7 @@ export class SafeTimestamps implements RegionObserver {
       const source = this.#regions.get(change.source.id)
       this.#regions.delete(change.source.id)
       if (progress === undefined) return
-      // The safe timestamp of the source may be lower, and its keys belong to this region now.
+      // The source region's keys now belong to this region, so use the lower of the two safe timestamps.
       const sourceTs = finalSafeTs(source)
       let safeTs = finalSafeTs(progress)
       if (sourceTs < safeTs) safeTs = sourceTs
@@ -89,7 +90,8 @@ export class SafeTimestamps implements RegionObserver {
       return
     }
     if (progress === undefined || progress.version === region.epoch.version) return
-    // A snapshot can contain merges that this store has not applied.
+    // Reset the safe timestamp after a Raft snapshot, because the snapshot can include merges that this store has not
+    // applied.
     const safeTs = type === 'snapshot' ? 0n : finalSafeTs(progress)
     this.#set(region, safeTs)
     if (type === 'split') for (const created of change.created) this.#set(created, safeTs)
@@ -114,8 +116,9 @@ export class SafeTimestamps implements RegionObserver {
 }
 
 /**
- * The last safe timestamp of a region whose epoch version is changing. Pending states count too: the leader published
- * them before it applied the change, so their entries precede the change and are already applied locally.
+ * Returns the last safe timestamp of a region whose epoch version is changing. Pending states are included: the leader
+ * published them before it applied the epoch change, so the log entries that they refer to precede that change and are
+ * already applied locally.
  */
 function finalSafeTs(progress: ReadProgress | undefined): Timestamp {
   return progress?.pending.at(-1)?.safeTs ?? progress?.safeTs ?? 0n

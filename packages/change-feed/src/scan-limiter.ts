@@ -16,7 +16,7 @@ export class ScanLimiter {
   readonly #options: ScanLimiterOptions
   #runningCount = 0
   #waiters: (() => void)[] = []
-  /** The time at which the rate limit will have paid for all bytes read so far. */
+  /** The earliest time at which the bytes read so far no longer exceed the rate limit. */
   #busyUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, options: ScanLimiterOptions) {
@@ -47,8 +47,8 @@ export class ScanLimiter {
 
   /**
    * Must be called between pages. Waits if the scan has used its time slice, or if scans exceed the rate limit.
-   * @param since when the scan started or last waited
-   * @returns the new value for `since`
+   * @param timeSliceStart when the scan started or last waited
+   * @returns the `timeSliceStart` to pass to the next call
    */
   async throttle(since: Instant, readBytes: number): Promise<Instant> {
     const now = this.#clock.now()

@@ -65,7 +65,7 @@ const subscriptionDepsCheck = is.object<SubscriptionDeps>({
 /**
  * One subscription to the changes of one region. It pushes events to the queue of its stream.
  *
- * Every change is emitted once, either by the incremental scan or as a write:
+ * Every change is emitted once, either by the incremental scan or through `onWrite`:
  * 1. `onWrite` is called for each write of the region, starting before the scan's snapshot is taken. The rows are
  *    buffered.
  * 2. The rows of writes up to the snapshot's applied index are dropped, because the scan finds them.
@@ -76,7 +76,7 @@ export class Subscription {
   readonly #deps: SubscriptionDeps
   readonly #queue: ChangeQueue
   #buffered: BufferedEvent[] = []
-  /** Position of the scan's snapshot in the region's log. `undefined` until it is taken. */
+  /** Applied index of the scan's snapshot. `undefined` until the snapshot is taken. */
   #snapshotIndex: LogIndex | undefined
   #isInitialized = false
   #isReadingOldValues = false
@@ -195,7 +195,10 @@ export class Subscription {
     else this.#queue.push({ ...next, subscription: this.request })
   }
 
-  /** Later events wait until the old values of these rows have been read. */
+  /**
+   * Loads the old values for the first buffered event, and then moves that event to the queue. Later events stay
+   * buffered until then.
+   */
   async #flushWithOldValues(): Promise<void> {
     const first = this.#buffered[0] as BufferedRows
     this.#isReadingOldValues = true

@@ -19,9 +19,10 @@ type Put = Extract<Modify, { type: 'put' }>
 /**
  * Builds the rows for the changes that one write makes to transactional keys. The rows share no memory with `changes`.
  *
- * Locks that change no data, and GC's deletes, are omitted. A lock that is rewritten, for example by a transaction
- * heartbeat, emits its prewrite again, unless its value is in CF default, because only the first write contains that
- * value. (TiKV `components/cdc/src/delegate.rs`.)
+ * Locks that change no data, and deletes made by GC, are omitted. When a lock is rewritten, for example by a
+ * transaction heartbeat, its prewrite row is emitted again. The exception is a lock whose value is stored in CF
+ * default: only the original prewrite contains that value, so the rewrite produces no row. (TiKV
+ * `components/cdc/src/delegate.rs`.)
  * @throws MvccCorruptionError
  */
 export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
@@ -104,9 +105,10 @@ function rowFromWritePut(
 }
 
 /**
- * True if the write record at `at` commits a key that an earlier write prewrote. Such a commit puts the record and then
- * deletes the lock. A one-phase commit has no prewrite lock; if it finds a pessimistic lock, it deletes that before it
- * puts the record. See `MvccTxn.commitDeferred`.
+ * True if the write record at `changes[index]` is the second phase of a two-phase commit. The order of the changes
+ * distinguishes the two kinds of commit. A two-phase commit puts the write record and then deletes the lock. A
+ * one-phase commit has no prewrite lock, and deletes any pessimistic lock before it puts the write record. See
+ * `MvccTxn.commitDeferred`.
  */
 function isSecondPhaseCommit(changes: readonly Modify[], at: number): boolean {
   const next = changes[at + 1]

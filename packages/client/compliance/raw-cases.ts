@@ -10,7 +10,7 @@ import {
 } from '../src/errors.ts'
 import type { KeyValue } from '../src/raw-options.ts'
 
-/** A client on a cluster without any raw keys. */
+/** A client connected to a cluster that contains no raw keys. */
 export interface RawClientFixture {
   readonly client: TikvClient
   dispose(): Promise<void> | void

@@ -288,7 +288,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         const locked = await rejectionOf(waiter.lock(['b', 'k'], { lockWaitTimeoutMs: 0 }))
         expect(locked).toBeInstanceOf(KeyLockedError)
         expect((locked as KeyLockedError).lockStartTs).toBe(txn.startTs)
-        // The failed call has released its other key.
+        // The failed `lock` call must have released its lock on `b`.
         await client.txn((third) => third.getForUpdate('b', { lockWaitTimeoutMs: 0 }), { mode })
         expect(textOf((locked as KeyLockedError).key)).toBe('k')
         const waiting = waiter.getForUpdate('k')
@@ -339,8 +339,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       const lockBoth = async (runner: TikvClient, first: string, second: string) => {
         await runner.txn(
           async (txn) => {
-            // Otherwise the aborted transaction could reacquire its first lock before the other one gets it, causing
-            // another deadlock.
+            // Delay the retry until the other transaction has finished. Otherwise the aborted transaction could
+            // reacquire its first lock before the other transaction gets that lock, causing another deadlock.
             if (++runCount > 2) await firstFinished
             await txn.lock([first])
             if (++arrivedCount === 2) markBothLocked()
@@ -490,7 +490,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         expect(await show(txn.reverseScan({}, { pageSize }))).toEqual([...expected].reverse())
         expect(await show(txn.scan({ start: 'b', end: 'f' }, { pageSize, limit: 3 }))).toEqual(expected.slice(2, 5))
       }
-      // A loop may modify the keys it iterates over. It continues with the keys that existed when it started.
+      // A loop may modify the keys it iterates over. The scan still returns the keys that existed when the scan
+      // started.
       for await (const { key } of txn.scan()) txn.delete(key)
       await txn.commit()
       expect(await collect((await client.snapshot()).scan())).toEqual([])

@@ -1,6 +1,6 @@
 import { type Random, randomBelow } from '@stratakv/core'
 
-/** The reason for a backoff. Each reason has its own curve, as in client-go (`config/retry/config.go`). */
+/** The reason for a backoff. Each reason has its own backoff parameters, as in client-go (`config/retry/config.go`). */
 export type BackoffKind =
   | 'tikv-rpc'
   | 'pd-rpc'
@@ -54,7 +54,7 @@ export function requestedBackoffMs(retryAfterMs: number, random: Random): number
 }
 
 /**
- * Returns the backoff before the next attempt, in integer milliseconds, after `waitCount` earlier backoffs of this
+ * Returns the backoff before the next attempt, in integer milliseconds, after `backoffCount` earlier backoffs of this
  * kind.
  */
 export function backoffMs(curve: BackoffCurve, waitCount: number, random: Random): number {

@@ -68,7 +68,7 @@ interface Entry {
  * Creates a transport that sends commands in BatchCommands messages, over one stream per store. Commands submitted
  * together share a message: a single command is sent immediately, and batches grow with load. There is no fixed
  * batching delay (client-go has an optional delay for overloaded stores). Commands that BatchCommands does not support
- * are sent as unary calls, as are all commands while no stream can be opened.
+ * are sent as unary calls. During the reconnect backoff after a stream failure, all commands are sent as unary calls.
  */
 export function batchTransport(deps: BatchTransportDeps, options: BatchTransportOptions): CommandTransport {
   const direct = directTransport(deps.rpc)
@@ -117,8 +117,8 @@ export function batchTransport(deps: BatchTransportDeps, options: BatchTransport
 }
 
 /**
- * Runs a callback after all currently pending I/O events. Browsers have no `setImmediate`, but they do not send batches
- * either.
+ * Runs a callback after all currently pending I/O events. Browsers have no `setImmediate`, so this falls back to a
+ * microtask. The fallback does not affect batching, because browsers do not use BatchCommands.
  */
 const afterPendingEvents: (run: () => void) => void = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
 
@@ -211,8 +211,8 @@ class BatchConnection {
 
   /**
    * Schedules sending the queued commands. With nothing in flight, they are sent in a microtask, so that a single
-   * command is not delayed. Otherwise they are sent after all pending events, so that commands from different events
-   * share a message. With 64 concurrent callers, this batching gives five times as many gets per CPU second.
+   * command is not delayed. Otherwise they are sent after all pending I/O events, so that commands from different
+   * events share a message. With 64 concurrent callers, this batching gives five times as many gets per CPU second.
    */
   #scheduleFlush(): void {
     if (this.#isFlushing || this.#queue.length === 0) return

@@ -16,7 +16,8 @@ const byteArray = is.satisfying(
   'a string or a Uint8Array',
   (value) => ArrayBuffer.isView(value) && is.bytes(value) === undefined,
 )
-// UTF-8 encodes every lone surrogate as U+FFFD, so different strings would be the same key.
+// Lone surrogates are rejected because UTF-8 encoding replaces each of them with U+FFFD, so different strings would
+// map to the same key.
 const loneSurrogateViolation = {
   path: '',
   reason: 'contains a lone surrogate, which UTF-8 cannot encode; pass binary data as a Uint8Array',
@@ -60,7 +61,7 @@ export class ByteSlab {
   #slab = new Uint8Array(0)
   #used = 0
 
-  /** Validates and copies the argument `name`. @throws InvalidArgumentError */
+  /** Validates and copies `bytes`. `name` is the argument name to report in errors. @throws InvalidArgumentError */
   copyArgument(name: string, bytes: Bytes): Uint8Array {
     checkArgument(name, bytes, validBytes)
     return this.copy(bytes)
@@ -116,7 +117,10 @@ const bound = is.optional(validBytes)
 export const keyRangeShape: Shape<KeyRangeInput> = { start: bound, end: bound, prefix: bound }
 export const validKeyRange = is.object<KeyRangeInput>(keyRangeShape)
 
-/** Validates and copies the argument `name`. @throws InvalidArgumentError */
+/**
+ * Validates `range` and copies its bounds into `slab`. `name` is the argument name to report in errors. @throws
+ * InvalidArgumentError
+ */
 export function toByteRange(slab: ByteSlab, range: KeyRangeInput, name = 'range', check = validKeyRange): KeyRange {
   checkArgument(name, range, check)
   if (range.prefix === undefined) return { start: slab.copy(range.start ?? ''), end: slab.copy(range.end ?? '') }

@@ -16,8 +16,8 @@ export interface CallRunnerDeps {
 }
 
 /**
- * Runs API calls, each with a scope, a span and a latency metric. A failed write that may have been executed rejects
- * with UndeterminedError.
+ * Runs API calls, each with its own {@link CallScope}, tracing span and latency measurement. A failed write that may
+ * have been executed rejects with UndeterminedError.
  */
 export class CallRunner {
   readonly #deps: CallRunnerDeps

@@ -12,8 +12,9 @@ export interface CallScope {
   /** Number of attempts so far that got no response but may have been executed. */
   readonly undeterminedCount: number
   /**
-   * Backs off before the next attempt. If `retryAfterMs` is positive, waits at least that long instead of following the
-   * curve for `kind`, and fails immediately if that exceeds the remaining budget.
+   * Backs off before the next attempt. Normally the delay follows the backoff curve for `kind`. If `retryAfterMs` is
+   * positive, the delay is at least `retryAfterMs` instead, and the call fails immediately if `retryAfterMs` exceeds
+   * the remaining budget.
    * @throws BackoffExhaustedError with the backoff history, CallAbortedError
    */
   backoff(kind: BackoffKind, cause: Error, retryAfterMs?: number): Promise<void>
@@ -21,14 +22,15 @@ export interface CallScope {
   throwIfAborted(): void
   recordUndetermined(): void
   /**
-   * Waits for a response from PD. The PD client retries internally, so this wait counts against the budget too. The
-   * request is not cancelled if the wait ends early.
+   * Waits for a response from PD. The PD client retries and backs off internally, so the time spent waiting is deducted
+   * from the backoff budget. The request is not cancelled if the wait ends early.
    * @throws CallTimeoutError if the budget runs out first, CallAbortedError
    */
   withinBudget<T>(response: Promise<T>): Promise<T>
   /**
-   * Creates a child scope for one of several concurrent subrequests. It starts with the backoff used so far and then
-   * tracks its own. Its undetermined attempts also count in this scope.
+   * Creates a child scope for one of several concurrent subrequests. The child inherits the backoff time used so far,
+   * and from then on consumes its budget independently. Undetermined attempts of the child are also counted in the
+   * parent scope.
    */
   fork(): CallScope
 }
@@ -49,8 +51,8 @@ export interface CallScopeOptions {
 const maxHistory = 16
 
 /**
- * Used to lift Node's limit of ten listeners per signal, above which it warns. The module is looked up at run time,
- * because the client also runs outside Node.
+ * Used to disable the warning that Node prints when a signal has more than ten listeners. The module is looked up at
+ * run time, because the client also runs outside Node.
  */
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
 

@@ -49,7 +49,7 @@ import {
 import { type TxnCallOptions, validCallOptions } from './txn/txn-env.ts'
 
 export interface ClientDeps {
-  /** Carries the calls to stores. Owned by the caller: closing the client leaves it open. */
+  /** RPC transport to the stores. Owned by the caller: closing the client leaves it open. */
   readonly rpc: Rpc
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
@@ -115,8 +115,8 @@ export interface TikvClient extends AsyncDisposable {
    * result of `work`.
    *
    * If the transaction conflicts with another and definitely had no effect, `work` is retried in a new transaction, so
-   * it must be safe to run more than once. With `mode: 'pessimistic'`, it can lock keys up front and is then rarely
-   * retried.
+   * it must be safe to run more than once. With `mode: 'pessimistic'`, `work` can lock keys up front, which makes
+   * retries rare.
    *
    * @throws whatever `work` throws (after a rollback), and the errors of `Transaction.commit`. An undetermined commit
    * is not retried.

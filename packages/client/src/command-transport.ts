@@ -27,7 +27,10 @@ export interface CommandTransport {
   close(): void
 }
 
-/** Creates a transport that sends each command as a unary call. Suited to an `Rpc` whose calls are nearly free. */
+/**
+ * Creates a transport that sends each command as a unary call. Intended for an `Rpc` with negligible per-call overhead,
+ * such as an in-process one, where batching gains nothing.
+ */
 export function directTransport(rpc: Rpc): CommandTransport {
   let isClosed = false
   return {

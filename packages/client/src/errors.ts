@@ -6,8 +6,8 @@ export { InvalidArgumentError } from '@stratakv/core'
 /** Base class of this package's errors. */
 export abstract class ClientError extends StrataError {
   /**
-   * True if an attempt got no response but may have been executed. A write may then have taken effect, or may do so
-   * shortly.
+   * True if an attempt got no response but may have been executed. If the call was a write, it may already have taken
+   * effect or may still take effect.
    */
   readonly isUndetermined: boolean = false
 }
@@ -164,7 +164,7 @@ export class ServerError extends ClientError {
 /** A key is longer than the store's `storage.max-key-size`. */
 export class KeyTooLargeError extends ServerError {
   override readonly code = 'CLIENT_KEY_TOO_LARGE'
-  /** The stored key size, including the four-byte prefix of a keyspace. */
+  /** Size of the key as stored, including the four-byte keyspace prefix, if any. */
   readonly keyBytes: number
   readonly limitBytes: number
 
@@ -203,9 +203,9 @@ export class ApiVersionMismatchError extends ClientError {
 }
 
 /**
- * TiKV reports these errors only as text (`src/storage/errors.rs`): as a sentence for raw commands, and in Rust's debug
- * format for others. An API V1 client may access TiDB's keys in an API V2 cluster; for any other key, TiKV reports a
- * key mode mismatch.
+ * TiKV reports these errors only as text (`src/storage/errors.rs`): in Rust's `Display` format for raw commands, and in
+ * `Debug` format for other commands. The pattern also matches key mode errors: an API V2 cluster lets an API V1 client
+ * access TiDB's keys, and reports a key mode mismatch for any other key.
  */
 const wrongVersionText =
   /(?:Api version in request does not match|ApiVersionNotMatched|Key mode mismatched|InvalidKey(?:Range)?Mode).*storage(?:_api_version)?: (V\w+)/

@@ -23,7 +23,10 @@ import { type ClientOptions, clientOptionsShape, createClient, type TikvClient }
 import { findKeyspace } from './keyspace/find-keyspace.ts'
 
 export interface ConnectOptions extends Omit<ClientOptions, 'keyspace'> {
-  /** `host:port` of one or more PD members. The client discovers the other members and the stores from them. */
+  /**
+   * `host:port` of one or more PD members. The client queries these members to discover the other members and the
+   * stores.
+   */
   readonly pd: readonly string[]
   /** Name of the keyspace to use, e.g. `DEFAULT`. Setting it selects API V2. Omit it for V1 and V1TTL clusters. */
   readonly keyspace?: string | undefined

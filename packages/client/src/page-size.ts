@@ -3,12 +3,15 @@ import { CallRejectedError, ServerError } from './errors.ts'
 import type { KeyValue } from './raw-options.ts'
 import { KeyRejectedError } from './txn/errors.ts'
 
-/** Target size of a page. It is well below the response limits of stores (64 MiB) and gRPC, and quick to send. */
+/**
+ * Target size of a page. It is well below the response limits of stores (64 MiB) and gRPC, and a page of this size
+ * transfers quickly.
+ */
 const maxPageBytes = 16 * 1024 * 1024
 
 /**
- * Factor by which a rejected page shrinks before it is retried. It is large because a store reads the whole page before
- * rejecting it, so going from thousands of pairs to one must take only a few retries.
+ * Factor by which a rejected page shrinks before it is retried. Each retry is expensive, because a store reads the
+ * whole page before rejecting it. A large factor gets from thousands of pairs to one in only a few retries.
  */
 const shrinkFactor = 8
 
@@ -38,8 +41,8 @@ export class PageSize {
   }
 
   /**
-   * Lowers the count if the response may have been too large. Returns true if the request should be retried with the
-   * new count.
+   * Reduces the page size if `error` may mean that the response was too large. Returns true if the request should be
+   * retried with the new `count`.
    */
   shrinkOnError(error: unknown, requestedCount: number): boolean {
     if (requestedCount <= 1 || !mayBeTooLarge(error)) return false
@@ -61,8 +64,8 @@ export function splitOversizedRequest<T>(error: unknown, keys: readonly T[]): re
 }
 
 /**
- * Stores report an oversized response only as an error string. Reads are safe to retry, so any such error triggers a
- * retry with a smaller request.
+ * Returns true if `error` may mean that the response was too large. Stores report this only as free-form text, so every
+ * server error counts as a possible match. A false positive is harmless, because reads are safe to retry.
  */
 function mayBeTooLarge(error: unknown): boolean {
   if (error instanceof ServerError || error instanceof KeyRejectedError) return true

@@ -21,7 +21,7 @@ const read = { ...call, readFrom: validReadFrom }
 const write = { ...call, atomic: is.boolean }
 const scan = { ...read, pageSize, keyOnly: is.boolean }
 
-/** Checks for the options of raw calls. */
+/** Validators for the options of raw calls. */
 export const validOptions = {
   call: is.options<RawCallOptions>(call),
   read: is.options<RawReadOptions>(read),

@@ -35,7 +35,7 @@ export function splitIntoChunks(
 }
 
 /**
- * Runs `work` for all items, at most `maxParallel` at a time. No new item starts after a failure. The first failure is
+ * Runs `work` for all items, at most `concurrency` at a time. No new item starts after a failure. The first failure is
  * thrown once all running work has settled, so that nothing is left in flight.
  */
 export async function runBounded<T>(

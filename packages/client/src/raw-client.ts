@@ -44,7 +44,10 @@ export interface RawClientDeps {
   readonly requests: RegionRequests
   readonly calls: CallRunner
   readonly telemetry: Telemetry
-  /** True if the server is in this process and its messages reference its own buffers, so results must be copied. */
+  /**
+   * True if the server runs in this process. Its responses then point into the server's own buffers, so results must be
+   * copied.
+   */
   readonly sharesMessages: boolean
 }
 
@@ -70,7 +73,7 @@ const kinds = {
   checksum: { name: 'raw_checksum', isWrite: false, arity: 2, options: validOptions.checksum },
 } as const satisfies Record<string, RawCallKind>
 
-/** The default for `options`. Most calls pass none, which lets them skip validation. */
+/** The default for `options`. Most calls pass no options, and validation is skipped for this object. */
 const noOptions = {}
 
 function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void {
@@ -83,7 +86,7 @@ function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void 
  * either through this API or by transactions, never both. In a keyspace, raw and transactional keys are separate.
  *
  * **Buffers.** Arguments are copied before the call returns, so the caller may reuse them immediately. The caller owns
- * the results, but several may share one ArrayBuffer, so do not transfer it.
+ * the results, but several results may share one ArrayBuffer, so do not transfer that buffer (e.g. to a worker).
  *
  * **Errors.** Any call may fail with InvalidArgumentError, BackoffExhaustedError, CallAbortedError, CallRejectedError,
  * RegionRejectedError, ServerError or ClosedError. A failed write that may have been executed rejects with
@@ -93,8 +96,8 @@ export class RawClient {
   readonly #deps: RawClientDeps
   readonly #options: RawClientOptions
   /**
-   * Separate slabs by lifetime (see {@link ByteSlab}): bytes needed only during a call, written bytes that an
-   * in-process store may keep, and results.
+   * One slab per data lifetime (see {@link ByteSlab}): `#callSlab` for arguments needed only during a call,
+   * `#writeSlab` for written keys and values, which an in-process store may keep, and `#resultSlab` for results.
    */
   readonly #callBytes = new ByteSlab()
   readonly #writtenBytes = new ByteSlab()
@@ -237,8 +240,8 @@ export class RawClient {
           context: undefined,
           pairs: indexes.map((index) => copies[index]!),
           ttls: ttls.length === 0 ? [] : indexes.map((index) => ttls[index]!),
-          // Older servers read this field instead of `ttls`. It is correct only if all pairs have the same TTL, which
-          // is all that such servers support.
+          // Older servers read this field instead of `ttls`. They support only one TTL per request, so the first
+          // pair's TTL is sent.
           ttl: ttls[indexes[0]!] ?? 0,
           cf,
           forCas,
@@ -313,7 +316,8 @@ export class RawClient {
    * but `undefined`, or if `start` is greater than `end`
    */
   async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...extraArgs: []): Promise<void> {
-    // Checked before the options, so that the error for `deleteRange(start, end)` names the range.
+    // Validate the range before the options, so that a mistaken call such as `deleteRange(start, end)` is reported as
+    // an invalid range rather than as invalid options.
     checkArgument('range', range, validKeyRange)
     return this.#run(kinds.deleteRange, options, extraArgs, (scope) =>
       this.#ranges.deleteRange(
@@ -340,8 +344,8 @@ export class RawClient {
    * Writes `value` if the key's current value is `previous`. Atomic with respect to other compare-and-swaps and to
    * writes with `atomic`.
    *
-   * @throws UndeterminedError also if one attempt got no response and a retry found a value other than `previous`. That
-   * value may come from the first attempt or from another writer.
+   * @throws UndeterminedError in the usual cases, and also if one attempt got no response and a retry found a value
+   * other than `previous`. That value may have been written by the first attempt or by another writer.
    */
   compareAndSwap(
     key: Bytes,
@@ -464,17 +468,21 @@ export class RawClient {
 /** Powers of two from 16 bytes to 16 MiB. */
 const sizeBuckets = Array.from({ length: 21 }, (_, index) => 16 * 2 ** index)
 
-/** Size function for key-only requests, which are limited by key count and not by size. */
+/** Size function for key-only requests, which returns 0 so that only the key count limits them. */
 const keyCountOnly = () => 0
 
-/** Stores each value of a response in `values`, at the position of its key in `keys`. The server omits missing keys. */
+/**
+ * Writes each pair's value to `values`, at the position of the pair's key in `keys`. `pairs` omits keys that do not
+ * exist.
+ */
 function placePairs(
   pairs: readonly KeyValue[],
   keys: readonly Uint8Array[],
   indexes: readonly number[],
   values: (Uint8Array | undefined)[],
 ): void {
-  // Stores return pairs in request order. If a server does not, the values are matched by key below.
+  // Fast path: stores normally return pairs in request order. If the order differs, fall back to matching by key
+  // below.
   let next = 0
   for (const index of indexes) {
     const pair = pairs[next]

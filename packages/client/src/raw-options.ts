@@ -74,7 +74,7 @@ export interface CompareAndSwapResult {
 
 /** Checksum of stored pairs, as TiKV computes it. */
 export interface RawChecksum {
-  /** XOR of the CRC-64 of all pairs. Each CRC covers the key and then the value. */
+  /** XOR of the per-pair CRC-64 values. Each CRC covers the key and then the value. */
   readonly crc64Xor: bigint
   readonly pairCount: number
   /** Size of keys and values as stored. */

@@ -12,7 +12,7 @@ import type { RegionCommand, RegionRequests } from './region-requests.ts'
 
 export interface RawRangesDeps {
   readonly requests: RegionRequests
-  /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
+  /** Takes bytes from an RPC message and returns an array that the caller may keep and modify, copying if necessary. */
   readonly toOwned: (bytes: Uint8Array) => Uint8Array
 }
 
@@ -23,7 +23,7 @@ export interface RawScan {
   readonly readFrom: ReadFrom | undefined
   /** If true, scans in descending order. */
   readonly reverse: boolean
-  /** Number of pairs per page, which adapts to their size during the scan. */
+  /** Number of pairs per page, adapted to the pair sizes seen during the scan. */
   readonly pageSize: PageSize
 }
 
@@ -66,7 +66,7 @@ export class RawRanges {
       const limit = Math.min(scan.pageSize.count, maxCount)
       const request = kvrpcpb.RawScanRequest.create({
         context: rawReadContext(scan.readFrom),
-        // In a reverse scan the protocol's start is the upper bound.
+        // In a reverse scan, `start_key` is the upper bound.
         startKey: scan.reverse ? end : start,
         endKey: scan.reverse ? start : end,
         limit,
@@ -86,7 +86,7 @@ export class RawRanges {
     }
   }
 
-  /** At most `limit` pairs from the beginning of `range`. */
+  /** Returns at most `limit` pairs from the beginning of `range`. */
   async scanUpTo(scope: CallScope, range: KeyRange, scan: RawScan, limit: number): Promise<KeyValue[]> {
     const found: KeyValue[] = []
     let rest: KeyRange | undefined = range

@@ -38,8 +38,8 @@ export interface RegionCacheOptions {
 }
 
 /**
- * The idle times are those of client-go (`internal/locate/region_cache.go`). 100,000 regions correspond to a large
- * cluster and use about 50 MB.
+ * `maxIdleMs` and `idleJitterMs` match client-go (`internal/locate/region_cache.go`). 100,000 regions correspond to a
+ * large cluster and use about 50 MB.
  */
 export const defaultRegionCacheOptions: RegionCacheOptions = {
   maxRegions: 100_000,
@@ -83,7 +83,10 @@ export class RegionCache {
     return this.#sorted.length
   }
 
-  /** The region that holds `key` (raw or encoded), if it is known and has not expired. */
+  /**
+   * Returns the cached region that contains `key`, or `undefined` if there is none or it has expired. `key` must be
+   * encoded like the region boundaries.
+   */
   peek(key: Uint8Array): RegionRoute | undefined {
     const route = this.#sorted[this.#indexAt(key)]
     if (route === undefined || !endsAfter(route, key)) return undefined
@@ -92,7 +95,7 @@ export class RegionCache {
       this.invalidate(route)
       return undefined
     }
-    // Extend the expiry only occasionally, because drawing the jitter costs more than the lookup.
+    // Extend the expiry only occasionally, because generating the random jitter costs more than the cache lookup.
     if (route.expiresAt - now < this.#options.maxIdleMs) route.expiresAt = this.#expiry(now)
     return route
   }
@@ -114,8 +117,8 @@ export class RegionCache {
       const running = this.#loads.find((load) => this.#inSameGap(load.key, key))
       try {
         const route = await scope.withinBudget(running?.done ?? this.#fetch(key))
-        // A region whose epoch is older than that of an overlapping cached region is not cached. This call can still
-        // use it, because the store responds to a stale route with a region error.
+        // `route` may not have been cached, if its epoch is older than that of an overlapping cached region. It is
+        // still safe to use for this call: if it is stale, the store responds with a region error.
         if (route !== undefined && contains(route, key)) return route
         if (running !== undefined) continue
       } catch (error) {

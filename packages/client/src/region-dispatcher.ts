@@ -58,8 +58,8 @@ export const nonRetryableStatuses: ReadonlySet<RpcStatusCode> = new Set([
 ])
 
 /**
- * Result of one attempt, with the store it was sent to. The store is recorded because calls to the same region share a
- * route, which may since have switched to another store.
+ * Result of one attempt, and the store that it was sent to. The store is recorded here because concurrent calls to a
+ * region share one route, and another call may have switched the route to a different store in the meantime.
  */
 type Outcome<Res> = { readonly store: StoreEntry } & ({ readonly response: Res } | { readonly error: unknown })
 
@@ -70,8 +70,8 @@ type RetryTarget = 'retry' | 'stale-route'
 interface RetryState {
   attemptCount: number
   /**
-   * Number of NotLeader errors so far. Only the first is retried without backoff, because two peers may point at each
-   * other.
+   * Number of NotLeader errors so far. Only the first is retried without backoff, because two peers may each name the
+   * other as leader, which would cause a busy loop.
    */
   notLeaderCount: number
   /** Number of this region's peers on which an attempt has failed. */
@@ -226,7 +226,8 @@ export class RegionDispatcher implements RegionRequests {
     let outcome = firstOutcome
     let route = firstRoute
     for (;;) {
-      // The outcome of the first attempt applies to the route it used, even if that route has since been invalidated.
+      // Do not relocate the key while the first attempt's outcome is unhandled. That outcome must be handled with the
+      // route that the attempt used, even if the route has since been invalidated.
       if (route === undefined || (outcome === undefined && !route.isCurrent)) {
         try {
           route = await this.locate(scope, key)

@@ -79,7 +79,7 @@ const policiesByField: readonly (readonly [Exclude<keyof errorpb.Error, 'message
 const policiesByMessage: readonly (readonly [RegExp, RegionErrorPolicy])[] = [
   [/Deadline is exceeded/, deadlineExceeded],
   [/mismatch peer id/, policy('mismatch_peer_id', 'reload-region', 'region-miss')],
-  // The store is shutting down, and transfers its leaders away if it can.
+  // The store is shutting down and is trying to transfer the leadership of its regions to other stores.
   [/TiKV is Closing/i, policy('tikv_is_closing', 'next-peer', 'tikv-rpc')],
   [/invalid max_ts update/, policy('invalid_max_ts_update', 'fail', 'region-miss')],
 ]

@@ -25,8 +25,8 @@ export class RegionLookup {
   }
 
   async locateBefore(scope: CallScope, end: Uint8Array): Promise<RegionRoute> {
-    // The greatest key before `end` is not representable in general, so start from a key just before it. In the rare
-    // case that a region ends between the two, the loop advances.
+    // In general, `end` has no immediate predecessor, so start from a key slightly less than `end`. In the rare case
+    // that a region ends between that key and `end`, the loop advances to the following regions.
     let region = await this.locate(scope, keyJustBefore(end))
     while (region.endKey.length > 0 && (end.length === 0 || compareBytes(region.endKey, end) < 0)) {
       region = await this.locate(scope, region.endKey)

@@ -33,11 +33,11 @@ export type StaleRoute = 'stale-route'
  * for the caller.
  *
  * A request's context may carry options such as isolation, resolved and committed locks, and priority. It is never
- * modified in place. The region, epoch, peer, timeout and retry flag are added for each attempt. Without a context, the
- * defaults apply.
+ * modified in place. For each attempt, the region, epoch, peer, timeout and retry flag are added to a copy of it.
+ * Without a context, the defaults apply.
  *
- * The callee takes ownership of a request: it may replace `context`, and the caller must not modify the rest until the
- * call completes.
+ * The callee takes ownership of a request: it may replace `context`, and the caller must not modify its other fields
+ * until the call completes.
  *
  * @throws BackoffExhaustedError, CallAbortedError, CallRejectedError, RegionRejectedError, ClosedError. If
  * `isUndetermined` is set on a ClientError, an attempt got no response but may have been executed.
@@ -51,8 +51,8 @@ export interface RegionRequests {
     request: Req,
   ): MaybePromise<Res>
   /**
-   * Sends a multi-key or range command to one region, and retries while the same region can still serve it. `region`
-   * must come from `locate` or `groupByRegion`.
+   * Sends a multi-key or range command to one region. Retries region errors, but returns `stale-route` if the region's
+   * route has become stale. `region` must come from `locate` or `groupByRegion`.
    */
   callRegion<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,

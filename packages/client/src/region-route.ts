@@ -18,7 +18,7 @@ export class RegionRoute implements Region {
   readonly peers: readonly Peer[]
   /** Becomes false, and stays false, once the route is known to be stale. */
   isCurrent = true
-  /** When the route expires. {@link RegionCache} extends this on use. */
+  /** When the route expires. {@link RegionCache} postpones the expiry when the route is used. */
   expiresAt = 0
   readonly #stores: StoreCache
   readonly #defaults: ContextDefaults
@@ -36,8 +36,8 @@ export class RegionRoute implements Region {
     this.peers = region.peers
     this.#stores = stores
     this.#defaults = defaults
-    // Learners never lead. A region without voters is invalid; requests then go to its first peer, which can report
-    // the error.
+    // A learner cannot be the leader. A region without voters is invalid; requests then go to its first peer, which
+    // can report the error.
     const voters = region.peers.filter((peer) => peer.role !== 'learner')
     this.#candidates = voters.length > 0 ? voters : region.peers
     this.#target = this.#candidates.find((peer) => peer.id === leader?.id) ?? this.#candidates[0] ?? noPeer
@@ -57,15 +57,15 @@ export class RegionRoute implements Region {
   }
 
   /**
-   * Returns the default context, for requests that have no context of their own. They can share one object, because
-   * sent messages are never modified.
+   * Returns the default context, for requests that have no context of their own. Such requests can share one context
+   * object, because sent messages are never modified.
    */
   context(timeoutMs: number): Context {
     if (this.#context?.maxExecutionDurationMs !== timeoutMs) this.#context = this.buildContext(undefined, timeoutMs)
     return this.#context!
   }
 
-  /** Creates a context from the request options in `given`, plus the routing fields and the timeout. */
+  /** Creates a context from the request options in `base`, plus the routing fields and the timeout. */
   buildContext(given: Context | undefined, timeoutMs: number, peer = this.#target): Context {
     return {
       ...(given ?? Context.create()),

@@ -5,7 +5,8 @@ import type { TestApi } from './test-api.ts'
 export interface ClockFixture {
   readonly clock: Clock
   /**
-   * Advances `clock` by at least `ms`, and resolves once all timers due by then have fired. A real clock has to wait.
+   * Advances `clock` by at least `ms`, and resolves once all timers due by then have fired. With a real clock, this
+   * waits for that time to pass.
    */
   advance(ms: number): Promise<void>
 }
@@ -24,8 +25,8 @@ async function advanceUntil({ advance }: ClockFixture, condition: () => boolean)
 }
 
 /**
- * Compliance suite for {@link Clock}. A timer may fire late, but it must fire. It must never fire early, or after a
- * timer with a much later deadline.
+ * Compliance suite for {@link Clock}. A timer may fire late, but it must fire. It must never fire before its deadline,
+ * and it must fire before any timer whose deadline is much later.
  */
 export function clockCompliance(t: TestApi, options: ClockComplianceOptions): void {
   const { describe, it, expect } = t

@@ -8,7 +8,7 @@ export interface ClusterRecordsFixture {
 }
 
 export interface ClusterRecordsComplianceOptions {
-  /** Called once for each test. The fixture starts without records. */
+  /** Called once for each test. The fixture must initially contain no records. */
   create(): ClusterRecordsFixture | Promise<ClusterRecordsFixture>
 }
 

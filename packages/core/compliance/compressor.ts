@@ -183,7 +183,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
           expect(error).toBeInstanceOf(CompressedBlockError)
         }
       }
-      // Most changes hit literals, so many blocks stay valid.
+      // Most corruptions change only literal bytes, which leaves the block well-formed.
       expect(acceptedCount).toBeGreaterThan(100)
     })
   })
@@ -203,13 +203,19 @@ const inputs: Readonly<Record<string, (length: number) => Uint8Array>> = {
     while (text.length < length) text += `{"id":${random.uint32() % 100_000},"name":"user ${random.uint32() % 50}"},`
     return Uint8Array.from({ length }, (_, at) => text.charCodeAt(at))
   },
-  /** Repeats itself with a period from 1 to 41 bytes, because a decoder may copy matches of short and long periods differently. */
+  /**
+   * Periodic data whose period varies from 1 to 41 bytes. This covers overlapping matches at both short and long
+   * distances, which a decoder may copy in different ways.
+   */
   periods: (length) =>
     Uint8Array.from({ length }, (_, at) => {
       const period = 1 + (Math.floor(at / 97) % 41)
       return period * 5 + (at % period)
     }),
-  /** Random bytes with one repetition at 65,535 bytes, the maximum match distance, and another beyond it. */
+  /**
+   * Random bytes with two repeated sequences: one at the maximum match distance of 65,535 bytes, and one at a greater
+   * distance.
+   */
   distant(length) {
     const random = seededRandom(3)
     const data = Uint8Array.from({ length }, () => random.uint32() & 0xff)
@@ -225,18 +231,18 @@ const externalBlocks: readonly (readonly [block: string, raw: string])[] = [
   ['1061', '61'],
   [`F000${'41'.repeat(15)}`, '41'.repeat(15)],
   [`F0FF00${'42'.repeat(270)}`, '42'.repeat(270)],
-  // One letter forty times: a match at distance one.
+  // The letter `a` 40 times, encoded with a match at distance 1.
   ['1F6101000F506161616161', '61'.repeat(40)],
   // Overlapping matches at distances 2, 3, 7 and 9: each is longer than its distance, so it copies its own output.
   ['266162020050' + '6162616261', `${'6162'.repeat(6)}${'6162616261'}`],
   ['34616263030050' + '6162636162', `${'616263'.repeat(3)}6162${'6162636162'}`],
   ['78' + '61626364656667' + '070050' + '6162636465', `${'61626364656667'.repeat(2)}6162636465${'6162636465'}`],
   ['9F' + '010203040506070809' + '0900' + '00' + '50' + '0102030405', overlappingMatchOutput()],
-  // Two matches in a row: a sequence without literals.
+  // Two consecutive matches: the second LZ4 sequence has no literals.
   ['4401020304' + '0400' + '04' + '0800' + '50' + '0908070605', `${'01020304'.repeat(5)}0908070605`],
-  // A match of nineteen bytes: its length needs a second byte, which is zero.
+  // A match of 19 bytes: the shortest match that needs an extra length byte. That byte is 0.
   ['1FAA' + '0100' + '00' + '50' + '0102030405', `${'AA'.repeat(20)}0102030405`],
-  // A match of 274 bytes: 4 and 15, then 255, then a zero that ends the length.
+  // A match of 274 bytes: the minimum match length (4), plus 15 from the token, plus the extra length bytes 255 and 0.
   ['1FBB' + '0100' + 'FF00' + '50' + '0102030405', `${'BB'.repeat(275)}0102030405`],
 ]
 
@@ -249,7 +255,7 @@ function overlappingMatchOutput(): string {
 const malformed: readonly (readonly [block: string, rawLength: number])[] = [
   ['', 0],
   ['', 1],
-  // The block ends too early: inside literals, a length, a distance, or directly after a match.
+  // The block is truncated: inside the literals, inside a length or distance field, or directly after a match.
   ['10', 1],
   ['F0', 15],
   ['F0FF', 270],
@@ -260,18 +266,19 @@ const malformed: readonly (readonly [block: string, rawLength: number])[] = [
   ['1F610100', 40],
   ['1F610100FF', 274],
   ['14610100', 9],
-  // The distance is zero, points before the first byte, or appears before any output exists.
+  // The match distance is zero or points before the start of the output, or a match precedes the first literal.
   ['1461' + '0000' + '50' + '6161616161', 14],
   ['1461' + '0200' + '50' + '6161616161', 14],
   ['04' + '0100' + '50' + '6161616161', 13],
   ['1461' + 'FFFF' + '50' + '6161616161', 14],
-  // More literals than expected, a match that ends beyond the expected length, and fewer bytes than expected.
+  // The output does not have the claimed length: the literals exceed it, a match exceeds it, or the output is too
+  // short.
   ['3061' + '6161', 2],
   ['1F6101000F506161616161', 39],
   ['1F6101000F506161616161', 34],
   ['1F6101000F506161616161', 10],
   ['1F6101000F506161616161', 41],
-  // Very long lengths, which could overflow a counter.
+  // Very large literal and match lengths, which could overflow a counter in the decoder.
   [`F0${'FF'.repeat(300)}`, 40],
   [`1F610100${'FF'.repeat(300)}00`, 40],
   // Bytes after the end of the block.
@@ -280,8 +287,8 @@ const malformed: readonly (readonly [block: string, rawLength: number])[] = [
 ]
 
 /**
- * Returns the LZ4 format rule that a block of `rawLength` uncompressed bytes violates, if any. Independent of the code
- * under test.
+ * Returns the LZ4 format rule that a block of `rawLength` uncompressed bytes violates, if any. This check shares no
+ * code with the compressor under test.
  */
 function findViolation(block: Uint8Array, rawLength: number): string | undefined {
   let at = 0
@@ -300,14 +307,14 @@ function findViolation(block: Uint8Array, rawLength: number): string | undefined
     produced += literals
     if (at > block.length) return 'literals past the end'
     if (at === block.length) {
-      if (produced !== rawLength) return `holds ${produced} bytes`
+      if (produced !== rawLength) return `decompresses to ${produced} bytes`
       if (lastMatchStart !== undefined && literals < 5) return 'fewer than five last literals'
-      if (lastMatchStart !== undefined && lastMatchStart > rawLength - 12) return 'a match among the last twelve bytes'
+      if (lastMatchStart !== undefined && lastMatchStart > rawLength - 12) return 'a match starts within the last 12 bytes'
       return undefined
     }
     const distance = block[at]! | (block[at + 1]! << 8)
     at += 2
-    if (distance === 0 || distance > produced) return `a distance of ${distance} at ${produced}`
+    if (distance === 0 || distance > produced) return `invalid match distance ${distance} at output offset ${produced}`
     lastMatchStart = produced
     produced += length(token & 15) + 4
   }

@@ -129,7 +129,7 @@ export function fileIoTests({ expect }: TestApi, diskTest: DefineDiskTest): void
     expect(backing).toEqual(pattern(100))
   })
 
-  diskTest('does not change when the caller reuses a buffer after the write has resolved', async ({ fs, pathOf }) => {
+  diskTest('keeps the file contents when the caller reuses a buffer after the write has resolved', async ({ fs, pathOf }) => {
     await withFile(fs, pathOf('a'), async (file) => {
       const buffer = pattern(600)
       await file.writeAt([buffer], 0)
@@ -153,7 +153,7 @@ export function fileIoTests({ expect }: TestApi, diskTest: DefineDiskTest): void
       expect(await file.append([])).toBe(6)
       expect(await readAll(file)).toEqual(bytesOf(1, 2, 3, 4, 0, 5))
     })
-    // A new handle starts at the end as well, and sees what another handle added.
+    // A new handle also appends at the end of the file, including after data that another handle has appended.
     const [first, second] = [await fs.open(pathOf('a'), 'write'), await fs.open(pathOf('a'), 'write')]
     expect(await first.append([bytesOf(6)])).toBe(6)
     expect(await second.append([bytesOf(7)])).toBe(7)

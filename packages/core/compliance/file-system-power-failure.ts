@@ -3,12 +3,15 @@ import type { FileSystem } from '../src/file-system.ts'
 import { type DefineDiskTest, pattern, readFile, rejectionOf, type TestDisk, withFile } from './file-system-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
-/** Number of simulated power failures per check. With a single one, unsynced data would often survive by chance. */
+/**
+ * Number of simulated power failures per check. If only one were simulated, unsynced data would often survive by chance
+ * and hide a missing sync.
+ */
 const powerFailuresPerCheck = 24
 
 /** Tests for what must survive a power failure. Data that may or may not survive is not tested. */
 export function filePowerFailureTests({ expect }: TestApi, diskTest: DefineDiskTest): void {
-  /** Calls the test runner's slow matcher only if there is a difference to show. */
+  /** Asserts that the bytes are equal. The test runner's matcher is slow, so it is called only to report a mismatch. */
   function expectSameBytes(found: Uint8Array, expected: Uint8Array): void {
     if (compareBytes(found, expected) !== 0) expect(found).toEqual(expected)
   }
@@ -23,7 +26,7 @@ export function filePowerFailureTests({ expect }: TestApi, diskTest: DefineDiskT
         await checkAfterPowerFailures(disk, async (after) => {
           expectSameBytes(await readFile(after, pathOf(sync)), synced)
         })
-        // Overwritten in place and synced again: the old bytes must not come back.
+        // Overwrite part of the file with another synced write. The old bytes must not reappear after a power failure.
         await file.writeAt([pattern(1_000, 5)], 600, sync)
         synced.set(pattern(1_000, 5), 600)
         await checkAfterPowerFailures(disk, async (after) => {
@@ -33,7 +36,7 @@ export function filePowerFailureTests({ expect }: TestApi, diskTest: DefineDiskT
     }
   })
 
-  diskTest('makes all earlier resolved writes durable with a synced write', async (disk) => {
+  diskTest('makes all previously completed writes durable when a synced write completes', async (disk) => {
     const { fs, root, pathOf } = disk
     await withFile(fs, pathOf('a'), async (file) => {
       await fs.syncDirectory(root)
@@ -72,7 +75,7 @@ export function filePowerFailureTests({ expect }: TestApi, diskTest: DefineDiskT
     })
   })
 
-  diskTest('keeps names once their directory is synced, and renames atomically', async (disk) => {
+  diskTest('persists directory entries once the directory is synced, and renames atomically', async (disk) => {
     const { fs, root, pathOf } = disk
     await withFile(fs, pathOf('old'), (file) => file.writeAt([pattern(100)], 0, 'all'))
     await withFile(fs, pathOf('new'), (file) => file.writeAt([pattern(200, 1)], 0, 'all'))

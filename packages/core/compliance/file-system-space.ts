@@ -66,7 +66,7 @@ export function fileSpaceAndLockTests({ expect }: TestApi, diskTest: DefineDiskT
         })
         const open = await fs.open(pathOf('a'), 'read')
         await fs.remove(pathOf('a'))
-        // The file is still open, so its bytes are still needed.
+        // The removed file is still open, so its space must not be freed yet.
         expect(before - (await available()) >= size).toBe(true)
         await open.close()
         expect(before - (await available()) < size).toBe(true)
@@ -82,7 +82,7 @@ export function fileSpaceAndLockTests({ expect }: TestApi, diskTest: DefineDiskT
     await other.release()
     await lock.release()
     const next = await fs.lock(pathOf('LOCK'))
-    // This lock was released before. Releasing it again must not release the new holder's lock.
+    // `lock` has already been released. Releasing it again must not release the new holder's lock.
     await lock.release()
     expect((await rejectionOf(fs.lock(pathOf('LOCK')))).code).toBe('FS_LOCKED')
     await next.release()

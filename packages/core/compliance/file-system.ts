@@ -11,7 +11,7 @@ export interface FileSystemUnderTest {
   readonly fs: FileSystem
   /**
    * Path of an empty directory that only this test uses, without a trailing `/`. If `simulatePowerFailure` is provided,
-   * the directory entry must already be durable.
+   * the entry for this directory in its parent must already be durable.
    */
   readonly root: string
   dispose(): Promise<void>

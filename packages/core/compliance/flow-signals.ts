@@ -10,20 +10,22 @@ export interface EngineLoad {
   idle(): void | Promise<void>
 }
 
-/** The {@link FlowSignals} under test and their engine, which starts without a compaction backlog. */
+/**
+ * The {@link FlowSignals} under test and the engine that they describe. The engine starts with no compaction backlog.
+ */
 export interface FlowSignalsFixture {
   readonly signals: FlowSignals
   /** Calls `deleteRange` of the engine. */
   deleteRange(): Promise<void>
   /**
-   * Calls `deleteRange` so that it fails after it has started. The engine may be unusable afterwards. Omit if
-   * unsupported.
+   * Calls the engine's `deleteRange` and injects a failure after the deletion has started. The engine may be unusable
+   * afterwards. Omit if the fixture cannot inject such a failure.
    */
   failToDeleteRange?(): Promise<void>
   /** Omit if the fixture cannot build up a backlog. */
   readonly load?: EngineLoad
   close(): void | Promise<void>
-  /** Closes the engine if the test has not, and removes its data. */
+  /** Closes the engine if it is still open, and removes its data. */
   dispose?(): Promise<void>
 }
 
@@ -47,8 +49,8 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
     })
 
   /**
-   * Reads the backlogs and checks their invariants. If `first`, an earlier result, is given, the LSM trees must be
-   * listed in the same order.
+   * Reads the backlogs and checks their invariants. If `baseline` (the result of an earlier call) is given, also checks
+   * that the LSM trees are listed in the same order as in `baseline`.
    */
   const readBacklogs = (signals: FlowSignals, first?: readonly CompactionBacklog[]): readonly CompactionBacklog[] => {
     const backlogs = signals.backlogs()

@@ -9,7 +9,7 @@ export interface KvEngineFixture {
   readonly engine: KvEngine
   /** Reopens the engine's data after the test has closed the engine. */
   reopen?(): Promise<KvEngine>
-  /** Closes what is open and removes the data. */
+  /** Closes any engine that is still open, and removes its data. */
   dispose(): Promise<void>
 }
 
@@ -38,7 +38,7 @@ export interface EngineTests {
   get(reader: EngineReader, key: string, cf?: ColumnFamily): Promise<string | undefined>
   /** Returns all keys within the bounds, read with `next`. Checks that `prev` yields the same keys in reverse. */
   keysIn(reader: EngineReader, bounds?: IterateOptions, cf?: ColumnFamily): Promise<(string | undefined)[]>
-  /** Returns the iterator's current key, or `invalid`. */
+  /** Returns the iterator's current key, or the string `invalid` if the iterator is not valid. */
   at(iterator: EngineIterator): string | undefined
   /** Checks that the call throws a ClosedError, or rejects with one. */
   expectClosedError(call: () => unknown): Promise<void>

@@ -56,7 +56,8 @@ class History {
 
   async #write(): Promise<void> {
     this.currentOperation = 'write'
-    // Start several writes concurrently: their order must hold even if the caller does not await each one.
+    // Start several writes concurrently. The engine must apply them in call order even though none is awaited before
+    // the next starts.
     const writes: Promise<void>[] = []
     for (let count = 1 + this.#rng.below(3); count > 0; count--) {
       const batch = this.#rng.changes()

@@ -26,7 +26,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
           letters.map((letter) => put(letter, `value of ${letter}`)),
           unsynced,
         )
-        // Keys in other column families, which no iterator of `default` may return.
+        // Keys in other column families, which an iterator over the `default` CF must not return.
         await engine.write(
           [put('a', 'x', 'lock'), put('z', 'x', 'lock'), put('a', 'x', 'write'), put('z', 'x', 'raft')],
           unsynced,
@@ -160,7 +160,8 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       )
       const snapshot = engine.snapshot()
       const newest = ['b-0000001', 'd-0000002', 'f-0000001']
-      // An engine may use the first round to decide what it skips in the second.
+      // Scan twice, because an engine may cache what it learns in the first scan and use it to skip versions in the
+      // second.
       for (let round = 0; round < 2; round++) {
         const iterator = snapshot.iterate('default', {
           lowerBound: text('b'),

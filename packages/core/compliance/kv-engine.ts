@@ -17,7 +17,7 @@ import type { TestApi } from './test-api.ts'
 
 export type { KvEngineComplianceOptions, KvEngineFixture } from './kv-engine-fixture.ts'
 
-/** Seeds of the random histories, and the number of operations in each. */
+/** Seeds of the random operation sequences, and the number of operations in each sequence. */
 const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
 const historyOperationCount = 250
 
@@ -332,7 +332,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
     })
   })
 
-  describe('random histories', () => {
+  describe('random operations', () => {
     for (const seed of historySeeds) {
       test(`matches the reference implementation (seed ${seed})`, async (engine) => {
         await runHistory(engine, seed, historyOperationCount)

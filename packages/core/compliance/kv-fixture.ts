@@ -4,14 +4,15 @@ import type { Region } from '../src/region.ts'
 export interface KvFixture {
   readonly kv: Kv
   /**
-   * An empty region served by `kv`. Its range must contain all keys of the suite, which start with lowercase letters.
+   * An empty region served by `kv`. Its range must contain every key that the suite uses. All of those keys start with
+   * a lowercase letter.
    */
   readonly region: Region
   /** Size of the largest write that `kv` accepts. */
   readonly entryMaxBytes: number
   /** Injects write failures. Required if {@link KvComplianceOptions.failingSteps} is set. */
   readonly faults?: KvFaults
-  /** Also closes what {@link KvFaults.reopen} has opened. */
+  /** Disposes of the fixture, including any Kv opened by {@link KvFaults.reopen}. */
   dispose(): Promise<void>
 }
 

@@ -28,8 +28,8 @@ export function writeOutcomeTests({ it, expect }: TestApi, step: string, options
     const keyOf = (index: number) => Uint8Array.of(0x61 + index)
     try {
       const reported = [await write(kv, context, keyOf(0))]
-      // Some implementations acknowledge a write before it is applied, unless there was a recent read. This read makes
-      // them wait, so that the writer sees an apply failure.
+      // Some implementations acknowledge a write before applying it, but suspend that optimization for a while after a
+      // read. Read here so that the following writes wait for apply, and an apply failure reaches the writer.
       const before = await kv.snapshot(context)
       before.release()
       faults!.failAt(step)

@@ -57,7 +57,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
     return found
   }
 
-  /** The error of a call that must fail, whether it throws or rejects. */
+  /** Returns the error that `call` throws or rejects with, or undefined if it succeeds. */
   const captureError = async (call: () => unknown): Promise<unknown> => {
     try {
       await call()
@@ -119,7 +119,7 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       snapshot.release()
     })
 
-    test('reports stages at most once and in order, committed before the outcome and applied before a snapshot', async ({
+    test('reports each stage at most once, in order: committed before the write resolves, applied before a read', async ({
       kv,
     }, context) => {
       const seen: (WriteStage | 'done' | 'seen')[] = []

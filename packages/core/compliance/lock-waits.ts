@@ -2,7 +2,10 @@ import type { Instant } from '../src/clock.ts'
 import type { LockWait, LockWaitResult, LockWaits } from '../src/lock-waits.ts'
 import type { TestApi } from './test-api.ts'
 
-/** An implementation without waiters, and its clock. Its configured wait timeout must be at least 1,000 ms. */
+/**
+ * The implementation under test, which initially has no waiters, and its clock. The implementation's wait timeout must
+ * be configured to at least 1,000 ms.
+ */
 export interface LockWaitsFixture {
   readonly waits: LockWaits
   now(): Instant
@@ -15,7 +18,10 @@ export interface LockWaitsComplianceOptions {
   create(): LockWaitsFixture | Promise<LockWaitsFixture>
 }
 
-/** Compliance suite for {@link LockWaits}, with or without support for waiting. */
+/**
+ * Compliance suite for {@link LockWaits}. If the implementation does not support waiting, the suite checks only that a
+ * wait returns a timeout.
+ */
 export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOptions): void {
   const { describe, it, expect } = t
   const key = (at: number) => Uint8Array.of(0x6b, at)
@@ -55,7 +61,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       await advance(10)
       expect([...results]).toEqual([])
       waits.release({ startTs: 10n, commitTs: 15n, keys: [key(1), key(3)] })
-      // The implementation decides when the second waiter wakes up.
+      // How long the second waiter for the key is delayed before it wakes up depends on the implementation.
       await advance(500)
       expect([results.get(20n), results.get(21n), results.get(22n)]).toEqual([
         { type: 'released', lockTs: 10n, commitTs: 15n },
@@ -100,7 +106,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       expect([results.get(20n), results.get(21n)]).toEqual([{ type: 'timeout' }, { type: 'timeout' }])
     })
 
-    test('one of two transactions that wait for each other gets a deadlock', async ({
+    test('one of two transactions that wait for each other gets a deadlock error', async ({
       startWaiting,
       results,
       advance,

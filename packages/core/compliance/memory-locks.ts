@@ -5,7 +5,10 @@ import type { TestApi } from './test-api.ts'
 /** The in-memory locks of a region, initially empty. */
 export interface MemoryLocksFixture {
   readonly locks: MemoryLocks
-  /** A number of small locks that is guaranteed to exceed the memory limit. If omitted, the limit is not tested. */
+  /**
+   * How many small locks are guaranteed to exceed the memory limit when held together. If omitted, the limit is not
+   * tested.
+   */
   readonly overflowCount?: number
 }
 
@@ -14,7 +17,10 @@ export interface MemoryLocksComplianceOptions {
   create(): MemoryLocksFixture | Promise<MemoryLocksFixture>
 }
 
-/** Compliance suite for {@link MemoryLocks}, with or without support for holding locks. */
+/**
+ * Compliance suite for {@link MemoryLocks}. It also accepts implementations that do not support in-memory locks and
+ * reject every lock.
+ */
 export function memoryLocksCompliance(t: TestApi, options: MemoryLocksComplianceOptions): void {
   const { describe, it, expect } = t
   const unbounded = new Uint8Array(0)
@@ -26,7 +32,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
         body(fixture)
         return
       }
-      // An implementation that holds no locks must reject this one and stay empty.
+      // An implementation that does not support in-memory locks must reject the lock and stay empty.
       expect(fixture.locks.acquire([{ key: key(1), lock: lock(1n) }])).toBe('rejected')
       expect(fixture.locks.get(key(1))).toBe(undefined)
       expect(lockedKeys(fixture.locks)).toEqual([])
@@ -125,7 +131,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
       expect(lockedKeys(locks)).toEqual(['6B01'])
     })
 
-    testIfSupported('keeps a lock whose removal was not written', ({ locks }) => {
+    testIfSupported('keeps a lock whose removal was undone', ({ locks }) => {
       locks.acquire([{ key: key(1), lock: lock(1n) }])
       expectRemoval(locks.beginRemoval([key(1)])).undo()
       expect(locks.get(key(1))).toEqual(lock(1n))

@@ -9,7 +9,10 @@ export interface PlacementDriverFixture {
    * by the time its call resolves.
    */
   waitForHeartbeats?(): Promise<void>
-  /** Restarts PD from its durable data. The old object is no longer used. If omitted, restarts are not tested. */
+  /**
+   * Restarts PD from its durable data. The suite then uses only the returned instance. If omitted, restarts are not
+   * tested.
+   */
   reopen?(): Promise<PlacementDriver>
   /** Waits for in-flight operators to arrive. If omitted, they must arrive within a few microtasks. */
   waitForOperators?(): Promise<void>

@@ -40,7 +40,7 @@ export function operatorTests(
         expect(await rejects(heartbeats.report(heartbeat(region, leader)))).toBe(true)
       }))
 
-    it('add a replica on another store to an under-replicated region, and resend the step until it is done', () =>
+    it('add a replica on another store to an under-replicated region, and resend the step until it completes', () =>
       withFixture(async (fixture) => {
         const { pd } = fixture
         const { store, region } = await bootstrapCluster(pd)

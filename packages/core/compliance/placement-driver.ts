@@ -15,8 +15,8 @@ import { operatorTests } from './placement-driver-operators.ts'
 import type { TestApi } from './test-api.ts'
 
 /**
- * A timestamp in 1987, because PD rejects safe points in the future. It exceeds 2^53, so the tests detect any rounding
- * to a `number`.
+ * A timestamp in 1987. It lies in the past because PD rejects safe points in the future. It exceeds 2^53, so the tests
+ * detect any loss of precision from a conversion to `number`.
  */
 const pastTimestamp = 2n ** 57n
 
@@ -24,13 +24,13 @@ export type { PlacementDriverFixture } from './placement-driver-fixture.ts'
 
 /** Options for {@link placementDriverCompliance}. */
 export interface PlacementDriverComplianceOptions {
-  /** Called once for each test, and disposed of after it. */
+  /** Called once for each test. The suite disposes of the fixture after the test. */
   create(): Promise<PlacementDriverFixture>
 }
 
 /**
- * Compliance suite for {@link PlacementDriver}. The tests allocate all their IDs from PD, so IDs allocated earlier do
- * not matter.
+ * Compliance suite for {@link PlacementDriver}. The tests allocate all their IDs from PD, so PD may already have
+ * allocated other IDs.
  */
 export function placementDriverCompliance(t: TestApi, options: PlacementDriverComplianceOptions): void {
   const { describe, it, expect } = t
@@ -167,7 +167,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           let previous: Timestamp = 0n
           for (const count of [1, 1, 100, 1, 10_000, 3]) {
             const last = await pd.timestamps(count)
-            // The first timestamp of this call must be greater than the last one of the call before.
+            // The first timestamp of this call must be greater than the last one of the previous call.
             expect(last - BigInt(count - 1) > previous).toBe(true)
             previous = last
           }
@@ -262,7 +262,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     })
 
     describe('regions', () => {
-      it('have no leader until it sends a heartbeat', () =>
+      it('have no leader until the leader sends a heartbeat', () =>
         withFixture(async (fixture) => {
           const { pd } = fixture
           const { region } = await bootstrapCluster(pd)
@@ -387,7 +387,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     describe('service safe points', () => {
       const never = Number.POSITIVE_INFINITY
 
-      it('start with that of gc_worker, and the minimum applies', () =>
+      it('initially include only gc_worker, and an update returns the minimum', () =>
         withFixture((fixture) =>
           checkAcrossRestart(
             fixture,

@@ -15,7 +15,7 @@ export interface RaftLogEngineFixture {
   readonly engine: RaftLogEngine
   /** Reopens the engine's data after the test has closed the engine. */
   reopen?(): Promise<RaftLogEngine>
-  /** Closes what is open and removes the data. */
+  /** Closes any engine that is still open, and removes its data. */
   dispose(): Promise<void>
 }
 
@@ -24,7 +24,7 @@ export interface RaftLogEngineComplianceOptions {
   create(): Promise<RaftLogEngineFixture>
 }
 
-/** Seeds of the random histories, and the number of steps in each. */
+/** Seeds of the random operation sequences, and the number of steps in each sequence. */
 const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
 const historyStepCount = 200
 
@@ -70,7 +70,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       }
     })
 
-  /** The error of a call that must fail, whether it throws or rejects. */
+  /** Returns the error that `call` throws or rejects with, or undefined if it succeeds. */
   const captureError = async (call: () => unknown): Promise<unknown> => {
     try {
       await call()
@@ -415,7 +415,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     })
   })
 
-  describe('random histories', () => {
+  describe('random operations', () => {
     for (const seed of historySeeds) {
       test(`match the reference implementation (seed ${seed})`, async (first, fixture) => {
         let engine = first
@@ -424,7 +424,8 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         for (let step = 0; step < historyStepCount; step++) {
           const writes: Promise<boolean>[] = []
           const expectedResults: boolean[] = []
-          // Start several writes concurrently: their order must hold even if the caller does not await each one.
+          // Start several writes concurrently. The engine must apply them in call order even though none is awaited
+          // before the next starts.
           for (let count = 1 + rng.below(3); count > 0; count--) {
             const changes = rng.changes(reference)
             const write = engine.write(changes, { sync: rng.below(4) === 0 })

@@ -6,7 +6,7 @@ import { TestDataGenerator } from './kv-engine-model.ts'
 export interface ReferenceRegion {
   firstIndex: number
   entries: Uint8Array[]
-  /** The region's values by their keys in hex. */
+  /** The region's key-value pairs, indexed by hex-encoded key. */
   values: Map<string, Uint8Array>
 }
 
@@ -18,7 +18,10 @@ export class ReferenceRaftLog {
     this.regions = new Map(regions)
   }
 
-  /** A copy that later writes do not change. Copying the map is enough, because a write replaces regions and does not modify them. */
+  /**
+   * Returns a copy that is unaffected by later writes. A shallow copy of the map is enough, because `write` replaces
+   * region objects instead of mutating them.
+   */
   copy(): ReferenceRaftLog {
     return new ReferenceRaftLog(this.regions)
   }
@@ -153,8 +156,8 @@ export class RaftLogGenerator {
   }
 
   /**
-   * Generates one write for a log with the contents of `reference`. Occasionally a change is invalid because it leaves
-   * a gap.
+   * Generates one write batch for a log whose current contents are `reference`. Occasionally the batch contains an
+   * append that is invalid because it leaves a gap in the log.
    */
   changes(reference: ReferenceRaftLog): RaftLogChange[] {
     // Track the first and next index of each region, because validity depends on the earlier changes in this write.

@@ -42,7 +42,7 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
 
     it('shows no correlation between consecutive numbers', async () => {
       const random = await options.create()
-      // The top bits of two numbers in a row have four outcomes, which must be equally frequent.
+      // The top bits of two consecutive numbers form one of four combinations, which must be equally frequent.
       const pairCounts = [0, 0, 0, 0]
       let earlier = random.uint32() >>> 31
       for (let draw = 0; draw < drawCount; draw++) {

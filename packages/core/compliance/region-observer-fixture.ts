@@ -5,13 +5,13 @@ import type { Region, RegionId, Term } from '../src/region.ts'
 import type { AppliedWrite, RegionChange, RegionObserver } from '../src/region-observer.ts'
 
 /**
- * The observed store, and at least one other store that can lead its regions. The async methods may only complete when
- * time advances, so the suite awaits them through `settle`.
+ * A cluster with the observed store and at least one other store that can lead the same regions. The async methods may
+ * not complete until time advances, so the suite awaits them through `settle`.
  */
 export interface RegionObserverFixture {
   /**
-   * The only region, led by the observed store. Its range must contain all keys of the suite, which are lowercase
-   * words.
+   * The cluster's only region at the start, led by the observed store. Its range must contain all keys that the suite
+   * uses, which are lowercase words.
    */
   readonly region: Region
   observe(observer: RegionObserver): () => void
@@ -37,8 +37,8 @@ export interface RegionObserverFixture {
   /** Merges two regions that the observed store leads. */
   merge(sourceId: RegionId, targetId: RegionId): Promise<void>
   /**
-   * Writes `changes` on another store that leads the region, so that the observed store receives them in a Raft
-   * snapshot. Omit if the implementation has no Raft snapshots.
+   * Writes `changes` through the region's leader on another store, in such a way that the observed store receives them
+   * in a Raft snapshot instead of as log entries. Omit if the implementation has no Raft snapshots.
    */
   restore?(regionId: RegionId, changes: readonly Modify[]): Promise<void>
   /** Reads a key from the `default` column family of the observed store's engine, as of the call. */
@@ -48,7 +48,11 @@ export interface RegionObserverFixture {
 
 /** Records the events it receives, and checks that the regions always cover the same range without gaps or overlaps. */
 export class RegionListener implements RegionObserver {
-  /** Received events, such as `begin 1`, `before 1` and `split 1`. Writes are not included. */
+  /**
+   * Received events in order, each as `<event> <region ID>`. The events are `begin` (became leader), `end` (lost
+   * leadership), `before` (before a handover), `kept` (handover aborted) and the type of a region change, such as
+   * `split`. Writes are not included.
+   */
   readonly received: string[] = []
   readonly writes: (AppliedWrite & { readonly regionId: RegionId })[] = []
   readonly changes: RegionChange[] = []

@@ -71,7 +71,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       }
     })
 
-  /** Splits the region at `m`. Returns the ids of the new region and the old one. */
+  /** Splits the region at key `m`. Returns the IDs of the new (left) region and the original (right) region. */
   const splitInTwo = async ({ region, split, settle, listener, until }: TestContext): Promise<[RegionId, RegionId]> => {
     await settle(split(region.id, text('m')))
     await until(() => listener.leaderTerms.size === 2)
@@ -79,7 +79,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   }
 
   describe('a region observer', () => {
-    test('is notified of current leaders on registration, and of nothing after removal', async (ctx) => {
+    test('is notified of existing leaderships on registration, and of nothing once unregistered', async (ctx) => {
       const { region, observe, kv, settle, listener, transferAway } = ctx
       expect(listener.received).toEqual([`begin ${region.id}`])
       const other = new RegionListener(region)
@@ -130,7 +130,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       await settle(Promise.all([transfer, ...inFlightWrites]))
     })
 
-    test('an observer may delay it while the region serves reads and writes', async (ctx) => {
+    test('an observer may delay the handover while the region serves reads and writes', async (ctx) => {
       const { region, observe, kv, advance, settle, listener, transferAway, read } = ctx
       let resume = () => {}
       let observerWrite: WriteBeforeHandover | undefined
@@ -155,7 +155,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       expect(listener.received.at(-1)).toBe(`end ${region.id}`)
     })
 
-    test('an observer can prevent it, and is notified that it was aborted', async (ctx) => {
+    test('an observer can prevent the handover, and is notified that it was aborted', async (ctx) => {
       const { region, observe, kv, settle, listener, transferAway, until, read } = ctx
       const rejection = new Error('not now')
       const unobserve = observe({ beforeHandover: () => Promise.reject(rejection) })
@@ -172,7 +172,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   })
 
   describe('a failed leader transfer', () => {
-    test('is reported as aborted, and the next one is announced again', async (ctx) => {
+    test('is reported as aborted, and the next transfer calls beforeHandover again', async (ctx) => {
       const { region, kv, settle, listener, failTransfer, transferAway, until } = ctx
       await settle(failTransfer(region.id))
       await until(() => listener.received.includes(`kept ${region.id}`))

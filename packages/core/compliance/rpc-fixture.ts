@@ -2,12 +2,12 @@ import type { MaybePromise } from '../src/maybe-promise.ts'
 import type { Rpc, RpcCallStream } from '../src/rpc.ts'
 import type { MessageCodec, MethodBinding, MethodDefinition, MethodKind, RpcStatusError } from '../src/rpc-service.ts'
 
-/** A server with the methods of a test, and an {@link Rpc} to call it. */
+/** A server that serves the methods defined by a test, and an {@link Rpc} client to call it. */
 export interface RpcFixture {
   readonly rpc: Rpc
   /** Address of the server: `host:port`. */
   readonly address: string
-  /** An address without a server. */
+  /** An address on which no server is listening. */
   readonly deadAddress: string
   /** Stops the server abruptly, as if it had been killed: in-flight calls and connections break. */
   stopServer(): Promise<void>
@@ -17,7 +17,10 @@ export interface RpcFixture {
 }
 
 export interface RpcComplianceOptions {
-  /** Called once for each test, and disposed of after it. Messages of 8 MiB must be allowed in both directions. */
+  /**
+   * Creates a fixture for each test; the suite disposes of it afterwards. The fixture must allow messages of 8 MiB in
+   * both directions.
+   */
   create(methods: readonly MethodBinding[]): Promise<RpcFixture> | RpcFixture
 }
 
@@ -37,7 +40,7 @@ export function rawMethod(name: string, kind: MethodKind): MethodDefinition<Uint
 
 export const echo = textMethod('Echo', 'unary')
 
-/** Runs `body` while a server serves the methods. */
+/** Starts a server for `methods`, runs `body`, and then disposes of the fixture. */
 export async function withServer(
   options: RpcComplianceOptions,
   methods: readonly MethodBinding[],
@@ -86,7 +89,7 @@ export interface Received<T> {
   readonly messages: T[]
   /** How many times the `onEnd` callback has run. */
   readonly endCount: () => number
-  /** Resolves at the end of the call to its error, or to `undefined` for status OK. */
+  /** Resolves when the call ends: to the call's error, or to `undefined` for status OK. */
   readonly end: Promise<RpcStatusError | undefined>
 }
 
@@ -111,7 +114,10 @@ interface Writer<T> {
   onDrain(notify: () => void): void
 }
 
-/** Writes `count` messages. Whenever `write` returns false, it waits for `onDrain`. */
+/**
+ * Writes `count` messages and then calls `done`. Respects backpressure: whenever `write` returns false, it waits for
+ * `onDrain`.
+ */
 export function pump<T>(writer: Writer<T>, count: number, message: (index: number) => T, done: () => void) {
   let written = 0
   const writeMore = () => {

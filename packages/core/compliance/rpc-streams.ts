@@ -38,7 +38,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         expect(await received.end).toBe(undefined)
         expect(received.messages).toEqual(texts(3000))
         expect(received.endCount()).toBe(1)
-        // Calls after the end have no effect.
+        // Method calls on a stream that has ended have no effect.
         expect(stream.write('late')).toBe(true)
         stream.halfClose()
         stream.cancel()

@@ -42,7 +42,7 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         )
       })
 
-      it('carry metadata to the handler, and nothing that was not sent', () => {
+      it('pass exactly the metadata that was sent to the handler', () => {
         const whoAmI = textMethod('WhoAmI', 'unary')
         const response = unary(whoAmI, (_request, call) => `${call.metadata('who')} ${call.metadata('constructor')}`)
         return withServer(options, [response], async ({ rpc, address }) => {

@@ -21,7 +21,7 @@ export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOpti
   const { describe, it, expect } = t
 
   describe('telemetry compliance', () => {
-    it('counts, sets and observes, by label values', async () => {
+    it('records counters, gauges and histograms per set of label values', async () => {
       const { telemetry, read } = await options.create()
       const requests = telemetry.counter({
         name: 'suite_requests_total',
@@ -82,7 +82,7 @@ export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOpti
         gauge.set(value, 'a', 'b')
         histogram.observe(value, 'a', 'b')
       }
-      // Too few, too many and strange label values.
+      // Too few, too many and unusual label values.
       for (const values of [[], ['a'], ['a', 'b', 'c'], ['', '"\n\\'], ['\u{1f600}', '\0']]) {
         counter.add(1, ...values)
         gauge.set(1, ...values)
@@ -90,7 +90,7 @@ export function telemetryCompliance(t: TestApi, options: TelemetryComplianceOpti
       }
     })
 
-    it('ends spans, once or more, nested and out of order', async () => {
+    it('allows spans to be nested, ended out of order and ended more than once', async () => {
       const { telemetry } = await options.create()
       const outer = telemetry.span('suite outer')
       const inner = telemetry.span('suite inner')

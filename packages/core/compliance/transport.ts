@@ -27,7 +27,7 @@ export interface TransportComplianceOptions {
   readonly maxSnapshotCount: number
 }
 
-/** Records everything that it receives. */
+/** A receiver that records all messages, snapshots and notifications. */
 class Listener implements TransportReceiver {
   readonly messages: string[] = []
   readonly snapshots: string[] = []

@@ -21,7 +21,7 @@ export interface AdmissionPressure {
 export interface WriteAdmissionFixture {
   readonly admission: WriteAdmission
   now(): Instant
-  /** Advances time by `ms`, and resolves once everything due by then has run. */
+  /** Advances time by `ms`, and resolves once all timers due by then have fired. */
   advance(ms: number): Promise<void>
   /** Omit if the implementation never throttles writes. */
   readonly pressure?: AdmissionPressure
@@ -62,7 +62,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       }
     })
 
-    it('refunds failed writes repeatedly', async () => {
+    it('keeps admitting writes after repeated charges and refunds', async () => {
       const { admission, now } = await options.create()
       for (let write = 0; write < 100; write++) {
         expect(await admission.charge(10_000, now() + 10_000, 'normal')).toBe('charged')
@@ -104,7 +104,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const deadline = now() + 40
       const charge = trackResult(admission.charge(4_096, deadline, 'normal'))
       await advance(39)
-      // Returning earlier is allowed only if the implementation knows that the wait would be too long.
+      // The call may give up before the deadline if it knows that the wait would be too long, but it must not succeed.
       expect(charge.result === 'charged').toBe(false)
       await advance(2)
       expect(charge.result === 'charged').toBe(false)

@@ -48,7 +48,7 @@ export interface ApiVersion {
   /** Omitted if raw keys are not versioned, so that each write overwrites the previous value. */
   readonly rawVersions?: RawVersionFormat
   /**
-   * Throws unless a request of this version may use these keys.
+   * Throws unless the store accepts these keys in a request with API version `requestVersion`.
    * @param requestVersion kvrpcpb.APIVersion of the request's Context: 0 V1, 1 V1TTL, 2 V2
    * @param command the command name for error messages, e.g. `raw_put`
    * @throws ApiVersionNotMatchedError, KeyModeError
@@ -63,7 +63,10 @@ export interface ApiVersion {
   rawColumnFamily(requested: string): ColumnFamily
   /** Encodes a raw key for storage, without the timestamp that `rawVersions` appends. May return `key` itself. */
   encodeRawKey(key: Uint8Array): Uint8Array
-  /** The inverse of `encodeRawKey`. Returns a new array if there are `rawVersions`. @throws MalformedRawDataError */
+  /**
+   * The inverse of `encodeRawKey`. Returns a new array if raw keys are versioned (`rawVersions` is set). @throws
+   * MalformedRawDataError
+   */
   decodeRawKey(stored: Uint8Array): Uint8Array
   /** Encodes a raw value for storage. May return `value` itself. @throws TtlNotEnabledError */
   encodeRawValue(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array

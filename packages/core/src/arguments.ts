@@ -37,8 +37,8 @@ export function checkArgument(name: string, value: unknown, check: Check): void 
 }
 
 /**
- * Rejects arguments beyond the `count` that a function accepts. Collect them with the rest parameter
- * `...extraArgs: []`, which leaves the function's type unchanged.
+ * Rejects arguments beyond the `count` that a function accepts. The function collects the extra arguments with the rest
+ * parameter `...extraArgs: []`, which leaves its type unchanged.
  * @throws InvalidArgumentError
  */
 export function checkNoExtraArguments(count: number, extraArgs: readonly unknown[]): void {
@@ -134,7 +134,8 @@ function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
 function object<T>(shape: NoInfer<Shape<T>>): Check {
   const properties = having<T>(shape)
   return (value) => {
-    // An array, a buffer, a Map or a Promise would otherwise pass as an object without any option set.
+    // Without this check, an array, a buffer, a Map or a Promise would be accepted as an options object with no
+    // options set.
     if (tagOf(value) !== 'Object') return mismatch('an object', value)
     for (const name in value as object) {
       if (Object.hasOwn(shape, name)) continue
@@ -189,7 +190,7 @@ export const is = {
   satisfying,
   /** A safe integer in `[min, max]`. */
   integer,
-  /** A number in `[min, max]`. Without `max` that includes `Infinity`; never `NaN`. */
+  /** A number in `[min, max]`. `Infinity` is accepted if `max` is omitted. `NaN` is never accepted. */
   number,
   /** One of the given primitive values. */
   oneOf,
@@ -208,7 +209,10 @@ export const is = {
   options,
   /** A discriminated union: the property `tag` selects one of the shapes. */
   variant,
-  /** Like `oneOf`, for a union of strings. The compiler reports a member that is not listed. */
+  /**
+   * Like `oneOf`, for a union of string literals, given as the keys of `members`. Omitting a member of the union is a
+   * compile error.
+   */
   keyOf,
   /** A value that passes at least one check. If all fail, reports the first check's violation. */
   anyOf,

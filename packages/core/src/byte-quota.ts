@@ -2,8 +2,8 @@ import { checkArgument, is } from './arguments.ts'
 import { assert } from './assert.ts'
 
 /**
- * A shared memory quota. It only does the accounting: users acquire bytes before they allocate memory, and release them
- * afterwards.
+ * A shared memory quota. It only does the accounting: callers acquire bytes before they allocate memory, and release
+ * the bytes after they free it.
  */
 export class ByteQuota {
   readonly limitBytes: number

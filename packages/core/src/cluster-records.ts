@@ -12,16 +12,16 @@ export interface ClusterRecord {
  */
 export interface ClusterRecords {
   /**
-   * Returns a consistent snapshot of the records whose names start with `prefix`, ordered by name. It includes all
-   * changes that resolved before the call.
+   * Returns a consistent snapshot of the records whose names start with `prefix`, ordered by name. The snapshot
+   * includes every write that completed before this call.
    */
   read(prefix: string): Promise<readonly ClusterRecord[]>
   /**
-   * Compare-and-swap: writes the record if its revision is still `revision` (0 if it must not exist). Passing
-   * `undefined` as `text` deletes it.
+   * Compare-and-swap: writes the record if its current revision equals `revision`. A `revision` of 0 requires that the
+   * record does not exist. Passing `undefined` as `text` deletes the record.
    *
-   * Resolves to false if the revision differs. The cause may be an earlier attempt of this same call whose response was
-   * lost, so re-read the record.
+   * Resolves to false if the revision differs. This can also happen when the call is retried internally after a
+   * successful attempt whose response was lost, so re-read the record to learn the outcome.
    */
   replace(name: string, revision: number, text: string | undefined): Promise<boolean>
 }

@@ -12,8 +12,9 @@ export interface Compressor {
   /** Returns the maximum compressed size of `rawLength` bytes. `rawLength` must not exceed `maxCompressorRawBytes`. */
   compressBound(rawLength: number): number
   /**
-   * Compresses `data` into a new array owned by the caller; its `buffer` may be shared with other results.
-   * `acceleration` (1 to 65537, default 1) trades compression ratio for speed. Incompressible data grows slightly.
+   * Compresses `data` into a new array owned by the caller. The array's underlying `ArrayBuffer` may be shared with
+   * other results. `acceleration` (1 to 65537, default 1) trades compression ratio for speed. Incompressible data grows
+   * slightly.
    */
   compress(data: Uint8Array, acceleration?: number): Uint8Array
   /**
@@ -45,8 +46,9 @@ export class CompressedBlockError extends StrataError {
   readonly code = 'CORE_COMPRESSED_BLOCK_MALFORMED'
   readonly reason: CompressedBlockErrorReason
   /**
-   * Offset of the error in the block: that of the overlong sequence or of the two distance bytes, or the block's length
-   * if it is truncated. Undefined if the implementation does not report it.
+   * Offset of the error in the block. For `overlong` it is the offset of the sequence, for `distance` the offset of the
+   * two-byte match distance, and for `truncated` the block's length. Undefined if the implementation does not report an
+   * offset.
    */
   readonly offset: number | undefined
   readonly blockLength: number

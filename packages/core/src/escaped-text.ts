@@ -13,7 +13,7 @@ export class InvalidEscapeError extends StrataError {
   }
 }
 
-/** The backslash, and characters that are invisible or affect how others are rendered. */
+/** Matches the backslash, and characters that are invisible or affect how other characters are rendered. */
 const needsEscape = /[\\\p{C}\p{Zl}\p{Zp}]/gu
 
 const encoder = new TextEncoder()

@@ -2,9 +2,9 @@ import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 
 /**
- * The pending flush and compaction work of one LSM tree. Too much of it causes write stalls. Once the engine has caught
- * up, no immutable memtables and no pending bytes remain. A few level-0 files may remain, because engines compact only
- * when there are several.
+ * The pending flush and compaction work of one LSM tree. A large backlog causes write stalls. Once the engine has
+ * caught up, it has no immutable memtables and no pending compaction bytes. A few level-0 files may remain, because a
+ * level-0 compaction starts only once several files have accumulated.
  */
 export interface CompactionBacklog {
   /** The column families whose data is in this tree. Each column family is in exactly one tree. */
@@ -37,13 +37,13 @@ export interface WriteStallThresholds {
 export interface FlowSignals {
   readonly stallThresholds: WriteStallThresholds
   /**
-   * Returns the backlog of each tree, in a stable order. If the engine cannot read its statistics synchronously, the
-   * values may date from the previous call. Empty once the engine is closed.
+   * Returns the backlog of each tree, in a stable order. If the engine cannot read its statistics synchronously, it
+   * reads them in the background, so the values may be as old as the previous call. Empty once the engine is closed.
    */
   backlogs(): readonly CompactionBacklog[]
   /**
-   * Number of in-flight `deleteRange` calls. They can make the pending bytes estimate jump without any increase in
-   * client writes.
+   * Number of in-flight `deleteRange` calls. A range deletion can make `pendingCompactionBytes` jump without any
+   * increase in client writes.
    */
   readonly rangeDeletionCount: number
 }

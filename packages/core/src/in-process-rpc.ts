@@ -114,8 +114,8 @@ export interface InProcessRpcDeps {
 
 /**
  * Creates an {@link Rpc} that calls in-process handlers directly, without encoding messages. If a handler returns
- * synchronously, so does the call, regardless of its deadline. Signals, timers and promises are created only for calls
- * that need them.
+ * synchronously, the call returns the response synchronously too, even if the deadline passed while the handler ran.
+ * Signals, timers and promises are created only for calls that need them.
  */
 export function inProcessRpc(deps: InProcessRpcDeps, servers: InProcessServers): Rpc {
   checkArgument('deps', deps, inProcessRpcDepsCheck)

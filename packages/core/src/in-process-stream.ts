@@ -8,8 +8,8 @@ import { type MethodBinding, RpcStatusError, type RpcStream, rpcStatus } from '.
  */
 const highWaterMark = 16
 /**
- * Maximum number of queued messages. A writer that exceeds it fails the call with RESOURCE_EXHAUSTED, which bounds
- * memory use.
+ * Maximum number of queued messages. A write beyond this limit fails the call with RESOURCE_EXHAUSTED, so that memory
+ * use stays bounded.
  */
 const maxQueuedMessages = 65_536
 /**
@@ -18,8 +18,8 @@ const maxQueuedMessages = 65_536
  */
 const messagesPerYield = 1024
 /**
- * Duration of each yield. With 0, a caller and a handler that keep responding to each other would prevent simulated
- * time from advancing.
+ * Duration of each yield, in ms. With 0, a caller and a handler that keep responding to each other would prevent
+ * simulated time from advancing.
  */
 const yieldMs = 1
 
@@ -107,7 +107,7 @@ class Pipe<T> {
     return false
   }
 
-  /** Marks the end of the messages. The reader is notified after it has received all of them. */
+  /** Marks the end of the stream. The reader is notified after it has received all queued messages. */
   end(): void {
     this.#isEnded = true
     this.#schedule()
@@ -211,8 +211,8 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
   #status: RpcStatusError | undefined
   /**
-   * True once the handler has ended the call or been notified that it ended. Only messages that the handler wrote
-   * earlier may still reach the caller.
+   * True once the handler has ended the call, or has been notified that the call was terminated. After that, only
+   * messages that the handler wrote earlier can still reach the caller.
    */
   #isHandlerDone = false
   /** True once the call's status is final. The caller has been notified, or is about to be. */
@@ -230,7 +230,8 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
       )
     const counter: MessageCounter = { messageCount: 0 }
     this.#requests = new Pipe(host.clock, counter, onOverflow, (error) => this.failFromHandler(toStatusError(error)))
-    // An error from the caller's own callback does not end the call. It stays uncaught, like an error in any other callback.
+    // An error thrown by the caller's own callback does not end the call. It is rethrown as an uncaught exception,
+    // like an error in any other event callback.
     this.#responses = new Pipe(host.clock, counter, onOverflow, (error) => {
       throw error
     })

@@ -15,7 +15,10 @@ import {
 
 export interface InProcessTransportDeps {
   readonly clock: Clock
-  /** Must call each `deliver` once, asynchronously and in FIFO order. Default: microtasks. */
+  /**
+   * Schedules a delivery. It must call each `deliver` function once, asynchronously and in FIFO order. Default:
+   * schedules a microtask.
+   */
   readonly schedule?: (deliver: () => void) => void
 }
 
@@ -55,8 +58,8 @@ export class InProcessNetwork {
   }
 
   /**
-   * Creates a store's transport. The store is reachable between `start` and `close`, and may be connected again
-   * afterwards.
+   * Creates a store's transport. The store is reachable between `start` and `close`, and `connect` may be called for it
+   * again after `close`.
    */
   connect(storeId: StoreId): Transport {
     checkArgument('storeId', storeId, is.unsigned)
@@ -127,7 +130,7 @@ class InProcessTransport implements Transport {
     this.#queues.delete(to)
     if (queue === undefined) return
     for (const message of queue) {
-      // Look up the target for each message, because a receiver may close either transport.
+      // Look up the target for each message, because the receiver's `onMessage` may close either transport.
       const transport = this.#isClosed ? undefined : this.#transports.get(to)
       const receiver = transport === undefined ? undefined : transport.#receiver
       if (receiver === undefined) this.#droppedCount++
@@ -154,7 +157,7 @@ class InProcessTransport implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (this.#isClosed || this.#receiver === undefined) return 'closed'
-    // Count before the first `await`, so that two callers cannot both get the last slot.
+    // Check and increment `#sendingCount` before the first `await`, so that two callers cannot both get the last slot.
     if (this.#sendingCount >= this.#options.maxSnapshotCount) return 'busy'
     this.#sendingCount++
     try {

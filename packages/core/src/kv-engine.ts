@@ -29,15 +29,16 @@ export interface IterateOptions {
   /** Number of entries that the caller expects to visit after a seek, 1 for a point lookup. A hint for read-ahead. */
   readonly expectedCount?: number
   /**
-   * Length of the timestamp suffix of each key. Set it if the caller reads only MVCC versions of the seek key (keys
-   * that differ from it only in the timestamp), as in a RocksDB prefix seek. If no version exists, the iterator may
-   * land on a later key or become invalid. This is a hint that an engine may ignore.
+   * A hint that enables a prefix seek, as in RocksDB. The value is the length in bytes of each key's timestamp suffix.
+   * Set it if the caller reads only MVCC versions of the seek key (keys that differ from the seek key only in the
+   * timestamp). If no such version exists, the iterator may land on a later key or become invalid. An engine may ignore
+   * this hint.
    */
   readonly versionBytes?: number
   /**
-   * Length of the timestamp suffix of each key. Set it if the caller needs only the newest MVCC version of each key
-   * (the first of the keys that differ only in the timestamp). The bounds must then have no timestamp suffix. An engine
-   * may skip the older versions, or ignore this hint.
+   * A hint that the caller needs only the newest MVCC version of each key (the first of the keys that differ only in
+   * the timestamp). The value is the length in bytes of each key's timestamp suffix. If it is set, `lowerBound` and
+   * `upperBound` must have no timestamp suffix. An engine may skip the older versions, or ignore this hint.
    */
   readonly newestVersionBytes?: number
 }
@@ -52,8 +53,8 @@ export interface EngineIterator {
   /** True while the iterator is positioned on an entry. */
   readonly valid: boolean
   /**
-   * True if the iterator has skipped versions, as {@link IterateOptions.newestVersionBytes} allows. Omitted if it never
-   * does.
+   * True if the iterator has skipped versions, as {@link IterateOptions.newestVersionBytes} allows. Omitted if the
+   * iterator never skips versions.
    */
   readonly hasSkippedVersions?: boolean
   /**
@@ -127,7 +128,10 @@ export interface KvEngine extends EngineReader {
   compactRange?(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
   /** Estimates the on-disk size of `[start, end)`. Recent writes may not be counted yet. */
   approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number>
-  /** The engine's compaction backlog. Omitted if it has none, like an in-memory engine, or cannot report it. */
+  /**
+   * Reports the engine's compaction backlog. Omitted if the engine has no compaction (e.g. an in-memory engine) or
+   * cannot report its backlog.
+   */
   readonly flowSignals?: FlowSignals
   /** Waits for in-flight writes and releases all snapshots and iterators. Idempotent. */
   close(): Promise<void>

@@ -15,7 +15,10 @@ import {
 import type { ReplicaRead } from './replica-read.ts'
 import type { Timestamp } from './timestamp.ts'
 
-/** The target region of a request, and the sender's view of it. Requests with a stale view are rejected. */
+/**
+ * The target region of a request, with the epoch, peer and term that the sender expects. A request is rejected if these
+ * are stale.
+ */
 export interface KvContext {
   readonly regionId: RegionId
   /** Not checked if omitted, as in the node's internal commands. */
@@ -24,22 +27,24 @@ export interface KvContext {
   readonly peer?: { readonly id: PeerId; readonly storeId: StoreId }
   /**
    * The leader's term as known to the sender; not checked if 0 or omitted. A write that depends on a snapshot passes
-   * the snapshot's term. The request is rejected if the region's term is two or more ahead, because another peer may
-   * have been leader in between. A difference of one is accepted: this peer then led two consecutive terms, with no
-   * other leader in between.
+   * the snapshot's term. The request is rejected if the region's current term is greater by two or more, because
+   * another peer may have been leader in between. A difference of one is accepted, because there is no term in between
+   * in which another peer could have been leader.
    */
   readonly term?: Term
   /** If true, a follower may serve the read. Ignored for writes. */
   readonly replicaRead?: boolean
   /**
-   * Requests a stale read at this timestamp. Any replica whose safe timestamp has reached it may serve the read
-   * locally; others throw DataIsNotReadyError. The snapshot may lack later commits and may contain locks. The reader
-   * must ignore those locks, because their transactions commit above the timestamp or not at all. Ignored for writes.
+   * Requests a stale read at this timestamp. Any replica whose safe timestamp is at least `staleReadTs` may serve the
+   * read locally; other replicas throw DataIsNotReadyError. The snapshot may lack later commits and may contain locks.
+   * The reader must ignore those locks, because their transactions either commit with a `commit_ts` greater than
+   * `staleReadTs` or roll back. Ignored for writes.
    */
   readonly staleReadTs?: Timestamp
   /**
-   * Marks a one-phase commit of short values. Its changes look like those of an ordinary commit but add new data, so a
-   * store that is low on disk space rejects it. Ignored for reads.
+   * Marks a write as a one-phase commit (1PC) of short values, so that a store that is low on disk space rejects it.
+   * The flag is needed because such a write adds new data, although its changes look like those of an ordinary commit.
+   * Ignored for reads.
    */
   readonly addsData?: boolean
 }

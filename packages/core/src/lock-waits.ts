@@ -29,7 +29,7 @@ export interface WaitForEdge {
   readonly waitsForTs: Timestamp
   /** The raw key whose lock the transaction is waiting for. */
   readonly key: Uint8Array
-  /** FarmHash Fingerprint64 of the key, by which clients recognize keys that they have locked. */
+  /** FarmHash Fingerprint64 of the key. Clients use the hash to recognize keys that they have locked. */
   readonly keyHash: bigint
   readonly tag: Uint8Array
 }
@@ -37,11 +37,11 @@ export interface WaitForEdge {
 /**
  * The result of a lock wait:
  * - `released`: the holder released the lock by committing or, if `commitTs` is 0, by rolling back. Another transaction
- *   may already hold it.
+ *   may already have locked the key again.
  * - `timeout`: the lock is still held.
- * - `deadlock`: the wait closes a cycle, and this transaction must abort. `chain` is the cycle: it starts at the lock
- *   holder and ends with this wait. `heldKeyHash` is the hash of the key that this transaction holds and that the
- *   preceding edge waits for.
+ * - `deadlock`: the wait creates a cycle in the wait-for graph, and this transaction must abort. `chain` is the cycle:
+ *   it starts at the lock holder and ends with this wait. `deadlockKeyHash` is the hash of the key that this
+ *   transaction has locked and that the previous transaction in the cycle is waiting for.
  */
 export type LockWaitResult =
   | { readonly type: 'released'; readonly lockTs: Timestamp; readonly commitTs: Timestamp }
@@ -62,13 +62,15 @@ export interface LockWaitsSupports {
   readonly waits: boolean
 }
 
-/** A store's waiter manager: tracks the transactions that wait for locks, whether those are in memory or on disk. */
+/**
+ * A store's waiter manager: tracks the transactions that wait for locks, whether the locks are in memory or on disk.
+ */
 export interface LockWaits {
   readonly supports: LockWaitsSupports
-  /** Waits until the lock may be free. */
+  /** Waits until the lock is released, the wait times out, or a deadlock is detected. */
   wait(wait: LockWait): Promise<LockWaitResult>
   /**
-   * Wakes the waiters for these keys. If several wait for one key, the implementation decides when each of them wakes.
+   * Wakes the waiters for these keys. If a key has several waiters, the implementation decides when to wake each one.
    */
   release(release: LockRelease): void
 }

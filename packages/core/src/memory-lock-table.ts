@@ -4,7 +4,10 @@ import type { RegionObserver } from './region-observer.ts'
 
 /** The in-memory pessimistic locks of all regions that one store leads. */
 export interface MemoryLockTable {
-  /** Must be registered with the store, so that a region's locks are persisted before a leader transfer or merge. */
+  /**
+   * The caller must register this observer with the store, so that a region's locks are persisted before a leader
+   * transfer or merge.
+   */
   readonly observer: RegionObserver
   /** Returns a region's locks, for a snapshot taken with this region metadata and term. */
   forRegion(region: Region, term: Term): MemoryLocks

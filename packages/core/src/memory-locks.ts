@@ -24,8 +24,9 @@ export interface MemoryLockEntry {
 /** Completes a removal started by {@link MemoryLocks.beginRemoval}. Call exactly one of its methods, once. */
 export interface LockRemoval {
   /**
-   * Drops the locks. Call it if the write succeeded or its outcome is unknown. In the unknown case, dropping the locks
-   * is safe but keeping them is not.
+   * Removes the locks from memory. Call it if the write succeeded or its outcome is unknown. If the outcome is unknown,
+   * removing the locks is safe, because in-memory locks may be lost at any time, whereas keeping them is unsafe,
+   * because the write may have taken effect.
    */
   finish(): void
   /** Keeps the locks. Call it only if the write definitely did not take effect. */
@@ -37,12 +38,12 @@ export interface LockRemoval {
  * can acquire a lock between a check and the following `acquire`.
  *
  * An instance is bound to the term and epoch version of its snapshot. Once either has changed, `get` and `scan` throw a
- * StaleCommandError or an EpochNotMatchError. If they returned no lock instead, a prewrite would treat a lock as lost
- * when it has only moved to another region or leader.
+ * StaleCommandError or an EpochNotMatchError. If they reported that there is no lock instead, a prewrite would treat
+ * its lock as lost when the lock has only moved to another region or leader.
  *
  * An in-memory lock may be lost at any time, for example when the store stops. The lock's transaction then fails if
- * another transaction has written the key. Locks that readers depend on are therefore always persisted through Raft,
- * never kept here.
+ * another transaction has written the key. Because in-memory locks can be lost, locks that must block readers are
+ * always persisted through Raft, never kept here.
  */
 export interface MemoryLocks {
   readonly supports: MemoryLocksSupports
@@ -63,8 +64,8 @@ export interface MemoryLocks {
    */
   acquire(locks: readonly MemoryLockEntry[]): 'acquired' | 'rejected'
   /**
-   * Call this synchronously, just before the write that puts or deletes these keys' locks in the region. Returns
-   * `undefined` if none of the keys has an in-memory lock.
+   * Starts removing the in-memory locks on `keys`. Call it synchronously, just before the write that puts or deletes
+   * these keys in the `lock` column family. Returns `undefined` if none of the keys has an in-memory lock.
    */
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined
 }

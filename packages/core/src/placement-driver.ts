@@ -125,7 +125,10 @@ export interface RegionWithLeader {
 
 /** The `RequestHeader.caller_component` value with which the built-in GC coordinator identifies itself to PD. */
 export const builtInGcCaller = 'stratakv-gc'
-/** Name of the cluster record that exists while an application manages the GC safe point. */
+/**
+ * Name of the cluster record that exists while an external application, rather than the built-in GC, manages the GC
+ * safe point.
+ */
 export const externalGcRecord = '/stratakv/gc/external'
 
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
@@ -169,8 +172,9 @@ export interface PlacementDriver {
   stores(options: { readonly includeTombstones: boolean }): Promise<readonly StoreMeta[]>
   storeHeartbeat(stats: StoreStats): Promise<void>
   /**
-   * Reports the minimum resolved timestamp of a store's replicas: no further commit can occur at or below it. 0 means
-   * that it is unknown for some replica. PD derives the cluster's minimum resolved timestamp from these reports.
+   * Reports the minimum resolved timestamp of a store's replicas: no further commit can occur at or below that
+   * timestamp. A `timestamp` of 0 means that the resolved timestamp of some replica is unknown. PD derives the
+   * cluster's minimum resolved timestamp from these reports.
    */
   reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void>
   /**
@@ -180,13 +184,13 @@ export interface PlacementDriver {
   regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void>
   /**
    * Opens a store's region heartbeat stream. `onOperator` is called with each operator for a region that the store
-   * leads, never synchronously from a call of this interface. An operator may be delivered twice, or dropped if many
-   * are queued; PD resends it while it is still needed. If a store opens two streams, only the newer one receives
-   * operators. A broken stream reconnects automatically.
+   * leads, never synchronously from within a `PlacementDriver` method. An operator may be delivered twice, or dropped
+   * if many are queued; PD resends it while it is still needed. If a store opens two streams, only the newer one
+   * receives operators. A broken stream reconnects automatically.
    *
    * @param onReconnect called after a connection failure, as soon as PD has a leader again. A new PD leader does not
-   * know the region leaders, so the store should report all its regions, a few at a time. If omitted, PD learns them
-   * from the periodic heartbeats.
+   * know the region leaders, so the store should report all its regions, a few at a time. If omitted, PD learns the
+   * region leaders from the periodic heartbeats.
    */
   openRegionHeartbeats(
     storeId: StoreId,
@@ -200,7 +204,10 @@ export interface PlacementDriver {
   askSplit(region: Region, count: number): Promise<readonly SplitIds[]>
   /** The region whose range contains `key`, an encoded or raw key. */
   regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined>
-  /** The region directly before the one that `regionByKey` finds. Resolves to `undefined` if there is none or if it is unknown. */
+  /**
+   * The region directly before the one that `regionByKey` finds. Resolves to `undefined` if there is no such region or
+   * PD does not know it.
+   */
   regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined>
   regionById(id: RegionId): Promise<RegionWithLeader | undefined>
   /** The first `limit` regions that overlap `[start, end)`, in key order. A `limit` of 0 means no limit. */
@@ -225,15 +232,16 @@ export interface PlacementDriver {
    * Advances the GC safe point. It never decreases. Resolves to the current safe point, which may be greater than
    * `safePoint`.
    *
-   * Any `caller` other than {@link builtInGcCaller} counts as an application that manages GC itself. Unless `safePoint`
-   * is 0, StrataKV's PD then creates {@link externalGcRecord} and ignores further updates from the built-in GC.
+   * Any `caller` other than {@link builtInGcCaller} counts as an application that manages GC itself. When such a caller
+   * passes a non-zero `safePoint`, StrataKV's PD creates {@link externalGcRecord} and ignores further updates from the
+   * built-in GC.
    */
   updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>
   /**
    * Sets a service safe point, which retains for `ttlSeconds` all versions needed by reads at `safePoint` or later. A
-   * TTL of 0 or less removes it. A safe point below the current minimum is ignored. Resolves to the minimum service
-   * safe point after the call, which is how far GC may advance. The service `gc_worker` always exists, never expires
-   * (its TTL is `Infinity`), and starts at 0.
+   * TTL of 0 or less removes the service's safe point. A safe point below the current minimum is ignored. Resolves to
+   * the minimum service safe point after the call, which is how far GC may advance. The service `gc_worker` always
+   * exists, never expires (its TTL is `Infinity`), and starts at 0.
    */
   updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint>
   /**

@@ -66,8 +66,9 @@ export interface RaftLogEngine {
   readonly supports: RaftLogEngineSupports
   /**
    * Applies the changes in order and atomically, even across a crash. Writes take effect in call order. Calls that
-   * arrive while the disk is busy share one disk write and one sync (group commit). Resolves to the size of the changes
-   * in the log, in bytes: an estimate for grouped calls, and 0 if there are no changes.
+   * arrive while the disk is busy share one disk write and one sync (group commit). Resolves to the number of bytes
+   * that the changes occupy in the log. This number is an estimate if the call was grouped with others, and 0 if there
+   * are no changes.
    *
    * The engine owns the buffers until the promise settles. If any change is invalid for the log, nothing is written.
    * After a failed sync, or a failed write that could not be undone, the engine rejects all further writes with
@@ -102,8 +103,8 @@ export interface RaftLogEngine {
   regions(): RegionId[]
   /**
    * Reclaims disk space that no region needs any more. Call it periodically (TiKV does every 10 s). Resolves to the
-   * regions that should compact their logs because their old entries pin a lot of space. A call during a running purge
-   * resolves immediately to an empty list.
+   * regions that should compact their logs because their old entries prevent a lot of space from being reclaimed. If a
+   * purge is already running, resolves immediately to an empty list.
    */
   purge(): Promise<RegionId[]>
   /** Approximate size of all logs on disk, in bytes. */
@@ -187,8 +188,8 @@ export class RaftLogCorruptionError extends StrataError {
 }
 
 /**
- * An earlier failure left the on-disk end of the log uncertain, so the engine rejects all writes until it is reopened.
- * A failed sync is never retried, because the kernel may have dropped the dirty pages (Rebello et al., "Can
+ * An earlier failure left the tail of the log on disk in an unknown state, so the engine rejects all writes until it is
+ * reopened. A failed sync is never retried, because the kernel may have dropped the dirty pages (Rebello et al., "Can
  * Applications Recover from fsync Failures?", USENIX ATC 2020).
  */
 export class RaftLogPoisonedError extends StrataError {

@@ -13,9 +13,9 @@ import type { Timestamp } from './timestamp.ts'
 
 /**
  * This store cannot serve the request now, so the client should retry, possibly on another store. A write that fails
- * with a region error was not and never will be written; if that is uncertain, the error is a WriteOutcomeUnknownError.
- * Each subclass maps to a field of errorpb.Error (TiKV `components/raftstore/src/errors.rs`), from which clients decide
- * how to retry.
+ * with a region error has not taken effect and never will. A write whose outcome is uncertain fails with
+ * WriteOutcomeUnknownError instead. Each subclass maps to a field of errorpb.Error (TiKV
+ * `components/raftstore/src/errors.rs`), from which clients decide how to retry.
  */
 export abstract class RegionError extends StrataError {}
 
@@ -155,7 +155,10 @@ export class StaleCommandError extends RegionError {
   }
 }
 
-/** The store is overloaded. Clients match some reasons by text: `scheduler is busy`, `deadline is exceeded`. */
+/**
+ * The store is overloaded. Clients recognize these values of `reason` by their exact text: `scheduler is busy`,
+ * `deadline is exceeded`.
+ */
 export class ServerIsBusyError extends RegionError {
   readonly code = 'REGION_SERVER_IS_BUSY'
   readonly reason: string

@@ -38,7 +38,7 @@ export type WriteBeforeHandover = (changes: readonly Modify[]) => Promise<void>
  * All callbacks are optional, and an omitted callback has no overhead. On registration, `onBecomeLeader` is called
  * immediately for each region that the store leads. No events are emitted after the store has closed or failed.
  *
- * Callbacks run synchronously and one at a time, while the store processes a poll round or applies entries. They must
+ * Callbacks run synchronously and one at a time, while the store runs a Raft poll round or applies entries. They must
  * return quickly, because they block all regions, and must not throw, because an exception stops the store. Only
  * `beforeHandover` may take longer, by returning a promise.
  */
@@ -48,8 +48,8 @@ export interface RegionObserver {
    * the term. Other stores may have served reads and writes since this store was last the leader, and their last writes
    * may not be applied here yet.
    *
-   * `isFirstLeader` is true if the region is new and no other replica can have been its leader. After a split, an
-   * observer's state for the parent region's keys is then still valid.
+   * `isFirstLeader` is true if the region is new and no other replica can have been its leader. If such a region was
+   * created by a split, the state that an observer kept for its keys under the parent region is still valid.
    */
   onBecomeLeader?(region: Region, term: Term, isFirstLeader: boolean): void
   /**
@@ -62,9 +62,9 @@ export interface RegionObserver {
    * A region that this store leads is about to be handed over, by a leader transfer or by a merge into another region.
    * Use this to persist state that the observer keeps only in memory.
    *
-   * The handover waits for the promises of all observers, while the region keeps serving reads and writes. Whatever
-   * `write` has written by then is visible before the next leader or the merge target serves the region, and is ordered
-   * in the log after all earlier writes. If a promise rejects, the handover is aborted.
+   * The handover waits for the promises of all observers, while the region keeps serving reads and writes. Anything
+   * written through `write` before the promises resolve is visible before the next leader or the merge target serves
+   * the region, and is ordered in the log after all earlier writes. If a promise rejects, the handover is aborted.
    *
    * Afterwards, either `onHandoverAborted` or `onLoseLeadership` is called for the region. Until then, `beforeHandover`
    * is not called for it again, even if further handovers are attempted.
@@ -72,14 +72,14 @@ export interface RegionObserver {
   beforeHandover?(region: Region, write: WriteBeforeHandover): MaybePromise<void>
   /**
    * The handover was aborted and this store is still the leader: the leader transfer did not complete, or the merge was
-   * rejected or rolled back. A `RaftStore` detects this on its next tick. A transferee that receives the request late
-   * may still be elected.
+   * rejected or rolled back. A `RaftStore` detects this on its next tick. The transferee may still be elected later, if
+   * the transfer request reaches it late.
    */
   onHandoverAborted?(region: Region): void
   /**
-   * A region has changed on this store, whether it is the leader or not. Called in log order, after the change is
-   * applied and before any request is served with the new range or epoch. At all times, every key on the store belongs
-   * to one of the reported regions.
+   * A region has changed on this store, whether or not the store is the region's leader. Called in log order, after the
+   * change is applied and before any request is served with the new range or epoch. At all times, every key on the
+   * store belongs to one of the reported regions.
    *
    * The removal of a replica is reported only through `onLoseLeadership`, and only if it was the leader.
    */

@@ -9,7 +9,7 @@ import {
   regionEpochCheck,
 } from './region.ts'
 
-/** One membership change. For `remove`, `peer` is the current member. */
+/** One membership change. For `remove`, `peer` is the existing peer to remove. */
 export interface PeerChange {
   readonly type: 'add-voter' | 'add-learner' | 'remove'
   readonly peer: Peer
@@ -20,8 +20,8 @@ export type RegionOperatorStep =
   /** Changes one member, without a joint configuration. */
   | { readonly type: 'change-peer'; readonly change: PeerChange }
   /**
-   * Changes several members (ConfChangeV2). Two or more changes enter a joint configuration, an empty list leaves it,
-   * and a single change is applied directly. `add-learner` for a voter demotes it.
+   * Changes several members (ConfChangeV2). Two or more changes enter a joint configuration, an empty list exits the
+   * joint configuration, and a single change is applied directly. `add-learner` for a voter demotes it.
    */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerChange[] }
   /**
@@ -29,8 +29,8 @@ export type RegionOperatorStep =
    */
   | { readonly type: 'transfer-leader'; readonly peer: Peer; readonly peers: readonly Peer[] }
   /**
-   * Splits the region. With `use-keys`, the split keys are `keys`. Otherwise the store picks the middle key, by
-   * scanning all keys for `scan` or from an estimate for `approximate`.
+   * Splits the region. With `use-keys`, the split keys are `keys`. Otherwise the store splits at the middle key: `scan`
+   * finds that key by scanning the region, and `approximate` estimates it.
    */
   | {
       readonly type: 'split'

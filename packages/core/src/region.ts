@@ -30,8 +30,8 @@ export interface RegionEpoch {
 }
 
 /**
- * A key range `[startKey, endKey)` that is replicated as one Raft group. The boundaries are arbitrary bytes, compared
- * with encoded and raw keys; an empty boundary is unbounded.
+ * A key range `[startKey, endKey)` that is replicated as one Raft group. The boundaries are arbitrary bytes that are
+ * compared directly with both encoded keys and raw keys. An empty boundary means unbounded.
  */
 export interface Region {
   readonly id: RegionId

@@ -11,7 +11,7 @@ export interface MessageCodec<T> {
    * The message may contain views into `bytes`, so the caller must not modify `bytes` afterwards.
    *
    * @param budget limits the number of decoded fields, and is set for untrusted input. A codec whose messages can
-   * contain any number of objects must count them against the budget.
+   * contain an unbounded number of objects must count those objects against the budget.
    * @throws if the bytes are malformed; TooManyFieldsError
    */
   decode(bytes: Uint8Array, budget?: FieldBudget): T
@@ -39,12 +39,12 @@ export interface RpcCall {
 
 /** A streaming call, seen from the server. The handler must set its callbacks before it returns. */
 export interface RpcStream<Req, Res> extends RpcCall {
-  /** Sets the callback for the caller's messages. A server-streaming call has exactly one. */
+  /** Sets the callback for the caller's messages. In a server-streaming call, the caller sends exactly one message. */
   onMessage(receive: (message: Req) => void): void
   /**
    * Call this in the `onMessage` callback to keep the message after the callback returns. The message then counts
-   * against the server's request memory quota until the returned function is called, exactly once. Omitted if the
-   * server has no such quota.
+   * against the server's request memory quota until the handler calls the returned function, which it must do exactly
+   * once. This method is absent if the server has no such quota.
    */
   retainMessage?(): () => void
   /** Sets the callback for the end of the caller's messages. The handler can still write until it calls `end` or `fail`. */
@@ -59,8 +59,8 @@ export interface RpcStream<Req, Res> extends RpcCall {
   pause(): void
   resume(): void
   /**
-   * Reports whether the handler has requests in flight. A graceful shutdown waits for busy streams and ends the others
-   * with UNAVAILABLE. Omitted if the server has no graceful shutdown.
+   * Tells the server whether the handler has requests in flight. A graceful shutdown waits for busy streams and ends
+   * the others with UNAVAILABLE. This method is absent if the server has no graceful shutdown.
    */
   setBusy?(isBusy: boolean): void
   /** Ends the call with status OK. */

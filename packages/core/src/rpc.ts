@@ -9,8 +9,8 @@ export interface RpcCallOptions {
   /** Request headers, with lowercase names. */
   readonly metadata?: Readonly<Record<string, string>>
   /**
-   * Attempts to connect even during the reconnect backoff that follows a failure; use it if the caller does its own
-   * backoff. By default, a call made during that backoff fails immediately.
+   * If true, the call attempts to connect even during the reconnect backoff that follows a failure. Set this if the
+   * caller does its own backoff. By default, a call made during that backoff fails immediately.
    */
   readonly skipBackoff?: boolean
 }
@@ -23,8 +23,8 @@ export interface RpcCallOptions {
 export interface RpcCallStream<Req, Res> {
   /**
    * Sends a message. Returns false if the send buffer is full; the caller should then stop writing until `onDrain`
-   * fires. Ignoring this grows memory use or ends the call with RESOURCE_EXHAUSTED. After the call has ended, `write`
-   * does nothing and returns true.
+   * fires. If the caller keeps writing, memory use grows or the call ends with RESOURCE_EXHAUSTED. After the call has
+   * ended, `write` does nothing and returns true.
    */
   write(message: Req): boolean
   onDrain(notify: () => void): void

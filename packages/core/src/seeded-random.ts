@@ -8,8 +8,8 @@ import type { Random } from './random.ts'
 export interface SeededRandom extends Random {
   readonly seed: number
   /**
-   * Derives an independent generator from this seed and `name`. Use one per part of a test (disk, network, workload),
-   * so that drawing more numbers in one part does not change the others.
+   * Derives an independent generator from this seed and `name`. Use one generator per test component (disk, network,
+   * workload), so that drawing more numbers in one component does not change the sequences of the others.
    */
   fork(name: string): SeededRandom
 }
@@ -20,8 +20,9 @@ export interface SeededRandom extends Random {
  */
 export function seededRandom(seed: number): SeededRandom {
   checkArgument('seed', seed, is.unsigned)
-  // Every state word depends on every bit of the seed. Otherwise small seeds would start with similar output, because
-  // the first number comes from a single word, and tests draw few numbers from many small seeds.
+  // Make every state word depend on every bit of the seed. The first output is computed from a single state word, so
+  // small seeds would otherwise start with similar output. This matters because tests use many small seeds and draw
+  // only a few numbers from each.
   const low = splitMix32(seed % 2 ** 32)
   const high = splitMix32(Math.floor(seed / 2 ** 32) ^ 0x5bd1e995)
   let s0 = low() ^ high()
@@ -57,7 +58,10 @@ function splitMix32(start: number): () => number {
   }
 }
 
-/** A 53-bit hash of a name and a seed: two FNV-1a runs over the UTF-16 units, mixed by SplitMix so that similar names differ widely. */
+/**
+ * A 53-bit hash of a name and a seed: two FNV-1a hashes of the UTF-16 code units, mixed by SplitMix so that similar
+ * names get very different hashes.
+ */
 function hash53(name: string, seed: number): number {
   let low = (0x811c9dc5 ^ (seed % 2 ** 32)) | 0
   let high = (0x01000193 ^ Math.floor(seed / 2 ** 32)) | 0

@@ -4,7 +4,8 @@ import type { Clock, Instant, Timer } from './clock.ts'
 const maxTimeoutMs = 2 ** 31 - 1
 
 /**
- * Returns the system's clocks and timers. No other source file may use them directly, so that tests can replace them.
+ * Returns the system's clocks and timers. No other source file may use the platform's clocks and timers directly, so
+ * that tests can replace them.
  */
 export function systemClock(): Clock {
   return {

@@ -4,7 +4,8 @@ import type { Random } from './random.ts'
 const blockLength = 256
 
 /**
- * Returns the system's random number generator. No other source file may use it directly, so that tests can replace it.
+ * Returns the system's random number generator. No other source file may use the platform's RNG directly, so that tests
+ * can replace it.
  */
 export function systemRandom(): Random {
   const block = new Uint32Array(blockLength)

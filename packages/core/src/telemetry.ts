@@ -9,7 +9,10 @@ export interface MetricDefinition {
 }
 
 export interface HistogramDefinition extends MetricDefinition {
-  /** Ascending upper bounds of the buckets. Default: TiKV's buckets for seconds, 20 bounds that double from 0.0005. */
+  /**
+   * Ascending upper bounds of the buckets. Default: TiKV's duration buckets, which are 20 bounds that start at 0.0005
+   * seconds and double each time.
+   */
   readonly buckets?: readonly number[]
 }
 

@@ -15,7 +15,8 @@ export type SnapshotOutcome = 'accepted' | 'rejected' | 'busy' | 'unreachable' |
 /** The content of a Raft snapshot. */
 export interface SnapshotChunks {
   /**
-   * Each call starts from the first chunk, so that a transport can retry. The transport owns the chunks it has read.
+   * Returns the chunks. Each call restarts from the first chunk, so that a transport can retry. The transport owns the
+   * chunks it has read.
    */
   open(): AsyncIterable<Uint8Array>
 }
@@ -77,13 +78,14 @@ export interface Transport {
   /** Must be called once. Before that, no message is sent or received. */
   start(receiver: TransportReceiver): void
   /**
-   * Sends a message to another store, and takes ownership of its bytes. Never throws. Returns false if the message was
-   * dropped, which is counted. A region's messages arrive in order as long as the connection stays up.
+   * Sends a message to another store, and takes ownership of its bytes. Never throws. If the message is dropped,
+   * increments `droppedCount` and returns false. A region's messages arrive in order as long as the connection stays
+   * up.
    */
   send(to: StoreId, regionId: RegionId, message: Uint8Array): boolean
   /**
-   * Sends the buffered messages. A store calls this at the end of each poll round; otherwise they are sent slightly
-   * later.
+   * Sends the buffered messages. A store calls this at the end of each poll round. Without this call, buffered messages
+   * are sent after a short delay.
    */
   flush(): void
   /** Sends a snapshot to another store. Never rejects. */

@@ -30,7 +30,7 @@ export function putVarint(target: Uint8Array, offset: number, value: number): nu
   if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
   let at = offset
   let rest = value
-  // Bit operations work on 32 bits, so larger numbers are divided first.
+  // JavaScript's bitwise operators truncate to 32 bits, so use division until the remaining value fits in 31 bits.
   while (rest > 0x7fff_ffff) {
     target[at++] = (rest % 0x80) | 0x80
     rest = Math.floor(rest / 0x80)

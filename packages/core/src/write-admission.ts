@@ -25,8 +25,8 @@ export interface WriteAdmission {
   /**
    * Counts `writeBytes` against the write rate limit. Called once the size of the write is known and the command holds
    * its latches. Waits while writes are throttled, and rejects the write if waiting would hold the latches for too long
-   * (the limit is at most 10 seconds). Returns `deadline` when the deadline passes, or earlier if the wait is certain
-   * to exceed it. Only a `charged` write may be refunded.
+   * (the maximum wait never exceeds 10 seconds). Returns `'deadline'` when the deadline passes, or earlier if the wait
+   * is certain to exceed the deadline. Call `refund` only if the result was `'charged'`.
    */
   charge(
     writeBytes: number,

@@ -28,7 +28,9 @@ export interface StoreStatus {
 
 export interface RegionCounts {
   readonly count: number
-  /** Numbers of regions with missing, pending or down peers. A region can be in several counts. */
+  /**
+   * Numbers of regions with missing, pending or down peers. A region can be counted in more than one of these fields.
+   */
   readonly missing_peer_count: number
   readonly pending_peer_count: number
   readonly down_peer_count: number

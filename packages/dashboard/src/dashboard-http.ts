@@ -1,7 +1,7 @@
 import { checkArgument, type HttpHandler, type HttpRequest, type HttpResponse, is, textResponse } from '@stratakv/core'
 import { openSite, type Site, siteCheck } from './site.ts'
 
-/** How the dashboard reaches the cluster. Both methods reject if the target is unreachable. */
+/** The dashboard's client for PD and the stores. Both methods reject if the target is unreachable. */
 export interface ClusterAccess {
   /** Sends a request to PD. `path` starts with `/pd/api/` and includes the query. */
   requestPlacementDriver(path: string, signal?: AbortSignal): Promise<HttpResponse>
@@ -33,7 +33,8 @@ const clusterAccessCheck = is.implementing('ClusterAccess', 'requestPlacementDri
  *
  * - `GET /dashboard/api/pd/stores` maps to PD's `/pd/api/v1/stores`, and likewise for other PD paths.
  * - `GET /dashboard/api/stores/3/locks` maps to `/locks` on the status port of store 3.
- * - `GET /dashboard/api/data/keys` is proxied to a store. A node that is a store handles it before this handler runs.
+ * - `GET /dashboard/api/data/keys` is proxied to a store. If this node is itself a store, it serves the request before
+ *   this handler runs.
  * - `GET /dashboard/api/keyvisual/heatmaps` is the Key Visualizer heatmap, at the same path as in TiDB Dashboard.
  *
  * @param site Default: the built pages, loaded on the first request.

@@ -55,8 +55,8 @@ const locksCheck = is.arrayOf(lockReportCheck)
 
 /**
  * Returns the locks whose TTL has expired, which other transactions may resolve. A client's heartbeats extend only the
- * TTL of the primary lock, so that TTL applies to all locks of the transaction. If the primary lock is not in `locks`,
- * each lock's own TTL applies.
+ * TTL of the primary lock, so the primary's TTL decides whether the secondary locks have expired too. If the primary
+ * lock is not in `locks`, each lock's own TTL applies.
  *
  * @param locks the locks of all stores, because the primary may be on another store
  */

@@ -51,7 +51,8 @@ export function signInPage(failure?: SignInFailure): HttpResponse {
     headers: {
       ...securityHeaders,
       'cache-control': 'no-store',
-      // With `no-referrer`, browsers omit the form's origin, and the node could not detect cross-site submissions.
+      // With `no-referrer`, browsers would omit the origin when submitting the form, so the node could not detect
+      // cross-site submissions.
       'referrer-policy': 'same-origin',
     },
   }

@@ -20,8 +20,8 @@ const contentTypes: Record<string, string> = {
 }
 
 /**
- * Security headers for all pages. They forbid external resources, framing and inline scripts, so that HTML in a stored
- * key cannot run code.
+ * Security headers for all pages. They forbid external resources, framing and inline scripts, so that a stored key that
+ * contains HTML cannot be used for cross-site scripting.
  */
 export const securityHeaders = {
   'content-security-policy':
@@ -30,7 +30,7 @@ export const securityHeaders = {
   'referrer-policy': 'no-referrer',
 }
 
-/** The build puts the pages next to the bundle that contains this module. */
+/** The build puts the pages in a directory next to the bundle that contains this module. */
 const builtPages = fileURLToPath(new URL('site', import.meta.url))
 
 export const siteCheck = is.implementing('Site', 'respond')
@@ -70,11 +70,11 @@ export async function openSite(directory = builtPages): Promise<Site> {
 /** A file in one content encoding. */
 interface EncodedFile {
   readonly body: Uint8Array
-  /** Differs per encoding, so that caches never confuse them. */
+  /** Each encoding has its own ETag, so that caches never confuse the compressed and uncompressed bodies. */
   readonly etag: string
 }
 
-/** Compresses the file once, instead of on every request. */
+/** Reads a file and compresses it up front, so that it need not be compressed on every request. */
 async function loadFile(path: string): Promise<{ readonly plain: EncodedFile; readonly gzipped: EncodedFile }> {
   const body = await readFile(path)
   const hash = createHash('sha256').update(body).digest('base64url')

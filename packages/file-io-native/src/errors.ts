@@ -1,6 +1,6 @@
 import { StrataError } from '@stratakv/core'
 
-/** There is no binary for this platform, or it does not support the requested backend. */
+/** There is no native binary for this platform, or the binary does not support the requested backend. */
 export class NativeUnavailableError extends StrataError {
   readonly code = 'NATIVE_IO_UNAVAILABLE'
   /** The requested backend. */

@@ -1,7 +1,8 @@
 /**
- * A Rust implementation of the `FileSystem` interface of `@stratakv/core`. A write and its fdatasync are one call, on
- * dedicated threads, and `allocate` really preallocates disk blocks. On Linux it can also use O_DIRECT or io_uring.
- * This package is optional: `@stratakv/file-io` implements the same interface on `node:fs`.
+ * A Rust implementation of the `FileSystem` interface of `@stratakv/core`. I/O runs on dedicated threads, a write and
+ * its fdatasync are submitted as a single call, and `allocate` preallocates disk blocks instead of only extending the
+ * file. On Linux it can also use O_DIRECT or io_uring. This package is optional: `@stratakv/file-io` implements the
+ * same interface on `node:fs`.
  *
  * @packageDocumentation
  */

@@ -74,13 +74,16 @@ export function findBinding(packageDirectory = installedDirectory()): BindingLoa
   return checkBindingVersion(binding, target)
 }
 
-/** The directory of this package. This code may run from a bundle, whose own directory has no binaries. */
+/**
+ * Returns the directory in which this package is installed. It can differ from this module's directory, because the
+ * code may run from a bundle, which has no binaries next to it.
+ */
 function installedDirectory(): URL {
   try {
     const manifest = createRequire(import.meta.url).resolve('@stratakv/file-io-native/package.json')
     return new URL('./', pathToFileURL(manifest))
   } catch {
-    // This package is an optional dependency of others, and was not installed.
+    // This package is not installed, which can happen because it is an optional dependency.
     return new URL('./', import.meta.url)
   }
 }
@@ -106,7 +109,7 @@ function isGlibc(): boolean {
   // Node's types do not have this option yet.
   const report = process.report as NodeJS.ProcessReport & { excludeNetwork: boolean }
   const { excludeNetwork } = report
-  // Otherwise the report does reverse DNS lookups for all open sockets, which can be slow.
+  // Without this option, generating the report does reverse DNS lookups for all open sockets, which can be slow.
   report.excludeNetwork = true
   try {
     const { header } = report.getReport() as { readonly header?: { readonly glibcVersionRuntime?: string } }

@@ -43,7 +43,7 @@ export class NativeCalls {
       // Reject rather than queue: a caller with thousands of calls in flight has a bug, which queueing would hide.
       if (this.#inFlightCount >= this.disk.maxPendingCalls) throw new FileIoError(path, operation, 'EAGAIN')
       const slot = this.#freeSlots.pop() ?? this.#pending.length
-      // Submit before recording the slot: if this throws, no call has been started, and the caller gets the error.
+      // Submit before recording the call as pending, so that no pending entry is left behind if `submit` throws.
       submit(slot)
       this.#pending[slot] = { path, resolve, reject }
       if (this.#inFlightCount++ === 0) this.disk.keepAlive(true)

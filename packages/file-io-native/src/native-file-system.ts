@@ -28,11 +28,14 @@ export type NativeBackend = 'native' | 'native-direct' | 'native-uring'
 export interface NativeFileSystemOptions {
   /** Default `native`. */
   readonly backend?: NativeBackend
-  /** Maximum number of threads, and so of concurrent disk operations. Threads start on demand. Default 4. */
+  /**
+   * Maximum number of threads, which is also the maximum number of concurrent disk operations. Threads start on demand.
+   * Default 4.
+   */
   readonly threadCount?: number
   /**
-   * For `native-uring`: number of entries in the submission queue, default 256. If the kernel rejects io_uring or this
-   * number (more than 32,768), the backend `native` is used instead.
+   * For `native-uring`: number of entries in the submission queue, default 256. If the kernel does not allow io_uring,
+   * or rejects this value (it accepts at most 32,768), the `native` backend is used instead.
    */
   readonly ringEntryCount?: number
 }
@@ -44,8 +47,8 @@ export interface NativeFileSystem extends FileSystem, AsyncDisposable {
   /** Why the backend in use differs from the requested one, or undefined if it does not. */
   readonly fallback: string | undefined
   /**
-   * Whether this file bypasses the page cache. A file system may not support that, even with `native-direct`. @throws
-   * AssertionError for a file of another file system
+   * Whether this file bypasses the page cache. Can be false even with `native-direct`, because not every OS file system
+   * supports O_DIRECT. @throws AssertionError if the file was not opened by this instance
    */
   isDirect(file: File): boolean
   /**
@@ -63,8 +66,8 @@ const nativeFileSystemOptionsCheck = is.options<NativeFileSystemOptions>({
 const fileCheck = is.implementing('File', 'sizeBytes', 'readAt')
 
 /**
- * Opens the native file system. @throws NativeUnavailableError if there is no binary, or it does not support the
- * requested backend
+ * Opens the native file system. @throws NativeUnavailableError if there is no binary, or the binary does not support
+ * the requested backend
  */
 export function openNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem {
   checkArgument('options', options, nativeFileSystemOptionsCheck)
@@ -75,8 +78,8 @@ export function openNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
 }
 
 /**
- * Like {@link openNativeFileSystem}, but returns undefined if there is no binary, or it does not support the requested
- * backend.
+ * Like {@link openNativeFileSystem}, but returns undefined if there is no binary, or the binary does not support the
+ * requested backend.
  */
 export function findNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem | undefined {
   checkArgument('options', options, nativeFileSystemOptionsCheck)
@@ -91,8 +94,9 @@ export function findNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
 const modes: Readonly<Record<OpenMode, number>> = { read: 0, write: 1, create: 2, 'create-new': 3 }
 
 /**
- * File I/O and directory syncs use Rust. All other calls go to `@stratakv/file-io`: they are rare, and a lock excludes
- * another process only if both acquire it the same way.
+ * File I/O and directory syncs run in Rust. All other calls are delegated to `@stratakv/file-io`, because they are
+ * rare. File locks also have to be delegated: a lock excludes another process only if both processes use the same
+ * locking mechanism.
  */
 class RustFileSystem implements NativeFileSystem {
   readonly supports: FileSystemSupports = { link: true, allocate: process.platform === 'linux' }

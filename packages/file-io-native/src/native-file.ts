@@ -76,7 +76,7 @@ export class NativeFile implements File {
         this.#onIdle = resolve
       })
     }
-    // The file system closed all open files when it was closed itself.
+    // Closing the file system has already closed all of its open files.
     if (this.#calls.isStopped) return
     await this.#calls.run(this.path, 'close', (slot) => this.#calls.disk.close(slot, this.#fileId))
   }
@@ -87,7 +87,9 @@ export class NativeFile implements File {
     return this.#run(operation, submit)
   }
 
-  /** Runs a call: rejects it after `close`, and counts it so that `close` can wait for it. */
+  /**
+   * Runs an operation and counts it as in flight, so that `close` can wait for it. Rejects if `close` has been called.
+   */
   async #run(operation: string, submit: (disk: NativeCalls['disk'], slot: number) => void): Promise<number> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
     this.#inFlightCount++

@@ -16,6 +16,6 @@ export function toFileError(error: unknown, path: string, operation: string): Er
 /** Returns the errno name of a system error, e.g. `ENOENT`, or undefined for any other error. */
 export function getErrno(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error) || typeof error.code !== 'string') return undefined
-  // Codes like ERR_OUT_OF_RANGE come from Node's own checks of arguments.
+  // Codes like ERR_OUT_OF_RANGE come from Node's own argument validation, not from the OS.
   return error.code.startsWith('ERR_') ? undefined : error.code
 }

@@ -5,7 +5,8 @@ import { promisify } from 'node:util'
 import { FileIoError, type FileLock, FileLockedError } from '@stratakv/core'
 import { getErrno } from './errno.ts'
 
-// Plain descriptors instead of FileHandles: Node closes a FileHandle when it is garbage collected, which would release the lock.
+// Uses raw file descriptors instead of FileHandles, because Node closes a FileHandle when it is garbage collected,
+// which would release the lock.
 const descriptor = {
   open: promisify(open),
   close: promisify(close),

@@ -37,7 +37,7 @@ export function createNodeFileSystem(): FileSystem {
 }
 
 class NodeFileSystem implements FileSystem {
-  /** Node has no fallocate, so `allocate` only makes files longer. */
+  /** Node has no fallocate, so `allocate` only extends the file and does not reserve disk blocks. */
   readonly supports: FileSystemSupports = { link: true, allocate: false }
 
   async open(path: string, mode: OpenMode): Promise<File> {
@@ -64,7 +64,7 @@ class NodeFileSystem implements FileSystem {
     return withFileErrors(path, 'list', async () => {
       const found = await readdir(path, { withFileTypes: true })
       const entries = await Promise.all(found.map((entry) => toDirectoryEntry(path, entry)))
-      // Sorted by the bytes in UTF-8, because JavaScript's own order differs for characters above U+FFFF.
+      // Sort by UTF-8 bytes. JavaScript's string comparison gives a different order for characters above U+FFFF.
       return entries.sort((left, right) => Buffer.compare(Buffer.from(left.name), Buffer.from(right.name)))
     })
   }
@@ -76,7 +76,7 @@ class NodeFileSystem implements FileSystem {
         const found = await stat(path)
         return found.isDirectory() ? { kind: 'directory', sizeBytes: 0 } : { kind: 'file', sizeBytes: found.size }
       } catch (error) {
-        // ENOTDIR: the path leads through a file, so nothing exists there either.
+        // ENOTDIR means that a parent component of the path is a file, so the path does not exist.
         if (getErrno(error) === 'ENOENT' || getErrno(error) === 'ENOTDIR') return undefined
         throw error
       }
@@ -106,7 +106,7 @@ class NodeFileSystem implements FileSystem {
       await body()
     } catch (error) {
       const errno = getErrno(error)
-      // If `existing` is there, ENOENT means that the directory of `path` is missing.
+      // If `existing` exists, ENOENT means that the parent directory of `path` is missing.
       const isTargetError = errno === 'EEXIST' || (errno === 'ENOENT' && (await this.stat(existing)) !== undefined)
       throw toFileError(error, isTargetError ? path : existing, operation)
     }
@@ -130,7 +130,7 @@ class NodeFileSystem implements FileSystem {
   async syncDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     return withFileErrors(path, 'syncDirectory', async () => {
-      // Windows has no such call. NTFS journals directory changes.
+      // Windows cannot fsync a directory. NTFS journals directory changes instead.
       if (process.platform === 'win32') return
       const handle = await open(path, constants.O_RDONLY | constants.O_DIRECTORY)
       try {
@@ -150,7 +150,7 @@ class NodeFileSystem implements FileSystem {
     checkArgument('path', path, is.string)
     return withFileErrors(path, 'diskSpace', async () => {
       const found = await statfs(path)
-      // `bavail` and not `bfree`, which includes blocks that only root may use.
+      // Use `bavail` rather than `bfree`, because `bfree` includes blocks reserved for root.
       return { capacityBytes: found.blocks * found.bsize, availableBytes: found.bavail * found.bsize }
     })
   }
@@ -177,8 +177,8 @@ async function toDirectoryEntry(parent: string, entry: Dirent): Promise<Director
 }
 
 /**
- * Creates a directory and its missing parents. Avoids the `recursive` option of `mkdir`, with which Node 20 loops
- * forever where directories cannot be created, as in /proc.
+ * Creates a directory and its missing parents. Does not use the `recursive` option of `mkdir`: on Node 20, that option
+ * loops forever in locations where directories cannot be created, such as /proc.
  */
 async function makeDirectories(path: string): Promise<void> {
   try {

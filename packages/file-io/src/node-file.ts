@@ -19,8 +19,8 @@ export class NodeFile implements File {
   /** A second handle to the file, opened lazily with O_DSYNC; see {@link FileWrites.openDurable}. */
   #dsyncHandle: Promise<FileHandle | undefined> | undefined
   /**
-   * `#changeCount` counts modifications that need a sync, and `#syncedCount` those already synced. It starts at 1,
-   * because the file may have unsynced data from before it was opened.
+   * `#changeCount` counts modifications that need a sync, and `#syncedCount` counts those that have been synced.
+   * `#changeCount` starts at 1, because the file may have unsynced data from before it was opened.
    */
   #changeCount = 1
   #syncedCount = 0
@@ -44,7 +44,7 @@ export class NodeFile implements File {
     checkArgument('offset', offset, is.unsigned)
     return this.#run('read', async () => {
       let filled = 0
-      // A read may also end early because of a signal or a size limit. Only 0 bytes mean the end of the file.
+      // A signal or a size limit can cause a short read. Only a read of 0 bytes indicates the end of the file.
       while (filled < target.length) {
         const length = Math.min(target.length - filled, maxReadBytes)
         const { bytesRead } = await this.#handle.read(target, filled, length, offset + filled)
@@ -69,8 +69,8 @@ export class NodeFile implements File {
       if (dsyncHandle !== undefined) return
       this.#changeCount++
       if (sync === undefined) return
-      // `close` waits for the sync, because it is part of this call. A resize does not, because the sync is outside
-      // the resize lock.
+      // The sync is part of this in-flight call, so `close` waits for it. It runs outside the resize lock, so it does
+      // not block a resize.
       try {
         await this.#sync(sync)
       } catch (error) {
@@ -138,7 +138,10 @@ export class NodeFile implements File {
     }
   }
 
-  /** Runs a call: rejects it after `close`, counts it so that `close` can wait for it, and converts its errors. */
+  /**
+   * Runs an operation, converts its errors, and counts it as in flight, so that `close` can wait for it. Rejects if
+   * `close` has been called.
+   */
   async #run<T>(operation: string, body: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) throw new ClosedError(`file ${this.path}`)
     this.#inFlightCount++

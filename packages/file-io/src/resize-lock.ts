@@ -1,6 +1,7 @@
 /**
  * A readers-writer lock that excludes writes during a resize. Extending a file takes two system calls, one to read the
- * size and one to set it. A write past the new size between them would be truncated.
+ * size and one to set it. If a write extended the file past the new size between those calls, the second call would
+ * truncate the written data.
  *
  * Writes may run concurrently. A resize waits for in-flight writes, and new writes wait for the resize.
  */
@@ -10,7 +11,7 @@ export class ResizeLock {
   #onDrained: (() => void) | undefined
 
   async write<T>(body: () => Promise<T>): Promise<T> {
-    // Checked again after each wait, because several resizes may be waiting.
+    // Check again after each wait, because another queued resize may have acquired the lock first.
     while (this.#resizing !== undefined) await this.#resizing
     this.#writeCount++
     try {

@@ -19,12 +19,12 @@ export const systemWrites: FileWrites = {
   write,
   writev,
   /**
-   * Reopens by file descriptor, because the path may now refer to another file. Only Linux supports that. On macOS,
-   * O_DSYNC would also give weaker guarantees than fdatasync.
+   * Reopens the file through its descriptor, because its path may now refer to another file. Only Linux supports that.
+   * Besides, on macOS O_DSYNC gives weaker guarantees than fdatasync.
    */
   async openDurable(fd) {
     if (process.platform !== 'linux') return undefined
-    // This fails without /proc. Writes are then synced by a second call.
+    // This fails if /proc is not mounted. The caller then falls back to a write followed by a sync.
     return open(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_DSYNC).catch(() => undefined)
   },
 }

@@ -25,7 +25,7 @@ export const noLimits: FlowLimits = { bytesPerSecond: Number.POSITIVE_INFINITY, 
 
 /** A change of the limits, or another action of a policy, with a human-readable cause. */
 export interface FlowAction {
-  /** A snake_case metric label. TiKV's name where it has the same action, e.g. `init`. */
+  /** A snake_case metric label. Actions that also exist in TiKV use TiKV's name, e.g. `init`. */
   readonly action: string
   /** E.g. `7 files at level 0, more than 6`. */
   readonly cause: string

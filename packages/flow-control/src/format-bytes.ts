@@ -1,6 +1,6 @@
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const
 
-/** A number of bytes for a log line: three significant digits, e.g. `5.34 GiB`. */
+/** Formats a byte count for logs, with three significant digits, e.g. `5.34 GiB`. */
 export function formatBytes(bytes: number): string {
   let at = 0
   let count = bytes

@@ -9,7 +9,10 @@ import {
 } from '@stratakv/core'
 import { formatBytes } from './format-bytes.ts'
 
-/** The backlog of one LSM tree at which throttling starts: TiKV's `storage.flow-control` section, in camel case. */
+/**
+ * The backlog levels, per LSM tree, at which throttling starts. The fields are those of TiKV's `storage.flow-control`
+ * section, in camel case.
+ */
 export interface FlowThresholds {
   /** Immutable memtables that are not flushed yet. Default 5. */
   readonly memtablesThreshold: number
@@ -95,9 +98,9 @@ export interface LoweredThresholds {
 const stallThresholdRatio = 3 / 4
 
 /**
- * Lowers the thresholds below those at which the engine itself slows or stops writes. Otherwise the engine would always
- * stall first and flow control would never act. The defaults are meant for TiKV's RocksDB, which has write stalls
- * disabled.
+ * Lowers the flow control thresholds so that they are below the engine's write stall thresholds, at which the engine
+ * itself slows or stops writes. Otherwise the engine would always stall first and flow control would never act. The
+ * default thresholds do not allow for stalls, because they come from TiKV, which disables RocksDB's write stalls.
  *
  * @throws FlowThresholdError
  */

@@ -2,8 +2,9 @@ import { RpcStatusError, type RpcStream, rpcStatus } from '@stratakv/core'
 import { shutdownMessage } from './shutdown.ts'
 
 /**
- * Tracks what a graceful shutdown waits for. Clients keep streams such as BatchCommands and Tso open indefinitely, so
- * an open stream does not count; a request without a response does.
+ * Tracks the in-flight requests that a graceful shutdown must wait for. An open stream does not count as in flight,
+ * because clients keep streams such as BatchCommands and Tso open indefinitely. Only requests that have not been
+ * answered yet count.
  */
 export class ActiveCalls {
   readonly streams = new Set<Pick<RpcStream<never, never>, 'fail'>>()
@@ -18,7 +19,10 @@ export class ActiveCalls {
     if (--this.#inFlightCount === 0) this.#onIdle?.()
   }
 
-  /** Waits until no request is in flight, then ends all streams. They stay open until then, because a write needs the Raft streams. */
+  /**
+   * Waits until no request is in flight, then ends all streams. The streams stay open until then, because an in-flight
+   * write needs the Raft streams to complete.
+   */
   async drain(): Promise<void> {
     while (this.#inFlightCount > 0) {
       await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** A unary call whose request is complete. */
+/** A unary call whose request has been fully received. */
 export interface WaitingCall {
   /** False once the client has canceled the call. */
   readonly isActive: boolean

@@ -5,7 +5,7 @@ export type CallOutcome = 'ok' | RpcStatusError
 
 const maxCode = 16
 
-/** Parses the outcome from the trailers, or returns `undefined` if they have no status. */
+/** Parses the outcome from the trailers, or returns `undefined` if they have no `grpc-status`. */
 export function parseOutcome(trailers: IncomingHttpHeaders): CallOutcome | undefined {
   const text = trailers['grpc-status']
   if (typeof text !== 'string') return undefined
@@ -54,12 +54,12 @@ function percentDecode(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
-    // Show an invalid percent-encoding unchanged.
+    // The percent-encoding is invalid, so return the text undecoded.
     return text
   }
 }
 
-/** The headers that end a call on the server's side. */
+/** Builds the trailers with which the server ends a call. */
 export function toTrailers(outcome: CallOutcome): OutgoingHttpHeaders {
   if (outcome === 'ok') return okTrailers
   return { 'grpc-status': String(outcome.status), 'grpc-message': percentEncode(outcome.message) }

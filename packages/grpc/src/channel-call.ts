@@ -24,7 +24,10 @@ const userAgent = 'grpc-node-stratakv'
 /** Longest `grpc-timeout`: the protocol allows 8 digits, which is about 27 hours in milliseconds. */
 const maxTimeoutMs = 99_999_999
 
-/** One call, from its request headers to its status. Subclasses define how messages are sent and received. */
+/**
+ * The client side of one call, from sending the request headers to receiving the status. Subclasses define how messages
+ * are sent and received.
+ */
 export abstract class ChannelCall<Req, Res> implements SessionWaiter {
   protected readonly method: MethodDefinition<Req, Res>
   protected readonly context: ChannelContext
@@ -46,7 +49,10 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
   protected abstract onData(): void
   /** Called once, when there is an HTTP/2 stream to write to. */
   protected abstract onStreamOpen(stream: ClientHttp2Stream): void
-  /** Called when the outcome is known and no more data will arrive. Calls `finish` once all messages are delivered. */
+  /**
+   * Called when the outcome is known and no more data will arrive. The implementation must call `finish` once all
+   * messages are delivered.
+   */
   protected abstract onStreamEnd(outcome: CallOutcome): void
   /** Reports the outcome to the caller. Called once. */
   protected abstract reportOutcome(outcome: CallOutcome): void
@@ -119,8 +125,8 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
         this.onStreamEnd(this.#outcome)
         return
       }
-      // When a connection breaks, Node closes its streams with reset codes that the server never sent. The session is marked as closed
-      // right after, so its state is checked one microtask later.
+      // When a connection breaks, Node closes its streams with reset codes that the server never sent. Node marks the
+      // session as closed only afterwards, so wait one microtask before checking whether the session is closed.
       const { rstCode } = stream
       queueMicrotask(() => {
         if (this.#isFinished) return

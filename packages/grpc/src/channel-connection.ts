@@ -62,7 +62,7 @@ export class ChannelConnection {
 
   /**
    * Passes the session to `waiter`, immediately or once connected. During the reconnect backoff, `waiter` fails
-   * immediately unless the caller skips the backoff.
+   * immediately unless `skipBackoff` is set.
    */
   acquire(waiter: SessionWaiter, { skipBackoff = false }: Pick<RpcCallOptions, 'skipBackoff'> = {}): void {
     if (this.#session !== undefined) waiter.onSession(this.#session)
@@ -116,7 +116,8 @@ export class ChannelConnection {
     }
     let url: URL
     try {
-      // Addresses also come from PD, so a malformed one must fail like an unreachable one.
+      // Some addresses come from PD rather than from the user, so a malformed address must fail the same way as an
+      // unreachable one.
       url = new URL(`${this.#deps.security === undefined ? 'http' : 'https'}://${this.#address}`)
       attempt.socket = await this.#openSocket()
     } catch (error) {
@@ -132,8 +133,8 @@ export class ChannelConnection {
     const session = connectHttp2(url, {
       createConnection: () => socket,
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
-      // Memory is already limited by the receive windows and by the callers that write. Node's default of 10 MB would
-      // reject a single large message.
+      // Disable Node's session memory limit, whose default of 10 MB would reject a single large message. Memory is
+      // already bounded by the receive windows and by the callers that write to the streams.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
     })
     deferSessionDestroy(session)
@@ -192,8 +193,8 @@ export class ChannelConnection {
     const { keepaliveIntervalMs, keepaliveTimeoutMs } = this.#options
     let bytesRead = socket.bytesRead
     const check = () => {
-      // On a busy event loop this can run between the session's destruction and its `close` event, when a ping would
-      // throw.
+      // On a busy event loop, this check can run after the session is destroyed but before its `close` event. Calling
+      // `ping` would then throw.
       if (session.destroyed) return
       if (socket.bytesRead !== bytesRead) {
         bytesRead = socket.bytesRead

@@ -2,7 +2,9 @@ import { readFile } from 'node:fs/promises'
 import type { ConnectionOptions } from 'node:tls'
 import { type Check, is } from '@stratakv/core'
 
-/** Client-side TLS files. They are read for each new connection, so replaced files take effect on the next one. */
+/**
+ * Client-side TLS files. They are read for each new connection, so replaced files take effect on the next connection.
+ */
 export interface ChannelSecurityOptions {
   /** CA certificates for verifying the server. Default: Node's bundled CAs. */
   readonly caPath?: string
@@ -41,7 +43,8 @@ export function channelSecurity({ caPath, certPath, keyPath, serverName }: Chann
     async connectOptions(host) {
       const read = (path: string | undefined) => (path === undefined ? undefined : readFile(path))
       const [ca, cert, key] = await Promise.all([read(caPath), read(certPath), read(keyPath)])
-      // RFC 6066 does not allow an IP address as server name. Node then checks the certificate against the address.
+      // RFC 6066 does not allow an IP address as server name. If `servername` is omitted, Node checks the certificate
+      // against the host address.
       const name = serverName ?? host
       return {
         ...(ca && { ca }),

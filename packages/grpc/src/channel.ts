@@ -39,8 +39,8 @@ export interface GrpcRpcDeps {
 
 export interface GrpcRpcOptions {
   /**
-   * Connections per address, 1 to 1024, used round-robin. Default: 1, because the event loop saturates before one
-   * connection does.
+   * Connections per address, 1 to 1024, used round-robin. Default: 1, because the event loop becomes the bottleneck
+   * before a single connection does.
    */
   readonly connectionsPerAddress?: number
   /**

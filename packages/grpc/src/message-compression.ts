@@ -2,12 +2,12 @@ import { gunzipSync, inflateSync, type ZlibOptions } from 'node:zlib'
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
 import type { Decompress } from './message-frames.ts'
 
-/** Value of `grpc-accept-encoding`: the encodings that {@link decompressorOf} supports. */
+/** Value of `grpc-accept-encoding`: the encodings that {@link decompressorFor} supports. */
 export const acceptedEncodings = 'identity,deflate,gzip'
 
 /**
- * Returns the decompressor for a `grpc-encoding`. It runs synchronously to preserve message order, and takes about as
- * long as decoding the message.
+ * Returns the decompressor for a `grpc-encoding`. Decompression is synchronous to preserve message order; it takes
+ * about as long as decoding the message.
  */
 export function decompressorOf(encoding: string | undefined): Decompress {
   switch (encoding) {
@@ -25,7 +25,7 @@ export function decompressorOf(encoding: string | undefined): Decompress {
   }
 }
 
-/** For calls that did not negotiate a `grpc-encoding`. */
+/** The decompressor for calls that did not negotiate a `grpc-encoding`. It always throws. */
 export const rejectCompressed: Decompress = () => {
   throw new RpcStatusError(rpcStatus.internal, 'received a compressed message without a grpc-encoding')
 }

@@ -1,9 +1,14 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
 import { objectBytes } from './request-memory.ts'
 
-/** Prefix of each message: one byte for compression, four for the length (gRPC over HTTP/2, "Length-Prefixed-Message"). */
+/**
+ * Prefix of each message: a one-byte compressed flag and a four-byte length (gRPC over HTTP/2,
+ * "Length-Prefixed-Message").
+ */
 const prefixBytes = 5
-/** Up to this size, copying a message after its prefix is cheaper than a second write. */
+/**
+ * A message up to this size is copied into the same buffer as its prefix, which is cheaper than writing two buffers.
+ */
 const maxCopyBytes = 64 * 1024
 const noBytes = Buffer.alloc(0)
 
@@ -28,11 +33,9 @@ export function frameMessage(message: Uint8Array): readonly Buffer[] {
 export class FrameReader {
   readonly #maxMessageBytes: number
   readonly #decompress: Decompress
-  /** The first buffered bytes. */
+  /** The contiguous start of the buffered data. */
   #bytes: Buffer = noBytes
-  /**
-   * The chunks after `#bytes`. They are concatenated lazily, because a large message arrives in thousands of chunks.
-   */
+  /** The chunks after `#head`. They are concatenated lazily, because a large message arrives in thousands of chunks. */
   #queuedChunks: Buffer[] = []
   #byteCount = 0
   /** Length of the message that is being received, including its prefix. 0 until the prefix has arrived. */
@@ -71,7 +74,8 @@ export class FrameReader {
   /**
    * Returns the next complete message, or `undefined` if there is none. A message that arrived in one chunk is a view
    * of the pushed bytes.
-   * @throws RpcStatusError RESOURCE_EXHAUSTED as soon as the prefix exceeds the limit; any error from `decompress`
+   * @throws RpcStatusError RESOURCE_EXHAUSTED as soon as the length in the prefix exceeds the size limit; any error
+   * from `decompress`
    */
   next(): Uint8Array | undefined {
     if (this.#frameBytes === 0) {

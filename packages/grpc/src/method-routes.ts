@@ -16,7 +16,8 @@ export function createMethodRouter(methods: readonly MethodBinding[], context: S
   }
   return (call) => {
     const { stream, headers } = call
-    // The call handles the 'close' event that always follows. Without a listener, an error would crash the process.
+    // Without an 'error' listener, a stream error would crash the process. The error itself can be ignored, because a
+    // 'close' event always follows and the call handles that event.
     stream.on('error', () => {})
     // A client may reset a stream right after opening it, and such a stream accepts no response.
     if (stream.closed || stream.destroyed) return

@@ -1,5 +1,5 @@
 /**
- * A PD client for both StrataKV's PD and upstream PD. It discovers and follows the leader, over any `Rpc`.
+ * A PD client for both StrataKV's PD and upstream PD. It works over any `Rpc`, and discovers and follows the leader.
  *
  * @packageDocumentation
  * @example
@@ -101,8 +101,8 @@ export interface PdClientOptions {
    */
   readonly maxBackoffMs?: number
   /**
-   * Until a member has responded for the first time, fail with PdUnavailableError instead of retrying when every
-   * endpoint refuses the connection. Default: false.
+   * If true, a call fails with PdUnavailableError instead of retrying when every endpoint refuses the connection. This
+   * applies only until the first response from a PD member. Default: false.
    */
   readonly failFast?: boolean
 }
@@ -150,7 +150,10 @@ const validHeartbeat = is.having({ region: validRegion, leader: is.record })
 
 const defaultTimeoutMs = 3000
 const defaultMaxBackoffMs = 10_000
-/** Regions per request in an unlimited scan. Keeps the response below 4 MiB, which every gRPC client accepts. */
+/**
+ * Page size of a region scan, in regions per request. Keeps each response below 4 MiB, a size that every gRPC client
+ * accepts.
+ */
 const maxScanCount = 4096
 /** Maximum number of IDs per call; the protocol field has 32 bits. */
 const maxIdCount = 2 ** 32 - 1
@@ -183,7 +186,7 @@ interface LeaderFields {
 
 /**
  * A network client for PD. Calls that fail with a transient error (server unreachable, leader changed) are retried
- * within the budget. A mutation may therefore be applied twice, which is harmless for all of these calls.
+ * within the retry budget. A mutation may therefore be applied twice, which is harmless for every method of this class.
  *
  * Rejects with InvalidArgumentError, PdUnavailableError, PdClusterMismatchError, PdRejectedError or PdProtocolError;
  * with RpcStatusError if PD returns a gRPC error status; and with ClosedError after `close`.
@@ -213,8 +216,8 @@ export class PdClient implements PlacementDriver {
   }
 
   /**
-   * Fails calls that are waiting for a timestamp or a retry with ClosedError. Requests already sent may still complete.
-   * Idempotent.
+   * Closes the client. Calls that are waiting for a timestamp or for a retry fail with ClosedError. Requests already
+   * sent may still complete. Idempotent.
    */
   close(): void {
     this.#isClosed = true
@@ -238,8 +241,8 @@ export class PdClient implements PlacementDriver {
   }
 
   /**
-   * If a response is lost, the call is retried, so `already-bootstrapped` may be the result of the first attempt. The
-   * caller can check the region to find out.
+   * Bootstraps the cluster. If a response is lost, the call is retried, so `already-bootstrapped` may mean that this
+   * call's own first attempt succeeded. To find out, the caller can check whether PD has the `region` that it passed.
    */
   async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
     checkArgument('store', store, validStore)
@@ -286,8 +289,8 @@ export class PdClient implements PlacementDriver {
       const { store } = await this.#call(pdMethods.getStore, { storeId: id }, options)
       return store && storeFromMessage(store)
     } catch (error) {
-      // PD returns UNKNOWN for an unknown store, but also for other errors, so check the store list. Since PD 6.1.7
-      // the error is in the response header instead of the status.
+      // PD returns UNKNOWN for a store that does not exist, but also for other errors, so check the store list to tell
+      // them apart. Since PD 6.1.7 the error is in the response header instead of the gRPC status.
       const isUnknown =
         (error instanceof RpcStatusError && error.status === rpcStatus.unknown) ||
         (error instanceof PdRejectedError && error.type === ErrorType.UNKNOWN)
@@ -328,8 +331,8 @@ export class PdClient implements PlacementDriver {
   }
 
   /**
-   * Each heartbeat resolves when it has been sent. The store ID is not sent: PD takes it from the leader in the first
-   * heartbeat.
+   * Opens a region heartbeat stream. Its `report` resolves when the heartbeat has been sent. The store ID is not sent:
+   * PD takes it from the region leader peer in the first heartbeat.
    */
   openRegionHeartbeats(
     _storeId: StoreId,
@@ -405,7 +408,7 @@ export class PdClient implements PlacementDriver {
   }
 
   timestamps(count: number, options?: PdCallOptions): Promise<Timestamp> {
-    // Not an async function, which would cost every transaction another promise.
+    // This method is deliberately not `async`, which would allocate an extra promise for every transaction.
     try {
       if (typeof count !== 'number') checkArgument('count', count, unsigned)
       checkArgument('options', options, validCallOptions)

@@ -4,13 +4,16 @@ import { NoPdLeaderError, PdClusterMismatchError } from './pd-errors.ts'
 /** What one endpoint reports about its cluster. */
 export interface EndpointClusterInfo {
   readonly clusterId: ClusterId
-  /** Addresses of the cluster's members. Empty if the endpoint knows no leader, because its list may then be long out of date. */
+  /**
+   * Addresses of the cluster's members. Empty if the endpoint knows no leader, because its member list may then be very
+   * stale.
+   */
   readonly members: readonly string[]
 }
 
 /**
- * Determines the cluster ID for a list of endpoints, some of which may have been reused for another cluster. Resolves
- * as soon as a majority of the endpoints belong to one cluster. Otherwise all endpoints that respond must agree.
+ * Determines the cluster ID for a list of endpoints, some of which may now belong to another cluster. Resolves as soon
+ * as a majority of the endpoints belong to one cluster. Otherwise all endpoints that respond must agree.
  *
  * @param endpoints distinct addresses
  * @param query resolves to `undefined` for an endpoint that has no cluster yet

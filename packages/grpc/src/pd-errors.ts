@@ -18,7 +18,7 @@ export class PdUnavailableError extends StrataError {
 export class NoPdLeaderError extends RpcStatusError {
   /** True if nothing listens at any of the addresses. */
   readonly isConnectionRefused: boolean
-  /** @param errors one for each of the `addresses` whose request failed */
+  /** @param errors the errors of the failed requests, at most one per address */
   constructor(addresses: readonly string[], errors: readonly Error[]) {
     const isRefused = errors.length === addresses.length && errors.every(isConnectionRefused)
     const reasons = errors.map(({ message }) => message)

@@ -63,7 +63,8 @@ export class PdHeartbeatStream {
     this.#members = members
     this.#listener = listener
     this.#unsubscribe = members.onLeaderChange((leader) => {
-      // A partitioned or paused leader may keep its stream open for a long time, and would swallow the heartbeats.
+      // Cancel the stream to the old leader. A partitioned or paused leader may keep it open for a long time, and
+      // heartbeats sent on it would be silently lost.
       if (this.#stream !== undefined && this.#stream.leader !== leader) this.#stream.call.cancel()
     })
   }
@@ -115,8 +116,9 @@ export class PdHeartbeatStream {
   }
 
   /**
-   * Notifies the listener when PD has a leader again. Otherwise PD would not know the leaders of idle regions, and
-   * could send this store no operators, until their next regular heartbeats.
+   * Calls the listener's `onReconnect` once PD has a leader again, so that the store can resend its heartbeats.
+   * Otherwise PD would not learn the leaders of idle regions until their next periodic heartbeats, and could not send
+   * operators to this store until then.
    */
   #scheduleReconnect(): void {
     if (this.#listener === undefined || this.#isClosed || this.#reconnectTimer !== undefined) return
@@ -128,7 +130,7 @@ export class PdHeartbeatStream {
       try {
         await this.#members.leader()
       } catch {
-        // No leader yet. A long outage is reported by the regular heartbeats.
+        // PD has no leader yet. The error can be ignored, because the periodic heartbeats report a long outage.
         hasLeader = false
       }
       this.#reconnectTimer = undefined

@@ -44,7 +44,7 @@ export interface PdMembersDeps {
 /** If a member has not responded within this time, the next one is queried concurrently. */
 const hedgeDelayMs = 100
 /**
- * Minimum time between a failed leader search and the next one, for all callers together. This limits a client to 20
+ * Minimum time between a failed leader search and the next one, shared by all callers. This limits a client to 20
  * searches per second during an election.
  */
 const minSearchIntervalMs = 50
@@ -68,7 +68,7 @@ export class PdMembers {
   readonly #mismatchedAddresses = new Set<string>()
   #clusterId: ClusterId | undefined
   #leader: PdLeader | undefined
-  /** Address of the failed leader. Other members keep reporting it until they notice the failure. */
+  /** Address of the failed leader. Other members keep reporting it as the leader until they notice the failure. */
   #failedLeaderAddress: string | undefined
   #members: readonly PdMember[] = []
   /** The member that responded last. It is queried first. */
@@ -148,8 +148,9 @@ export class PdMembers {
   }
 
   /**
-   * @param failedAddress a leader that is suspected to have failed. It is accepted only if it reports itself as the
-   * leader
+   * Searches for the leader, or joins the search that is in progress.
+   * @param failedAddress address of a leader that is suspected to have failed. The search accepts this address as the
+   * leader only if the member at that address says so itself
    */
   #refresh(failedAddress = this.#failedLeaderAddress): Promise<PdLeader> {
     this.#pendingSearch ??= this.#search(failedAddress)
@@ -271,8 +272,8 @@ export class PdMembers {
     this.#lastResponder = address
     this.#clusterId = clusterId
     const leaderUrl = leader?.clientUrls[0]
-    // A member that knows no leader, such as a removed one, may have a stale member list. Use that list only if there
-    // is no other.
+    // A member that knows no leader, such as a removed member, may have a stale member list. Use its list only if no
+    // members are known yet.
     if (leaderUrl !== undefined || this.#members.length === 0)
       this.#members = members.map((member) => toMember(member, leader?.memberId))
     if (leader === undefined || leaderUrl === undefined) return undefined
@@ -284,7 +285,8 @@ export class PdMembers {
 
   #setLeader(address: string, clusterId: ClusterId): PdLeader {
     this.#failedLeaderAddress = undefined
-    // Keep the same object while the leader is unchanged, because callers use its identity to invalidate it.
+    // Keep the same object while the leader is unchanged, because `invalidateLeader` and other callers compare leaders
+    // by object identity.
     if (this.#leader?.address === address) return this.#leader
     const leader = { address, clusterId }
     this.#leader = leader

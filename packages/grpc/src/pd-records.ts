@@ -60,7 +60,7 @@ function putOrDeleteOp(key: Uint8Array, text: string | undefined): RequestOp {
 
 /** Returns the etcd range of all keys with `prefix`. */
 function prefixRange(prefix: string): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
-  // A key must not be empty in etcd, and a single zero byte means "all keys" as an end.
+  // etcd does not allow an empty key. A range whose `key` and `rangeEnd` are both a single zero byte means "all keys".
   if (prefix === '') return { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
   const key = encoder.encode(prefix)
   const rangeEnd = new Uint8Array(key)

@@ -3,7 +3,7 @@ import { NoPdLeaderError, PdUnavailableError } from './pd-errors.ts'
 
 const minWaitMs = 50
 const maxWaitMs = 1000
-/** Maximum backoff while there is no leader, so that a new one is found within tens of milliseconds. */
+/** Maximum backoff while there is no leader, so that a newly elected leader is found within tens of milliseconds. */
 const maxElectionWaitMs = 100
 
 /**
@@ -13,7 +13,8 @@ const maxElectionWaitMs = 100
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof RpcStatusError)) return false
   const { status } = error
-  // PD's status for a wrong cluster ID: a node of another cluster has taken over the leader's address.
+  // PD returns FAILED_PRECONDITION for a wrong cluster ID. That means a node of another cluster has taken over the
+  // leader's address, so a retry can find the real leader.
   if (status === rpcStatus.failedPrecondition) return true
   return status === rpcStatus.unavailable || status === rpcStatus.deadlineExceeded || status === rpcStatus.cancelled
 }
@@ -52,7 +53,7 @@ export class RetryBudget {
   async wait(endpoints: readonly string[], cause: unknown, signal?: AbortSignal): Promise<void> {
     const capMs = cause instanceof NoPdLeaderError ? maxElectionWaitMs : maxWaitMs
     const backoffMs = Math.min(capMs, minWaitMs * 2 ** Math.max(0, this.#retryCount - 1))
-    // Jitter half of the wait, so that a cluster's clients do not all retry at once.
+    // Randomize the wait to between 50% and 100% of the backoff, so that a cluster's clients do not all retry at once.
     const waitMs = this.#retryCount === 0 ? 0 : backoffMs * (0.5 + randomFraction(this.#random) / 2)
     this.#retryCount++
     if (this.#clock.now() + waitMs >= this.#deadline) {

@@ -1,6 +1,9 @@
 import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcStatus } from '@stratakv/core'
 
-/** Estimated heap for one decoded field or one received chunk: an object or a typed array, and its slot in a list. */
+/**
+ * Estimated heap bytes used by one decoded field or one received chunk: an object or a typed array, plus its slot in an
+ * array.
+ */
 export const objectBytes = 128
 
 /**
@@ -9,21 +12,22 @@ export const objectBytes = 128
  */
 const smallRequestBytes = KiB(16)
 /**
- * Maximum ratio of a request's size to the memory that remains free after admitting it. This rejects the largest
- * requests first (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches").
+ * Maximum ratio of a request's size to the memory that remains free after admitting it. As memory fills up, the largest
+ * requests are therefore rejected first (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet
+ * switches").
  */
 const maxSizeToFreeRatio = 4
 /** Time after which a partially received request may be evicted to free memory for another request. */
 const maxUploadMs = 10_000
 
-/** The smallest limit under which the largest allowed request is admitted on an idle server. */
+/** Returns the smallest request memory limit with which an idle server still admits the largest allowed request. */
 export function defaultMaxRequestBytes(maxReceiveBytes: number): number {
   return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / maxSizeToFreeRatio)
 }
 
 /** A call whose request is only partially received. */
 export interface Upload {
-  /** Ends the call, and releases its memory before it returns. */
+  /** Ends the call with `error` and synchronously releases the call's memory. */
   evict(error: RpcStatusError): void
 }
 
@@ -45,7 +49,8 @@ export class RequestMemory {
   }
 
   /**
-   * Changes the memory held by one request of `call`.
+   * Changes the memory reserved for one request of `call` from `fromBytes` to `toBytes`. May evict old partially
+   * received requests of other calls to make room.
    * @throws RpcStatusError UNAVAILABLE, which clients retry, if there is not enough memory; the request then still
    * holds `fromBytes`
    */

@@ -36,8 +36,9 @@ export interface RpcServerOptions {
   /** A larger request is rejected with RESOURCE_EXHAUSTED before it is decoded. */
   readonly maxReceiveBytes: number
   /**
-   * Memory for the requests of all connections, in bytes: buffered, decompressed and decoded. Under memory pressure,
-   * the largest requests are rejected with UNAVAILABLE. Default: just enough for the largest request that is allowed.
+   * Memory limit for the requests of all connections, in bytes. It covers buffered, decompressed and decoded request
+   * data. Under memory pressure, the largest requests are rejected with UNAVAILABLE. Default: just enough for the
+   * largest request that is allowed.
    */
   readonly maxRequestBytes?: number
   /**
@@ -46,8 +47,8 @@ export interface RpcServerOptions {
    */
   readonly maxConcurrentStreams: number
   /**
-   * Maximum open connections. A new one beyond it evicts the connection that has sent the fewest bytes. Default:
-   * unlimited.
+   * Maximum open connections. At the limit, a new connection evicts the connection that has sent the fewest bytes.
+   * Default: unlimited.
    */
   readonly maxConnectionCount?: number
   /**
@@ -90,8 +91,8 @@ export interface RpcServer {
   /** Bytes of responses that clients have not read yet. */
   readonly unreadResponseBytes: number
   /**
-   * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and connections close.
-   * Whatever is left after `graceMs` is destroyed. Idempotent.
+   * Stops accepting connections and sends GOAWAY. Once no request is in flight, streams end with UNAVAILABLE and
+   * connections close. Connections that are still open after `graceMs` are destroyed. Idempotent.
    */
   close(graceMs: number): Promise<void>
 }
@@ -100,8 +101,8 @@ const maxUnreadBytes = MiB(256)
 const maxUnreadConnectionBytes = MiB(64)
 
 /**
- * Idle timeout of an HTTP/1.1 connection during a request or response. It allows for a one-minute profile, which is
- * recorded before the first response byte.
+ * Idle timeout of an HTTP/1.1 connection during a request or response. It is long enough for a request for a one-minute
+ * profile, which sends no response bytes until profiling has finished.
  */
 const http1IdleMs = 90_000
 
@@ -137,8 +138,8 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     active.begin()
     response.once('close', active.end)
   })
-  // Node only enforces request timeouts in servers that listen themselves. This one does not, so it needs a socket
-  // timeout.
+  // Node enforces request timeouts only for an HTTP server that has its own listening socket. This server is handed
+  // its connections instead, so it needs a socket timeout.
   http1.timeout = http1IdleMs
   const listenOptions = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
   const port = await listenShared(deps, listenOptions, {
@@ -181,7 +182,7 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
   }
 }
 
-/** Resolves with `work`, or when `limitMs` have passed. */
+/** Resolves when `work` resolves or after `timeoutMs`, whichever comes first. */
 function withTimeout(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.after(limitMs, resolve)

@@ -21,14 +21,14 @@ import type { UnreadResponses } from './unread-responses.ts'
 /** Called with an unexpected handler error, which indicates a bug. */
 export type UnexpectedErrorHandler = (path: string, error: unknown) => void
 
-/** What all calls of one server share. */
+/** State that all calls of one server share. */
 export interface ServerContext {
   readonly clock: Clock
   readonly active: ActiveCalls
   readonly scheduler: CallScheduler
   readonly unread: UnreadResponses
   readonly requests: RequestMemory
-  /** A larger request ends its call. */
+  /** Maximum size of a request message. A larger one fails its call with RESOURCE_EXHAUSTED. */
   readonly maxReceiveBytes: number
   readonly report: UnexpectedErrorHandler
 }
@@ -48,8 +48,8 @@ const responseHeaders: OutgoingHttpHeaders = {
 }
 
 /**
- * One call, from its headers to its status. Subclasses define its message cardinality and pass the messages to the
- * handler.
+ * The server side of one call, from receiving the request headers to sending the status. Subclasses define how many
+ * messages the call may carry, and pass the messages to the handler.
  */
 export abstract class ServerCall implements RpcCall, Upload {
   readonly peer: string
@@ -67,9 +67,12 @@ export abstract class ServerCall implements RpcCall, Upload {
   #isBusy = false
   /** Bytes of responses that the client has not read yet. */
   #unreadBytes = 0
-  /** Request memory that is held for the bytes in `reader`. */
+  /** Bytes reserved in `RequestMemory` for the data buffered in `reader`. */
   #bufferedBytes = 0
-  /** Request memory that is held for the message from `nextRequest`, until a subclass takes it over with `takeRequestBytes`. */
+  /**
+   * Bytes reserved in `RequestMemory` for the message that `nextRequest` returned. A subclass takes ownership of the
+   * reservation with `takeRequestBytes`.
+   */
   #requestBytes = 0
 
   constructor(
@@ -156,7 +159,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.finish(error)
   }
 
-  /** Delivers the complete messages, and accounts for the bytes that remain. */
+  /** Delivers the complete messages, and reserves request memory for the bytes that remain buffered. */
   protected read(): void {
     this.runOrFail(() => {
       this.onData()
@@ -173,7 +176,10 @@ export abstract class ServerCall implements RpcCall, Upload {
     return bytes
   }
 
-  /** Makes the caller responsible for releasing the memory of the current message, because a handler can outlive its call. */
+  /**
+   * Transfers the current message's memory reservation to the caller, who must release it. Returns its size in bytes.
+   * This is needed because a handler can still use the message after its call has ended.
+   */
   protected takeRequestBytes(): number {
     const sizeBytes = this.#requestBytes
     this.#requestBytes = 0
@@ -195,8 +201,8 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /**
-   * Frees the requests that no handler has received. A client can keep its HTTP/2 stream open long after the call has
-   * ended.
+   * Frees the requests that no handler has received. This cannot wait until the HTTP/2 stream closes, because a client
+   * can keep the stream open long after the call has ended.
    */
   protected dropRequests(): void {
     this.reader.clear()
@@ -206,8 +212,9 @@ export abstract class ServerCall implements RpcCall, Upload {
 
   /**
    * Decodes a request.
-   * @throws RpcStatusError RESOURCE_EXHAUSTED for too many fields, UNAVAILABLE when there is no memory for them, and INTERNAL for malformed
-   * bytes, as in gRPC servers of every language, unless the decoder throws a status itself
+   * @throws RpcStatusError RESOURCE_EXHAUSTED if the request has too many fields, UNAVAILABLE if there is no memory for
+   * the decoded fields, or INTERNAL if the bytes are malformed (as in other gRPC servers). An RpcStatusError from the
+   * decoder is rethrown unchanged.
    */
   protected decode(bytes: Uint8Array): unknown {
     try {
@@ -271,13 +278,13 @@ export abstract class ServerCall implements RpcCall, Upload {
     }
   }
 
-  /** Sends the only message of a call, and status OK. */
+  /** Sends the call's only response message and ends the call with status OK. */
   protected respond(message: unknown): void {
     this.send(message)
     this.finish('ok')
   }
 
-  /** Ends the call. Messages that were sent before reach the client first. */
+  /** Ends the call. Messages that were already sent reach the client before the status. */
   protected finish(outcome: CallOutcome): void {
     if (this.#outcome !== undefined) return
     this.#setOutcome(outcome)
@@ -289,7 +296,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     stream.resume()
   }
 
-  /** Reports to `unread` how many response bytes the client has read since the last call. */
+  /** Reports to `UnreadResponses` how many response bytes the client has read since the previous update. */
   protected updateUnreadBytes(): void {
     if (!this.#isClosed) this.#setUnreadBytes(this.stream.writableLength)
   }
@@ -342,7 +349,10 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 }
 
-/** The error for a request cardinality violation. The gRPC protocol specifies this status. */
+/**
+ * The error for a call that must have exactly one request message but has none or several. The gRPC protocol specifies
+ * UNIMPLEMENTED for this case.
+ */
 export function requestCountError(): RpcStatusError {
   return new RpcStatusError(rpcStatus.unimplemented, 'the method expects exactly one request message')
 }
@@ -352,7 +362,7 @@ const clientGoneError = new RpcStatusError(rpcStatus.cancelled, 'the client disc
 
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 
-/** Reads a `grpc-timeout`: up to 8 digits and a unit. */
+/** Parses a `grpc-timeout` (up to 8 digits and a unit) into milliseconds. */
 function parseTimeout(text: string): number | undefined {
   const [, digits, unit] = /^(\d{1,8})([HMSmun])$/.exec(text) ?? []
   return unit === undefined ? undefined : Number(digits) * unitMs[unit]!

@@ -41,8 +41,8 @@ export class ServerConnection {
     const peer = `${socket.remoteAddress}:${socket.remotePort}`
     const session = performServerHandshake(socket, {
       settings: { maxConcurrentStreams, initialWindowSize: streamWindowBytes },
-      // Memory is already limited by the receive windows and by `UnreadResponses`. Node's default of 10 MB would reject
-      // a single large response.
+      // Disable Node's session memory limit, whose default of 10 MB would reject a single large response. Memory is
+      // already bounded by the receive windows and by `UnreadResponses`.
       maxSessionMemory: Number.MAX_SAFE_INTEGER,
       // Error messages are sent in headers.
       maxSendHeaderBlockLength: Number.MAX_SAFE_INTEGER,
@@ -70,7 +70,8 @@ export class ServerConnection {
   #ping(): void {
     // Destroy the socket rather than the session, which would first wait for the client to read all pending data.
     this.#keepalive = this.#clock.after(pingTimeoutMs, () => this.#socket.destroy())
-    // A destroyed session may still be waiting for its client, so the same timeout applies.
+    // A destroyed session cannot be pinged, but may still be waiting for the client to read pending data. The timer
+    // above then closes its socket.
     if (this.#session.destroyed) return
     this.#session.ping((error) => {
       if (error !== null) return

@@ -11,13 +11,16 @@ export interface ServerSecurityOptions {
   readonly caPath?: string
   /**
    * Only clients whose certificate has one of these common names are accepted. If empty, any certificate signed by the
-   * CA is.
+   * CA is accepted.
    */
   readonly allowedCommonNames: readonly string[]
 }
 
 export interface ServerSecurityDeps {
-  /** Called once per change when replaced files are unusable. The old certificates remain in use. */
+  /**
+   * Called when the certificate files have changed but cannot be loaded, once per change. The old certificates remain
+   * in use.
+   */
   readonly onReloadError: (error: SecurityFilesError) => void
   /** Called when a client is rejected: its certificate is missing or invalid, or it offers no supported protocol. */
   readonly onRejected: (peer: string, reason: string) => void
@@ -81,8 +84,8 @@ export class ServerSecurity {
 
   /**
    * Returns the certificates for a new connection: the same object as before unless the files have changed. As in TiKV,
-   * the files are checked on every connection, which is cheap because connections are rare, and needs no reload signal.
-   * Open connections keep the old certificates.
+   * the files are checked for changes on every new connection, so no reload signal is needed. The check is cheap
+   * because new connections are rare. Open connections keep the old certificates.
    */
   async secureContextOptions(): Promise<SecureContextOptions> {
     this.#pendingCheck ??= this.#check().finally(() => {

@@ -16,9 +16,9 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   #hasRequest = false
   /** Messages that the client has not read yet. */
   #unreadCount = 0
-  /** True when `write` has returned false and `onDrain` was not called since. */
+  /** True when `write` has returned false and `onDrain` has not been called since. */
   #isBlocked = false
-  /** Set while the connection has too many unread responses. Cancels the wait. */
+  /** Cancels the wait for the connection to drop below its limit on unread responses. Set only during that wait. */
   #stopWaiting: (() => void) | undefined
 
   constructor(
@@ -56,7 +56,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   write(message: unknown): boolean {
     if (this.isFinished) return true
-    // A client-stream call has one response, which is the first message.
+    // A client-streaming call has exactly one response, so the first message written ends the call.
     if (this.method.kind === 'client-stream') {
       this.respond(message)
       return true
@@ -83,7 +83,8 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
-    // Messages that arrived before the pause are delivered first, and asynchronously.
+    // Deliver the messages that are already buffered before reading new data. Do so in a microtask, so that `resume`
+    // never calls the handler synchronously.
     queueMicrotask(() => {
       if (this.#isPaused) return
       this.read()

@@ -2,7 +2,7 @@ import { isPromise, type MethodDefinition, RpcStatusError, rpcStatus, type Unary
 import type { WaitingCall } from './call-scheduler.ts'
 import { type IncomingCall, requestCountError, ServerCall, type ServerContext } from './server-call.ts'
 
-/** A unary call. The handler runs when the request is complete and the scheduler admits it. */
+/** A unary call. The handler runs when the request has been fully received and the scheduler admits it. */
 export class ServerUnary extends ServerCall implements WaitingCall {
   readonly #handle: UnaryHandler<unknown, unknown>
   /** Undefined until the request is complete, and after the call has ended. */
@@ -34,8 +34,8 @@ export class ServerUnary extends ServerCall implements WaitingCall {
 
   run(): void {
     this.runOrFail(() => {
-      // Check the limit right before the handler runs. Checking on the headers would be too early, because calls that
-      // arrive together send all their headers before any of them runs.
+      // Check the limit on unread responses right before the handler runs. Checking when the request headers arrive
+      // would be too early: in a burst of calls, all headers arrive before any handler has produced a response.
       if (this.isOverLimit) throw overLimitError()
       const response = this.#handle(this.decode(this.#request!), this)
       if (isPromise(response)) this.#respondLater(response)
@@ -70,8 +70,8 @@ export class ServerUnary extends ServerCall implements WaitingCall {
 }
 
 /**
- * UNAVAILABLE makes clients back off and retry. RESOURCE_EXHAUSTED would not, because it also means that a message is
- * too large.
+ * Uses UNAVAILABLE, which makes clients back off and retry. Clients would not retry RESOURCE_EXHAUSTED, because that
+ * status is also used for a message that is too large.
  */
 function overLimitError(): RpcStatusError {
   return new RpcStatusError(

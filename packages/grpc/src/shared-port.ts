@@ -4,12 +4,12 @@ import { AddressInUseError, ListenError } from './errors.ts'
 import type { ServerSecurity } from './server-security.ts'
 import { createTlsAcceptor, type TlsAcceptor } from './tls-acceptor.ts'
 
-/** The first bytes of every HTTP/2 connection (RFC 9113, section 3.4). Its first 3 bytes occur in no HTTP/1.1 method. */
+/** The HTTP/2 connection preface (RFC 9113, section 3.4). No HTTP/1.1 method starts with the same 3 bytes. */
 const http2Preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 const sniffBytes = 3
 /**
- * A connection is closed if its protocol cannot be detected within this time. Every real client sends first, and
- * immediately.
+ * A connection is closed if its protocol cannot be detected within this time. HTTP and gRPC clients send data
+ * immediately after connecting, without waiting for the server.
  */
 const firstBytesTimeoutMs = 10_000
 
@@ -21,11 +21,11 @@ export interface SharedPortHandlers {
 }
 
 export interface SharedPort {
-  /** The port in use, which matters when 0 was requested. */
+  /** The bound port. If port 0 was requested, this is the port that the OS assigned. */
   readonly port: number
-  /** Connections that are open now, of either kind. */
+  /** Number of open connections, HTTP/1.1 and HTTP/2 together. */
   readonly connectionCount: number
-  /** The connection whose client has this `address:port`. */
+  /** Returns the connection whose remote `address:port` is `peer`. */
   connectionOf(peer: string): Socket | undefined
   /** Stops accepting connections. Open ones are kept. */
   stopListening(): Promise<void>
@@ -38,8 +38,8 @@ export interface SharedPortOptions {
   /** 0 = any free port. */
   readonly port: number
   /**
-   * Maximum open connections. A new one beyond it evicts the connection that has sent the fewest bytes; see
-   * {@link leastActive}.
+   * Maximum open connections. At the limit, accepting a new connection closes the one whose client has sent the fewest
+   * bytes; see {@link leastActive}.
    */
   readonly maxConnectionCount: number
 }
@@ -53,9 +53,9 @@ export interface SharedPortDeps {
 }
 
 /**
- * Listens for HTTP/1.1 and gRPC on one port, because clients derive both from the same `host:port`. The protocol is
- * detected from the first bytes of a connection, which are then pushed back. This also applies inside TLS, because a
- * client may omit ALPN.
+ * Listens for HTTP/1.1 and gRPC on one port, because clients use the same `host:port` for both. The protocol is
+ * detected from the first bytes of a connection, which are then put back into the socket's read buffer. TLS connections
+ * are handled the same way after the handshake, because a client may omit ALPN.
  *
  * @throws AddressInUseError, ListenError
  */
@@ -115,7 +115,7 @@ export async function listenShared(
 }
 
 /**
- * Returns the connection that has sent the fewest bytes, or the oldest in a tie. Abandoned connections, whether
+ * Returns the connection whose client has sent the fewest bytes, or the oldest in a tie. Abandoned connections, whether
  * accidental or malicious, have sent almost nothing, so they are evicted before any active client.
  */
 function leastActive(sockets: ReadonlySet<Socket>): Socket | undefined {
@@ -136,8 +136,8 @@ function sniff(clock: Clock, socket: Socket, handlers: SharedPortHandlers): void
     const chunk: Buffer | null = socket.read()
     if (chunk !== null) head = Buffer.concat([head, chunk])
     if (head.length < sniffBytes && http2Preface.subarray(0, head.length).equals(head)) {
-      // Too few bytes to detect the protocol, but it may be HTTP/2, so wait for more. Keep the bytes here: pushing
-      // them back would make the socket readable again immediately and starve the event loop.
+      // Too few bytes to detect the protocol, but it may be HTTP/2, so wait for more. Keep the bytes in `head`:
+      // `unshift` would make the socket readable again immediately and starve the event loop.
       socket.once('readable', onReadable)
       return
     }

@@ -6,8 +6,8 @@ import type { UnreadResponses } from './unread-responses.ts'
 const checkIntervalMs = 10_000
 
 /**
- * Closes connections that read none of their responses while other clients are waiting for response memory. A client
- * that is only slow, or that blocks no other client, stays connected.
+ * Closes connections whose clients read none of their responses while the memory quota for responses is under pressure.
+ * A client that is only slow, or that blocks no other client, stays connected.
  *
  * @returns a function that stops the checks
  */

@@ -22,9 +22,15 @@ import { callerAbortedError, isTransient, RetryBudget } from './pd-retry.ts'
 const maxWaiting = 100_000
 /** Maximum number of timestamps in one batched request, as in PD's own proxies. A single caller may request more. */
 const maxBatchTimestamps = 10_000
-/** Maximum requests in flight: enough to hide a round trip, few enough for batches to form behind them. */
+/**
+ * Maximum requests in flight: enough to hide the round-trip latency, but few enough that waiting callers accumulate
+ * into batches.
+ */
 const maxInFlight = 4
-/** Maximum timestamps per caller. They must all fit in one physical millisecond. */
+/**
+ * Maximum timestamps per caller. They must all have the same physical part, so the range of the logical part is the
+ * limit.
+ */
 const maxCount = logicalCount - 1
 /** Interval between checks of the pending requests. A request older than this triggers a leader check. */
 const checkIntervalMs = 250
@@ -288,7 +294,10 @@ const transientStatuses: ReadonlySet<number> = new Set([
   rpcStatus.internal,
 ])
 
-/** True for errors after which a new stream may work. For example, an allocator that is still loading ends streams with UNKNOWN. */
+/**
+ * True for errors after which a new stream may work. For example, PD ends streams with UNKNOWN while its TSO allocator
+ * is still initializing.
+ */
 function isRetryableStreamError(error: unknown): boolean {
   if (error instanceof PdProtocolError) return true
   return error instanceof RpcStatusError && transientStatuses.has(error.status)

@@ -46,7 +46,10 @@ export class UnreadResponses {
     return this.#unreadBytes
   }
 
-  /** Connections over their limit while memory is under pressure. Otherwise empty. */
+  /**
+   * While the memory quota is under pressure (at least half used), the connections that are over their limit. Otherwise
+   * empty.
+   */
   get blockingConnections(): readonly string[] {
     if (!this.#isUnderPressure) return []
     return [...this.#byConnection.keys()].filter((connection) => this.isOverLimit(connection))
@@ -62,7 +65,7 @@ export class UnreadResponses {
 
   /**
    * True when further responses to the connection must be dropped. Backpressure only stops new requests, and thousands
-   * that are already in flight can each return megabytes.
+   * of requests that are already in flight can each return megabytes.
    */
   shouldDropResponses(connection: string): boolean {
     return this.#unreadBytes >= this.#total.limitBytes + dropMarginBytes && this.isOverLimit(connection)

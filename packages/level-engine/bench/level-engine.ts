@@ -18,7 +18,10 @@ const valueBytes = 256
 const value = new Uint8Array(valueBytes).fill(7)
 const largeValue = new Uint8Array(1024).fill(7)
 
-/** Key number `index`. Consecutive indexes visit every key once in a scattered order, because 7919 is prime. */
+/**
+ * Returns the key for `index`. Consecutive indexes visit every key once in a scattered order, because the multiplier
+ * 7919 is prime.
+ */
 function key(index: number): Uint8Array {
   const bytes = new Uint8Array(keyBytes).fill(0x30)
   for (let rest = (index * 7919) % keyCount, at = keyBytes - 1; rest > 0; rest = Math.floor(rest / 10))

@@ -62,10 +62,10 @@ async function inspect(
 
 /**
  * Opens a copy of a closed database for reading, because LevelDB modifies a database on open. The copy is created in
- * `scratch`, with links to the immutable SST files and copies of the other files. `scratch` must not exist, and the
+ * `scratch`, with symlinks to the immutable SST files and copies of the other files. `scratch` must not exist, and the
  * caller must remove it after closing the engine.
  *
- * @throws EngineCorruptionError with the path of the copy, and any other error of opening
+ * @throws EngineCorruptionError with the path of the copy, or any other error that `openLevelEngine` throws
  */
 export async function openLevelCopy(path: string, scratch: string): Promise<KvEngine> {
   checkArgument('path', path, is.string)
@@ -108,7 +108,7 @@ export async function backUpLevelDatabase(path: string, backupPath: string): Pro
 
 /**
  * Rebuilds a closed database from its readable SST and WAL files. Unreadable data is lost, and LevelDB does not report
- * what it was. The directory is first copied to `backupPath`; see {@link backUpLevelDatabase}.
+ * which data was lost. The directory is first copied to `backupPath`; see {@link backUpLevelDatabase}.
  *
  * @throws FileIoError, NoSpaceError, EngineCorruptionError. If the backup fails, the database is unchanged
  */

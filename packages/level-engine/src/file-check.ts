@@ -194,8 +194,8 @@ function isFollowedByValidRecord(checksum: Checksum, file: Uint8Array, at: numbe
 }
 
 /**
- * Whether any block at or after offset `from` begins with a valid record. Each block begins with a record, so earlier
- * corruption does not matter.
+ * Whether any block at or after offset `from` begins with a valid record. Every block starts with a record header, so
+ * it can be parsed even if earlier blocks are corrupt.
  */
 function hasValidRecord(checksum: Checksum, file: Uint8Array, from: number): boolean {
   for (let at = from; at < file.length; at += logBlockBytes) if (isValidRecordAt(checksum, file, at)) return true
@@ -221,7 +221,7 @@ function unmask(masked: number): number {
   return ((rotated >>> 17) | (rotated << 15)) >>> 0
 }
 
-/** Reads numbers from a block. @throws BlockCorruptionError with the block's offset in the file */
+/** Reads varints and block handles from a block. @throws BlockCorruptionError with the block's offset in the file */
 export class Cursor extends VarintCursor {
   readonly #offset: number
 

@@ -54,7 +54,9 @@ class LevelEngine implements KvEngine, IteratorOwner {
   readonly flowSignals: LevelFlowSignals
   readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
-  /** The database version (a lazy snapshot) that new readers share. Created on demand, and reset by every write. */
+  /**
+   * The current version of the database, which all new readers share. Created on demand and discarded by every write.
+   */
   #current: LevelVersion | undefined
   /** True while LevelDB is writing. */
   #isWriting = false
@@ -81,9 +83,9 @@ class LevelEngine implements KvEngine, IteratorOwner {
     this.#checkOpen()
     const encoded = toDiskKey(cf, key)
     if (!this.#isWriting) return read(this, encoded)
-    // During a write, a read without a snapshot may already see the new data while a snapshot read does not. All
-    // readers therefore share one version. Otherwise a caller could see a write with one kind of read and then miss it
-    // with the other.
+    // During a write, a read without a snapshot may already see the new data while a snapshot read does not. So this
+    // read uses the same version as the snapshot readers. Otherwise a caller could see a write with one kind of read
+    // and then miss it with the other.
     const version = this.acquireVersion()
     try {
       return read(this, encoded, version)
@@ -281,8 +283,8 @@ function readInline(source: ReadContext, encoded: Uint8Array, version?: LevelVer
 }
 
 /**
- * Reads on the thread pool. Without a snapshot, classic-level takes one during the call, so the read sees no later
- * write.
+ * Reads on the thread pool. Without a snapshot, classic-level takes an implicit snapshot when the read is submitted, so
+ * the read sees no later write.
  */
 async function readThreaded(
   source: ReadContext,

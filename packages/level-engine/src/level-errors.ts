@@ -1,6 +1,6 @@
 import { EngineCorruptionError, FileIoError, FileLockedError, NoSpaceError, StrataError } from '@stratakv/core'
 
-/** An error of classic-level. Errors of `open` have the original error as their `cause`. */
+/** An error of classic-level. Errors thrown by `open` have the original error as their `cause`. */
 interface LevelError extends Error {
   readonly code?: string
 }
@@ -50,8 +50,8 @@ function toCorruptionError(path: string, error: LevelError): EngineCorruptionErr
 
 /**
  * True for a full disk or an exceeded quota. LevelDB reports only the system's message and no errno, so this matches on
- * the text. The messages are glibc's, and are never localized because Node sets no locale. musl words an exceeded quota
- * differently, so there it counts as a generic I/O error.
+ * the text. The messages are glibc's, and are never localized because Node sets no locale. musl uses a different
+ * message for an exceeded quota, so on musl that counts as a generic I/O error.
  */
 function isNoSpace(error: LevelError): boolean {
   if (error.code === 'ENOSPC' || error.code === 'EDQUOT') return true

@@ -7,11 +7,12 @@ import { LevelTables } from './level-tables.ts'
 
 /**
  * LevelDB's compaction backlog. All column families share one LSM tree. LevelDB does not report whether an immutable
- * memtable is waiting for a flush. There is at most one, and writes stall when the next one fills up too.
+ * memtable is waiting for a flush. It keeps at most one immutable memtable, and writes stall if the active memtable
+ * fills up before that one is flushed.
  *
  * Level sizes are read from the MANIFEST, to which LevelDB appends a record whenever SST files are added or removed.
- * The `leveldb.stats` property has them too, but reading it takes the mutex that LevelDB holds while deleting files,
- * which blocked the event loop for 100 ms and more under load.
+ * The `leveldb.stats` property also reports level sizes, but reading it acquires the mutex that LevelDB holds while
+ * deleting files, which blocked the event loop for 100 ms or more under load.
  */
 export class LevelFlowSignals implements FlowSignals {
   /** At 8 level-0 files, LevelDB delays each write by 1 ms. At 12, writes stall when the memtable is full. */
@@ -44,7 +45,10 @@ export class LevelFlowSignals implements FlowSignals {
     return this.#rangeDeletionCount
   }
 
-  /** If the MANIFEST has grown, the new records are read in the background and reflected in the next call. */
+  /**
+   * Returns the last known backlog. If the MANIFEST has grown, the new records are read in the background and reflected
+   * in a later call.
+   */
   backlogs(): readonly CompactionBacklog[] {
     if (this.#isClosed) return []
     if (this.#reading === undefined && fstatSync(this.#manifest.fd).size > this.#offset) {

@@ -31,7 +31,9 @@ const firstReadCount = 16
  */
 const readGrowth = 4
 
-/** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */
+/**
+ * Maximum entries per read. Receiving this many entries from the native binding occupies the event loop for about 2 ms.
+ */
 const maxReadCount = 1000
 
 /**
@@ -45,14 +47,14 @@ export interface LevelIteratorDeps {
   readonly path: string
   /** The version to read. The caller has acquired it, and the iterator releases it. */
   readonly version: LevelVersion
-  /** With `inline`, all but the first seek may read from the disk on the event loop. */
+  /** With `inline`, every seek except the first may block the event loop on a disk read. */
   readonly reads: 'inline' | 'threaded'
   onClose(iterator: LevelIterator): void
 }
 
 /**
- * A cursor over entries prefetched from LevelDB. Steps within them are synchronous, in both directions. A step beyond
- * them fetches more from one of two LevelDB iterators, one per direction.
+ * A cursor over a buffer of entries prefetched from LevelDB. `next` and `prev` are synchronous within the buffer.
+ * Moving past either end refills the buffer from one of two LevelDB iterators, one per direction.
  */
 export class LevelIterator implements EngineIterator {
   readonly #deps: LevelIteratorDeps
@@ -65,7 +67,10 @@ export class LevelIterator implements EngineIterator {
   /** The LevelDB iterators for the two directions, created lazily. */
   #forward: NativeIterator | undefined
   #backward: NativeIterator | undefined
-  /** The start keys of the two LevelDB iterators' ranges. A seek outside an iterator's range must recreate it. */
+  /**
+   * The keys at which the two LevelDB iterators were created: the lower bound of the forward iterator and the upper
+   * bound of the backward iterator. A seek outside an iterator's bounds must recreate that iterator.
+   */
   #forwardFrom: Uint8Array = emptyBytes
   #backwardFrom: Uint8Array = emptyBytes
   /**
@@ -142,7 +147,7 @@ export class LevelIterator implements EngineIterator {
     this.#closed = true
     this.#valid = false
     this.#entries = []
-    // Not awaited: closing waits for a running read by itself, and cannot fail.
+    // Not awaited: `close` itself waits for any in-flight read, and cannot fail.
     void this.#forward?.close()
     void this.#backward?.close()
     this.#deps.version.release()
@@ -241,8 +246,8 @@ export class LevelIterator implements EngineIterator {
   #restart(direction: Direction): void {
     this.#valid = false
     if (this.#entries.length > 0) {
-      // The caller used only part of the last read and will probably do so again, for example to skip old versions of
-      // a key. Shrink the next read accordingly.
+      // If the caller used only part of the last read, for example because it seeks past old versions of a key, it
+      // will probably do so again. Size the next read according to the number of entries used.
       this.#firstReadCount = Math.min(this.#expectedCount, Math.max(2 * this.#usedCount, firstReadCount))
     }
     this.#entries = []
@@ -255,7 +260,8 @@ export class LevelIterator implements EngineIterator {
     const snapshot = this.#deps.version.snapshot
     return this.#deps.db.iterator<Uint8Array, Uint8Array>({
       ...range,
-      // The binding allocates a value for each entry regardless. An empty string is much cheaper than an empty buffer.
+      // The native binding allocates a value for each entry even with `values: false`. An empty string is much cheaper
+      // than an empty buffer.
       ...(this.#options.keysOnly === true && { values: false, valueEncoding: 'utf8' }),
       // Long scans do not fill the block cache, because they would evict everything else.
       fillCache: this.#expectedCount <= maxReadCount,
@@ -264,7 +270,10 @@ export class LevelIterator implements EngineIterator {
     })
   }
 
-  /** Reads the next entries and moves to the first one. If the first one has the key `skipped`, it is omitted. */
+  /**
+   * Reads the next entries and moves to the first one. If the first entry's key equals `excludedKey`, that entry is
+   * dropped.
+   */
   async #read(native: NativeIterator, skipped?: Uint8Array): Promise<boolean> {
     this.#valid = false
     this.#readCount = this.#nextReadCount()

@@ -19,8 +19,9 @@ const maxBytesForLevel = (level: number): number => MiB(10) * 10 ** (level - 1)
 /**
  * Estimates the pending compaction bytes: how much LevelDB must write until no level exceeds its target size. Level 0
  * is merged with all of level 1. For deeper levels, only the excess over the target is compacted, together with the
- * overlapping part of the next level. The overlap per byte grows as the level shrinks, which gives the logarithmic
- * term. Compacted data can push the next level over its target too.
+ * overlapping part of the next level. Each compacted byte overlaps about (next level size / current level size) bytes.
+ * That ratio grows as the level shrinks, and integrating it gives the logarithmic term. Compacted data can push the
+ * next level over its target too.
  */
 export function estimatePendingBytes(levels: readonly LevelSize[]): number {
   const [level0, level1] = levels as [LevelSize, LevelSize]

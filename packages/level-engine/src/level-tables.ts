@@ -87,7 +87,7 @@ export class LevelTables {
     }
   }
 
-  /** Adds a table of `bytes` to the level, or removes it if `bytes` is 0. */
+  /** Adds an SST file of size `bytes` to the level, or removes the file if `bytes` is 0. */
   #setBytes(level: number, table: number, bytes: number): void {
     const tables = this.#tables[level]!
     this.#bytes[level]! += bytes - (tables.get(table) ?? 0)

@@ -5,18 +5,18 @@ export type LevelSnapshot = ReturnType<LevelDatabase['snapshot']>
 /**
  * The state of the database between two writes, shared by all snapshots and iterators created in that interval.
  *
- * A LevelDB snapshot costs about as much as two point reads, and most are released before the next write. So a version
- * starts without one, and its users read the database directly. Before the next write, `pin` takes the snapshot, but
- * only if the version is still in use.
+ * A LevelDB snapshot costs about as much as two point reads, and most readers finish before the next write. So a
+ * version starts without a snapshot, and its readers read the database directly. Before the next write, `pin` takes the
+ * snapshot, but only if the version is still in use.
  *
  * No read can see part of that write: `pin` runs on the event loop immediately before the write is submitted, and a
- * threaded read fixes its view during the call that starts it.
+ * threaded read takes an implicit snapshot synchronously when it is submitted.
  */
 export class LevelVersion {
   readonly #db: LevelDatabase
   #snapshot: LevelSnapshot | undefined
   #refCount = 0
-  /** True once the database has changed. A retired version gets no new users. */
+  /** True once the database has changed. A retired version must not be acquired again. */
   #retired = false
 
   constructor(db: LevelDatabase) {
@@ -34,8 +34,8 @@ export class LevelVersion {
   }
 
   /**
-   * Must be called before the database changes. Takes the snapshot if the version has users. Otherwise returns false,
-   * and the version must not be used again.
+   * Must be called before the database changes. Takes the snapshot and returns true if the version is still referenced.
+   * Otherwise returns false, and the version must not be used again.
    */
   pin(): boolean {
     if (this.#refCount > 0) this.takeSnapshot()
@@ -51,7 +51,7 @@ export class LevelVersion {
     this.#free()
   }
 
-  /** Must be called when the database has changed. The version must get no new users from then on. */
+  /** Must be called when the database has changed. The version must not be acquired afterwards. */
   retire(): void {
     this.#retired = true
     this.#free()
@@ -59,7 +59,7 @@ export class LevelVersion {
 
   #free(): void {
     if (this.#refCount > 0 || !this.#retired) return
-    // Not awaited: closing waits for running reads by itself, and cannot fail.
+    // Not awaited: `close` itself waits for in-flight reads, and cannot fail.
     void this.#snapshot?.close()
     this.#snapshot = undefined
   }

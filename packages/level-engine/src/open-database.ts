@@ -51,7 +51,8 @@ export async function openDatabase(options: LevelEngineOptions): Promise<OpenedD
 
 /**
  * Durably creates the directory and its missing parents, because LevelDB syncs only the directory's contents. Avoids
- * the `recursive` option of `mkdir`, with which Node 20 loops forever where directories cannot be created, as in /proc.
+ * the `recursive` option of `mkdir`, because it makes Node 20 loop forever in places where directories cannot be
+ * created, such as /proc.
  */
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)

@@ -8,11 +8,11 @@ import { join } from 'node:path'
  * LevelDB syncs only its current WAL, and only for a write with `sync`. When a memtable is full, it closes the WAL
  * *without* syncing it and starts a new one. Until the memtable is flushed, the old WAL holds the only copy of its
  * writes, and later `sync` writes do not sync it. So this class detects WAL switches: it keeps the newest WAL open and
- * checks its size after each write. If the file did not grow, there is a new WAL, because LevelDB never returns to an
- * older one. This costs one fstat per write.
+ * checks its size after each write. If the file did not grow, the write went to a new WAL. LevelDB never switches back
+ * to an older WAL. This costs one fstat per write.
  *
- * A WAL that LevelDB has deleted needs no sync: LevelDB first syncs the SST file with the same data, the MANIFEST and
- * the directory.
+ * A WAL that LevelDB has deleted needs no sync: before deleting it, LevelDB syncs the SST file that holds its data, the
+ * MANIFEST and the directory.
  */
 export class WalSyncer {
   readonly #directory: string
@@ -61,13 +61,14 @@ export class WalSyncer {
     this.#newest = undefined
   }
 
-  /** Syncs all WAL files, and the directory, because the entries of new files may not be durable yet. */
+  /** Syncs all WAL files, and the directory, because the directory entries of new files may not be durable yet. */
   async #syncAll(): Promise<void> {
     const numbers = (await readdir(this.#directory))
       .map((name) => /^(\d+)\.log$/.exec(name)?.[1])
       .filter((digits) => digits !== undefined)
       .toSorted((left, right) => Number(left) - Number(right))
-    // Sync the WAL that is already open first. It may have been unlinked, but it can have unsynced writes.
+    // First sync the WAL that is already open. It may have been unlinked and so be missing from the listing, but it
+    // can have unsynced writes.
     await this.#newest?.datasync()
     for (const digits of numbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.

@@ -18,8 +18,8 @@ export type LevelDatabase = ClassicLevel<Uint8Array, Uint8Array>
 const maxGroupChangeCount = 4096
 
 /**
- * Maximum size of a write group, as for LevelDB's own write groups. The last batch added may exceed it. Larger groups
- * would only delay the sync.
+ * Maximum size of a write group, the same as LevelDB's internal limit. The last batch added may exceed it. Larger
+ * groups would only delay the sync.
  */
 const maxGroupBytes = MiB(1)
 
@@ -66,7 +66,7 @@ interface Waiter {
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #waiting: (Group | RangeDeletion)[] = []
-  /** The last group in `#waiting`, if it can accept more batches. */
+  /** The last group in `#pending`, if it can accept more batches. */
   #currentGroup: Group | undefined
   #running: Promise<void> | undefined
   /** True if there are writes that have not been synced yet. */
@@ -195,8 +195,9 @@ export class WriteQueue {
   }
 
   /**
-   * Makes the queue reject all later writes, after any failure. LevelDB does so only after a failed sync or flush.
-   * After a failed append it would write the next record *after* a torn one, where recovery may discard it.
+   * Makes the queue reject all later writes after any failure. LevelDB itself rejects later writes only after a failed
+   * sync or flush. After a failed WAL append, it would write the next record *after* the torn record, and recovery
+   * might then discard the new record.
    */
   #poisonWith(operation: string, thrown: unknown): StrataError {
     const error = fromLevelError(this.#deps.path, operation, thrown)

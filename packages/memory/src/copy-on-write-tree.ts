@@ -1,8 +1,8 @@
 import { assert, compareBytes, emptyBytes } from '@stratakv/core'
 
 /**
- * Maximum entries per leaf and children per branch. 32 was fastest in benchmarks: 64 makes node copies more expensive,
- * and 16 makes the tree deeper.
+ * Maximum entries per leaf and children per branch. A size of 32 was fastest in benchmarks: 64 makes node copies more
+ * expensive, and 16 makes the tree deeper.
  */
 const maxNodeSize = 32
 
@@ -13,8 +13,7 @@ const maxNodeSize = 32
 const minNodeSize = maxNodeSize / 4
 
 /**
- * A node of the tree, leaf or branch. Both are one class, because JavaScript engines access the properties of a single
- * class faster.
+ * A node of the tree, leaf or branch. Both kinds share one class, because monomorphic property access is faster.
  *
  * Invariants of a branch: for i > 0, `keys[i]` is greater than all keys in the subtree `children[i - 1]`, and not
  * greater than any key in the subtree `children[i]`. `keys[0]` is never compared. All leaves have the same depth. Only
@@ -60,11 +59,12 @@ export function childIndex(branch: TreeNode, key: Uint8Array): number {
 }
 
 /**
- * Binary search in the sorted `keys` from index `low` on. Returns the index of the first key that is > `key` if `equalsAreBelow`, else of
- * the first that is >= `key`.
+ * Binary search in the sorted `keys` from index `low` on. Returns the index of the first key that is > `key` if
+ * `skipEqual` (upper bound), else of the first that is >= `key` (lower bound).
  *
- * The keys of a node often begin with the same bytes. A prefix that `key` shares with both ends of the remaining interval is shared by all
- * keys between them, so comparisons start after it. That makes lookups of 24-byte keys that differ in the last six bytes a third faster.
+ * The keys of a node often begin with the same bytes. A prefix that `key` shares with both ends of the remaining
+ * interval is shared by all keys between them, so comparisons start after it. That makes lookups of 24-byte keys that
+ * differ in the last six bytes a third faster.
  */
 function partition(keys: readonly Uint8Array[], low: number, key: Uint8Array, equalsAreBelow: boolean): number {
   let high = keys.length
@@ -167,7 +167,10 @@ export class CopyOnWriteTree {
     return new TreeNode(this.#generation, node.bytes, node.keys.slice(), node.values?.slice(), node.children?.slice())
   }
 
-  /** Returns the node that replaces `shared`. It may have one key too many; the caller then splits it. */
+  /**
+   * Returns the node that replaces `original`. The returned node may exceed `maxNodeSize` by one key; the caller then
+   * splits it.
+   */
   #put(shared: TreeNode, key: Uint8Array, value: Uint8Array): TreeNode {
     const node = this.#mutable(shared)
     if (node.children === undefined) {
@@ -212,7 +215,7 @@ export class CopyOnWriteTree {
     return new TreeNode(this.#generation, bytes, keys, values, children)
   }
 
-  /** Removes `key`, which must be in the tree. Returns the node that replaces `shared`. */
+  /** Removes `key`, which must be in the tree. Returns the node that replaces `original`. */
   #remove(shared: TreeNode, key: Uint8Array): TreeNode {
     const node = this.#mutable(shared)
     if (node.children === undefined) {
@@ -279,8 +282,8 @@ export class CopyOnWriteTree {
       branch.keys.splice(index, 1)
       return
     }
-    // If no sibling has enough capacity, the small child stays. The tree then uses more nodes than needed, but is
-    // still correct.
+    // If no sibling has enough capacity, the underfull child is left unmerged. The tree then uses more nodes than
+    // needed, but is still correct.
     const left =
       index > 0 && children[index - 1]!.keys.length + count <= maxNodeSize
         ? index - 1

@@ -7,8 +7,8 @@ import { pickOutcomes, type WriteOutcome } from './power-failure.ts'
 const sectorBytes = 512
 
 /**
- * Maximum unsynced bytes per file. Beyond it the oldest changes become durable, like kernel writeback. This bounds the
- * memory of a file that is never synced.
+ * Maximum unsynced bytes per file. Above this limit, the oldest changes become durable, as with kernel writeback. This
+ * bounds the memory of a file that is never synced.
  */
 const maxPendingBytes = MiB(32)
 
@@ -49,7 +49,7 @@ export class DiskFile {
     return this.#live.sizeBytes
   }
 
-  /** Number of changes so far. Pass it to {@link makeDurable} to make exactly these durable. */
+  /** Number of changes so far. Pass it to {@link makeDurable} to persist only the changes made up to this point. */
   get changeSeq(): number {
     return this.#changeCount
   }
@@ -161,7 +161,8 @@ export class DiskFile {
       for (const change of persisted) applyChange(this.#durable, change)
       return
     }
-    // No change is pending any more, so both contents are equal. They share their pages instead of keeping all bytes twice.
+    // No change is pending any more, so `#durable` must equal `#live`. Share the pages between them instead of storing
+    // every byte twice.
     for (const change of persisted) if (change.type === 'resize') this.#durable.resize(change.sizeBytes)
     for (const change of persisted) {
       if (change.type !== 'write') continue
@@ -192,6 +193,7 @@ function applyOutcome(content: PagedBytes, change: ContentChange, outcome: Write
     if (randomBelow(random, 2) === 0) content.write(change.data.subarray(at - change.offset, next - change.offset), at)
     at = next
   }
-  // File systems store a new size separately from the bytes. Missing bytes below the new size read as zeros.
+  // File systems persist the file size separately from the data, so the new size may survive without the data. The
+  // lost bytes then read as zeros.
   if (end > content.sizeBytes && randomBelow(random, 2) === 0) content.resize(end)
 }

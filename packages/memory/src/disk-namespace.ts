@@ -2,7 +2,10 @@ import type { Random } from '@stratakv/core'
 import type { DiskFile } from './disk-file.ts'
 import { pickOutcomes } from './power-failure.ts'
 
-/** Maximum number of unsynced directory changes. Beyond it the oldest become durable, as on a real file system. */
+/**
+ * Maximum number of unsynced directory changes. Above this limit, the oldest changes become durable, as on a real file
+ * system.
+ */
 const maxPendingCount = 65_536
 
 /** A directory. Only {@link DiskNamespace} changes its entries. */
@@ -30,8 +33,8 @@ export interface DirectoryEntryUpdate {
 
 /**
  * An atomic change to one or two directory entries. It can survive a crash only if all earlier changes that it depends
- * on do, such as changes to the same name. A change depends on every earlier change whose `writeSet` intersects its
- * `dependencies`.
+ * on, such as changes to the same name, also survive. A change depends on every earlier change whose `writeSet`
+ * intersects its `dependencies`.
  */
 interface NamespaceChange {
   /** Sequence number of the change on this disk, starting at 0. */
@@ -76,7 +79,8 @@ export class DiskNamespace {
   set(update: DirectoryEntryUpdate): void {
     const replaced = update.directory.entries.get(update.name)
     const dependencies = [entryKey(update)]
-    // Removing a directory depends on all changes inside it. Otherwise a file that was moved out of it could lose both names.
+    // Removing a directory depends on all changes inside it. Otherwise a file that was moved out of it could be
+    // missing from both its old and its new location after a crash.
     if (update.node === undefined && replaced?.kind === 'directory') dependencies.push(contentsKey(replaced))
     this.#record([update], dependencies, [entryKey(update)])
   }
@@ -87,9 +91,9 @@ export class DiskNamespace {
    */
   move(from: DirectoryEntryUpdate, to: DirectoryEntryUpdate, newDirectories: readonly DiskDirectory[]): void {
     const dependencies = [entryKey(from), entryKey(to)]
-    // The move depends on the changes that linked these directories: if one of them were lost, the node would have
-    // neither its old nor its new name. This also prevents a cycle after a crash, when directory A is moved out of B
-    // and then B into A.
+    // The move depends on the changes that linked these directories: if one of them were lost, the node would be
+    // unreachable under both its old and its new name. This also prevents a cycle after a crash, when directory A is
+    // moved out of B and then B into A.
     for (const directory of newDirectories) dependencies.push(nameKey(directory))
     const replaced = to.directory.entries.get(to.name)
     if (replaced?.kind === 'directory') dependencies.push(contentsKey(replaced))

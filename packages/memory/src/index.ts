@@ -1,6 +1,6 @@
 /**
  * An in-memory disk, key-value engine and Raft log, for tests, simulation and nodes that need no persistence. The disk
- * can simulate power failures. The engine is the reference implementation that tests compare the other engines with.
+ * can simulate power failures. The engine is the reference implementation that tests compare the other engines against.
  *
  * @packageDocumentation
  */

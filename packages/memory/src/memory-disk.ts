@@ -82,7 +82,7 @@ export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOption
 
 /** A resolved path: its directories, its last component, and the node there, if any. */
 interface ResolvedPath {
-  /** Starts at the root. The last one is `directory`, which contains the name. */
+  /** The directories on the path, from the root to `directory`, which is the parent of `name`. */
   readonly directories: readonly DiskDirectory[]
   readonly directory: DiskDirectory
   readonly name: string
@@ -166,7 +166,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     const source = this.#resolve(from, 'rename')
     if (source.node === undefined) throw new FileNotFoundError(from)
     const target = this.#resolve(to, 'rename')
-    // Both paths lead to the same file, so there is nothing to do (rename(2) of POSIX).
+    // Both paths refer to the same file, so the rename is a no-op, as in POSIX rename(2).
     if (source.node === target.node) return
     checkRenameTarget(source.node, target, from)
     this.#namespace.move(
@@ -252,7 +252,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
           cloned = clone.#namespace.newDirectory()
           copy(node, cloned)
         } else {
-          // A hard-linked file is copied only once, and the copy keeps all links.
+          // A hard-linked file is copied only once, and all of its links in the clone refer to that copy.
           cloned = files.get(node) ?? node.afterPowerFailure(random, clone.usage)
           files.set(node, cloned)
         }
@@ -291,7 +291,10 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     }
   }
 
-  /** The file or directory at `path`. Undefined if there is none, also when the path leads through a file. */
+  /**
+   * Returns the file or directory at `path`, or undefined if it does not exist or an intermediate path component is a
+   * file.
+   */
   #find(path: string): DiskNode | undefined {
     let node: DiskNode | undefined = this.#namespace.root
     for (const name of splitPath(path)) {

@@ -34,8 +34,8 @@ export function createMemoryEngine(): KvEngine {
 }
 
 /**
- * Tracks whether an engine, snapshot or iterator is closed, directly or through its `parent`, so that an engine need
- * not keep a list of its children. `name` is used in the ClosedError.
+ * The closed state of an engine, snapshot or iterator. An object also counts as closed if any ancestor (see `parent`)
+ * is closed, so the engine does not need to track its children. `name` appears in the ClosedError.
  */
 interface Lifetime {
   isClosed: boolean
@@ -144,7 +144,10 @@ class MemoryEngine implements KvEngine {
   }
 }
 
-/** Copies bytes. `slice()` would not: for a Buffer it returns a view. `set` is faster than `new Uint8Array(bytes)`. */
+/**
+ * Returns a copy of `bytes`. Does not use `slice()`, which returns a view when called on a Buffer. Allocating and
+ * calling `set` is faster than `new Uint8Array(bytes)`.
+ */
 function copyBytes(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length)
   copy.set(bytes)
@@ -268,7 +271,10 @@ class MemoryIterator implements EngineIterator {
     return cursor
   }
 
-  /** Checks both bounds, because a seek can overshoot the opposite bound too. */
+  /**
+   * Updates the iterator's validity after a move. Checks both bounds, because a forward seek can land past the upper
+   * bound and a backward seek before the lower bound.
+   */
   #updateValid(found: boolean): boolean {
     const cursor = this.#cursor!
     this.#isInBounds =

@@ -12,8 +12,8 @@ export interface FileHost {
 const syncCheck = is.oneOf('data', 'all')
 
 /**
- * An open file. Calls take effect in order, one microtask later. So a caller that reuses a buffer too early, or syncs
- * before its write has resolved, gets the same wrong result as on a real disk.
+ * An open file. Calls take effect in order, one microtask after they are made. As on a real disk, a caller therefore
+ * gets wrong results if it reuses a buffer too early, or syncs before its write has resolved.
  */
 export class MemoryFile implements File {
   readonly path: string
@@ -83,8 +83,9 @@ export class MemoryFile implements File {
   }
 
   async sync(what: 'data' | 'all'): Promise<void> {
-    checkArgument('what', what, syncCheck)
-    // Read before the `await`, so that the sync does not cover writes that have not resolved yet.
+    checkArgument('mode', what, syncCheck)
+    // Capture the sequence number before the `await`, so that the sync does not cover writes that have not resolved
+    // yet.
     const changeSeq = this.#file.changeSeq
     await this.#begin()
     this.#host.runSync(this.path, () => this.#file.makeDurable(changeSeq, what))
@@ -93,14 +94,14 @@ export class MemoryFile implements File {
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
-    // Calls that were made before this one take effect first.
+    // Yield, so that calls made before `close` take effect first.
     await undefined
     this.#file.release()
   }
 
   /**
-   * Prologue of every call. Validates synchronously; the caller's `await` then yields for one microtask.
-   * `writeOperation` is the name of the operation if it modifies the file.
+   * Called at the start of every file operation. Checks synchronously that the operation is allowed; the caller's
+   * `await` then yields for one microtask. `writeOperation` is the name of the operation if it modifies the file.
    */
   async #begin(writeOperation?: string): Promise<void> {
     if (this.#closed) throw new ClosedError(`file ${this.path}`)

@@ -210,7 +210,7 @@ function applyAppend(log: RegionLog, { regionId, firstIndex, entries }: RaftLogC
   return { ...log, entries: [...log.entries.slice(0, firstIndex - log.firstIndex), ...copies] }
 }
 
-/** Size of a change in bytes. It is at least 1, so that only an empty write has the size 0. */
+/** Size of a change in bytes. Every change counts as at least 1 byte, so `write` returns 0 only for an empty batch. */
 function sizeOf(change: RaftLogChange): number {
   if (change.type === 'append') return change.entries.reduce((sum, entry) => sum + entry.length, 1)
   if (change.type === 'put') return 1 + change.key.length + change.value.length

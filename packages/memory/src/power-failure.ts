@@ -4,9 +4,9 @@ import { type Random, randomBelow } from '@stratakv/core'
 export type WriteOutcome = 'kept' | 'lost' | 'torn'
 
 /**
- * Picks outcomes for `count` unsynced changes, oldest first. Independent picks would make the simple cases very rare,
- * so this first chooses one of four modes: all lost, all kept, a prefix kept and the next change torn, or each picked
- * independently.
+ * Picks outcomes for `count` unsynced changes, oldest first. If each outcome were picked independently, simple cases
+ * such as "all lost" would almost never occur. So this function first chooses one of four modes: all lost, all kept, a
+ * prefix kept and the next change torn, or each picked independently.
  */
 export function pickOutcomes(count: number, random: Random): WriteOutcome[] {
   if (count === 0) return []

@@ -8,8 +8,8 @@ import { childIndex, lowerBound, type TreeNode } from './copy-on-write-tree.ts'
 export class TreeCursor {
   readonly #root: TreeNode
   /**
-   * The path of branches from the root to the leaf's parent. `#slots` holds the index of the child followed at each
-   * branch.
+   * The internal nodes on the path from the root to the leaf's parent. `#childIndexes` holds the index of the child
+   * followed at each of these nodes.
    */
   readonly #branches: TreeNode[] = []
   readonly #slots: number[] = []

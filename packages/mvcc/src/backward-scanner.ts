@@ -8,9 +8,9 @@ import { findVisiblePut, seekVersion, skipNewerVersions, timestampSuffix } from 
 import { decodeWrite, isFenced } from './write-record.ts'
 
 /**
- * A descending scan sees the versions of a key from oldest to newest. After this many, it seeks to the newest visible
- * one instead of stepping. The limit is twice `stepsBeforeSeek`, because any step may find the result, and after a seek
- * the cursor has to move back (TiKV `reader/scanner/backward.rs`).
+ * Maximum number of versions of a key that a descending scan steps through (oldest to newest) before it seeks to the
+ * newest visible version instead. The limit is twice `stepsBeforeSeek`, because any step may find the result, and
+ * because after a seek the cursor has to move back over the same versions (TiKV `reader/scanner/backward.rs`).
  */
 const stepsBeforeSeekBackward = 16
 
@@ -35,19 +35,20 @@ export class BackwardScanner extends Scanner {
   protected override advanceWriteCursor(): MaybePromise<unknown> {
     const key = this.keyToSkip
     this.keyToSkip = undefined
-    // Usually the search for the visible version has already taken the cursor past the key.
+    // Usually the search for the visible version has already moved the cursor past the key.
     return key === undefined || this.isCursorBefore(key) ? undefined : runSteps(this.skipVersions(key))
   }
 
   private *skipVersions(key: Uint8Array): Steps<void> {
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
-      // After a seek, the cursor may be beyond the last version of `key`. Stepping back from there would pass all of its versions.
+      // After a seek, the cursor may be past the oldest version of `key`. Stepping back from there would visit every
+      // version of `key`, so seek instead.
       if (!this.writes.valid || !isVersionOf(this.writes.key, key)) break
       const moved = this.writes.prev()
       if (isPromise(moved)) yield* awaitPromise(moved)
     }
     if (this.isCursorBefore(key)) return
-    // An encoded key sorts before all of its own versions and after all versions of lesser keys.
+    // An encoded key sorts before all of its own versions and after all versions of smaller keys.
     const found = this.writes.seekForPrev(key)
     if (isPromise(found)) yield* awaitPromise(found)
   }
@@ -75,7 +76,8 @@ export class BackwardScanner extends Scanner {
         return newest
       }
       const write = decodeWrite(writes.value)
-      // Each record overrides the older ones. A delete or a fenced record means that the key is absent.
+      // Each record overrides the older ones. A delete or a record invalidated by its GC fence means that the key is
+      // absent.
       if (isFenced(write, this.options.readTs) || write.kind === 'delete') newest = undefined
       else if (write.kind === 'put') newest = write
       const moved = writes.prev()

@@ -4,8 +4,8 @@ import { StrataError, toHex } from '@stratakv/core'
 export type RecordKind = 'key' | 'lock record' | 'write record'
 
 /**
- * A stored key or record cannot be decoded. The cause is the disk, a bug or another process that wrote the data, never
- * the client.
+ * A stored key or record cannot be decoded. This indicates disk corruption, a bug, or data written by another process.
+ * It is never the client's fault.
  */
 export class MvccCorruptionError extends StrataError {
   readonly code = 'MVCC_CORRUPTED_RECORD'

@@ -10,11 +10,11 @@ function formatBytes(bytes: Uint8Array): string {
 }
 
 /**
- * Base class of errors that a transaction's client has to act on. Keys in the fields are raw. "Protocol" in
- * the comments below names the field of kvrpcpb.KeyError that carries the error.
+ * Base class of errors that a transaction's client has to act on. Keys in the fields are raw. In the comments on the
+ * subclasses, "Protocol:" names the field of kvrpcpb.KeyError that carries the error.
  *
- * The message has the form `variant { fields }`, as in TiKV's `src/storage/errors.rs`: clients search the
- * protocol's `abort` and `retryable` texts for the variant's name.
+ * The message has the form `variant { fields }`, as in TiKV's `src/storage/errors.rs`: clients search the `abort` and
+ * `retryable` strings of KeyError for the variant's name.
  */
 export abstract class MvccError extends StrataError {
   /** TiKV's name of the error. */
@@ -112,8 +112,8 @@ export class TxnLockNotFoundError extends MvccError {
 }
 
 /**
- * The primary key has no lock of the transaction. A status check throws this only if there is no record of
- * the transaction either. Protocol: `txn_not_found`.
+ * The transaction has no lock on the primary key. A status check throws this only if there is no write record of the
+ * transaction either. Protocol: `txn_not_found`.
  */
 export class TxnNotFoundError extends MvccError {
   readonly code = 'MVCC_TXN_NOT_FOUND'
@@ -148,7 +148,10 @@ export class CommitTsExpiredError extends MvccError {
   }
 }
 
-/** The calculated commit timestamp is above the client's limit. Clients never see this error: the prewrite falls back to two phases. */
+/**
+ * The calculated commit timestamp is above the client's limit. Clients never see this error: the prewrite falls back to
+ * two-phase commit.
+ */
 export class CommitTsTooLargeError extends MvccError {
   readonly code = 'MVCC_COMMIT_TS_TOO_LARGE'
   readonly variant = 'CommitTsTooLarge'
@@ -237,7 +240,10 @@ export class DeadlockError extends MvccError {
   readonly key: Uint8Array
   /** Hash of a key that this transaction has locked and that another transaction in the cycle is waiting for. */
   readonly heldKeyHash: bigint
-  /** The wait chain. It starts with the holder of the lock on `key` and ends with this transaction's wait for it. */
+  /**
+   * The wait chain. The first edge is the wait of the transaction that holds the lock on `key`; the last edge is this
+   * transaction waiting for that lock.
+   */
   readonly chain: readonly WaitForEdge[]
 
   constructor(
@@ -267,7 +273,7 @@ export class LockTypeNotMatchError extends MvccError {
   readonly variant = 'LockTypeNotMatch'
   readonly startTs: Timestamp
   readonly key: Uint8Array
-  /** The lock found is pessimistic. */
+  /** True if the existing lock is pessimistic. */
   readonly pessimistic: boolean
 
   constructor(startTs: Timestamp, key: Uint8Array, pessimistic: boolean) {
@@ -339,8 +345,8 @@ export class KeyTooLargeError extends MvccError {
 }
 
 /**
- * The request is inconsistent. TiKV responds to such a request with a free-form message, or not at all. Protocol:
- * `abort`.
+ * The request is inconsistent. TiKV responds to such a request with a free-form message, or does not respond at all.
+ * Protocol: `abort`.
  */
 export class InvalidTxnRequestError extends MvccError {
   readonly code = 'MVCC_INVALID_TXN_REQUEST'

@@ -21,14 +21,20 @@ export interface GarbageScan {
   readonly safePoint: Timestamp
   /** Maximum number of keys to scan, with or without garbage. Limits how long the scan blocks the event loop. */
   readonly maxKeyCount: number
-  /** Default: the write records of transactions. */
+  /** The kind of versioned records to scan. Default: transactional write records. */
   readonly versions?: VersionsToScan
 }
 
-/** Versions of keys in one column family, stored in the format of {@link appendTs}. */
+/**
+ * Describes versioned records: their column family, and how to recognize a live value. Their keys have the format of
+ * {@link appendTs}.
+ */
 export interface VersionsToScan {
   readonly cf: ColumnFamily
-  /** True if the record is a readable value, which must be kept if it is the newest at the safe point. */
+  /**
+   * True if the record holds a value that reads can return. GC must keep such a record if it is the key's newest
+   * version at or below the safe point.
+   */
   isLive(record: Uint8Array): boolean
 }
 
@@ -41,7 +47,7 @@ export interface GarbagePage {
   readonly next: Uint8Array | undefined
 }
 
-const versionsToScanCheck = is.implementing('VersionsToScan', 'isLive')
+const versionsToScanCheck = is.implementing('VersionedRecordFormat', 'isLive')
 const garbageScanCheck = is.having<GarbageScan>({
   start: is.bytes,
   end: is.bytes,

@@ -8,7 +8,7 @@ import { type Lock, lockCheck } from './lock-record.ts'
  * How a read treats locks and newer versions.
  * - `si`, snapshot isolation: a lock blocks the read if its transaction may commit at or below the read timestamp.
  * - `rc`, read committed: locks are ignored.
- * - `rc-check-ts`: any lock and any newer version is a conflict. So a value that is returned is also the newest one.
+ * - `rc-check-ts`: any lock or newer version is a conflict, so a successful read always returns the latest value.
  */
 export type IsolationLevel = 'si' | 'rc' | 'rc-check-ts'
 
@@ -19,8 +19,8 @@ export interface ReadView {
   /** Start timestamps of transactions that were rolled back, or commit after `readTs`. Their locks are ignored (Context.resolved_locks). */
   readonly resolvedLocks?: ReadonlySet<Timestamp>
   /**
-   * Start timestamps of transactions that committed at or below `readTs`. A read returns the value of such a
-   * lock (Context.committed_locks).
+   * Start timestamps of transactions that committed at or below `readTs`. A read that encounters one of their locks
+   * returns the value that the lock would commit (Context.committed_locks).
    */
   readonly committedLocks?: ReadonlySet<Timestamp>
 }
@@ -58,8 +58,9 @@ export function checkLockConflict(key: Uint8Array, lock: Lock, view: ReadView): 
 }
 
 /**
- * Same as {@link checkLockConflict}, for the lock of a prewrite that is not applied yet. A read at `maxTimestamp` must not skip such a lock on the
- * primary: a one-phase commit may already be visible on another replica (tikv#14716, tikv#18095).
+ * Like {@link checkLockConflict}, but for the memory lock of a prewrite that has not been applied yet. Unlike a
+ * persisted lock, a memory lock on the primary key also blocks a read at `maxTimestamp`, because the transaction may be
+ * a one-phase commit that is already visible on another replica (tikv#14716, tikv#18095).
  */
 export function checkMemoryLockConflict(key: Uint8Array, lock: Lock, view: ReadView): LockCheckResult {
   checkBytes('key', key)

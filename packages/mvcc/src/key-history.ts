@@ -25,7 +25,11 @@ export interface KeyHistory {
 
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
-/** @param key encoded @throws MvccCorruptionError */
+/**
+ * Reads the lock, write records and values of one key.
+ * @param key the encoded key
+ * @throws MvccCorruptionError
+ */
 export function keyHistory(source: EngineReader, key: Uint8Array, memoryLocks?: MemoryLocks): MaybePromise<KeyHistory> {
   checkArgument('source', source, is.engineReader)
   checkBytes('key', key)

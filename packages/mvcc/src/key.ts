@@ -64,7 +64,10 @@ export function splitTs(versionedKey: Uint8Array): { readonly key: Uint8Array; r
   return { key: keyOf(versionedKey), timestamp: tsOf(versionedKey) }
 }
 
-/** True when `versionedKey` is a version of `key`. Compares from the end, where neighboring keys differ. */
+/**
+ * True when `versionedKey` is a version of `key`. Compares from the last byte backward, because adjacent keys usually
+ * share a prefix.
+ */
 export function isVersionOf(versionedKey: Uint8Array, key: Uint8Array): boolean {
   checkBytes('versionedKey', versionedKey)
   checkBytes('key', key)
@@ -87,8 +90,8 @@ export function versionsEnd(key: Uint8Array): Uint8Array {
 }
 
 /**
- * True if the timestamp of `versionedKey` is at or below the timestamp in `suffix`, which is encoded as by
- * {@link appendTs}.
+ * True if the timestamp of `versionedKey` is at or below the timestamp in `suffix`, an 8-byte timestamp suffix in the
+ * format of {@link appendTs}.
  */
 export function isAtOrBelow(versionedKey: Uint8Array, suffix: Uint8Array): boolean {
   const offset = versionedKey.length - timestampBytes

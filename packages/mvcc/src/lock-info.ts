@@ -17,7 +17,7 @@ export interface LockInfo {
   readonly secondaries: readonly Uint8Array[]
 }
 
-/** @param key encoded */
+/** Converts a lock to the `LockInfo` that is returned to clients. `key` is the encoded key. */
 export function lockInfo(key: Uint8Array, lock: Lock): LockInfo {
   checkBytes('key', key)
   checkArgument('lock', lock, lockCheck)

@@ -27,8 +27,9 @@ export interface Lock {
   /** Raw keys of the secondaries. Only the primary of an async-commit transaction lists them. */
   readonly secondaries: readonly Uint8Array[]
   /**
-   * Start timestamps of other transactions that were rolled back on this key while it was locked. If this lock commits
-   * at one of them, its write record must represent that rollback too: see `hasOverlappedRollback` in write-record.ts.
+   * Start timestamps of other transactions that were rolled back on this key while it was locked. If this lock's commit
+   * timestamp equals one of them, its write record must represent that rollback too: see `hasOverlappedRollback` in
+   * write-record.ts.
    */
   readonly rollbackTs: readonly Timestamp[]
 }

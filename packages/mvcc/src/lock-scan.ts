@@ -19,9 +19,12 @@ export interface LockScan {
   readonly end: Uint8Array
   /** Highest start timestamp of a lock to return. */
   readonly maxTs: Timestamp
-  /** Maximum number of locks to return. 0: no limit; then keep the range small, because the whole result is in memory. */
+  /**
+   * Maximum number of locks to return; 0 means no limit. Without a limit, keep the range small, because the whole
+   * result is held in memory.
+   */
   readonly limit: number
-  /** Further condition that a lock must meet, such as its kind or its transaction. */
+  /** An additional filter on locks, for example by kind or by transaction. */
   readonly accepts?: (lock: Lock) => boolean
 }
 
@@ -73,7 +76,7 @@ export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks
     let next = inMemory.next()
     while (cursor.valid || !next.done) {
       if (scan.limit > 0 && locks.length >= scan.limit) return { locks, hasMore: true }
-      // Below 0: the next lock is on disk. Above 0: it is in memory.
+      // Negative: the next lock is on disk. Positive: it is in memory. Zero: the same key has a lock in both.
       const order = next.done ? -1 : cursor.valid ? compareBytes(cursor.key, next.value.key) : 1
       const onDisk = order <= 0 ? { key: cursor.key, lock: decodeLock(cursor.value) } : undefined
       const found = effectiveLock(onDisk, order >= 0 ? next.value : undefined)
@@ -100,15 +103,17 @@ function* locksInMemory(memoryLocks: MemoryLocks, { start, end }: LockScan): Gen
     const page = memoryLocks.scan(from, end, memoryPageSize)
     for (const { key, lock } of page) yield { key, lock: lockFromMemory(lock) }
     if (page.length < memoryPageSize) return
-    // In bytewise order, the next possible key is the last one with a zero appended.
+    // In bytewise order, the successor of the page's last key is that key with a zero byte appended.
     from = concatBytes(page.at(-1)!.key, Uint8Array.of(0))
   }
 }
 
 /**
- * Returns the effective lock of a key that has one on disk and one in memory. A transaction that has locked a key on
- * disk may lock it again in memory. When it prewrites the key, the new lock reaches the disk shortly before the
- * in-memory one is removed.
+ * Chooses between a key's on-disk lock and its in-memory lock. If both exist:
+ * - An on-disk pessimistic lock is superseded by the in-memory lock, because the transaction has locked the key again
+ *   in memory.
+ * - Any other on-disk lock takes precedence, because a prewrite persists its lock shortly before the in-memory lock is
+ *   removed.
  */
 function effectiveLock(onDisk: LockedKey | undefined, inMemory: LockedKey | undefined): LockedKey {
   if (onDisk === undefined) return inMemory!

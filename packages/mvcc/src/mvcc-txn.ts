@@ -81,7 +81,7 @@ export class MvccTxn {
     this.delete('default', appendTs(key, startTs))
   }
 
-  /** Defers a lock until {@link commitDeferred} or {@link putDeferred} is called. */
+  /** Defers a lock until {@link commitDeferred} or {@link putDeferredLocks} is called. */
   deferLock(key: Uint8Array, lock: Lock, replacesPessimistic: boolean): void {
     checkBytes('key', key)
     checkArgument('lock', lock, lockCheck)
@@ -92,7 +92,7 @@ export class MvccTxn {
   /**
    * Completes a one-phase commit: the deferred locks become commit records, without ever having been written as locks.
    * A pessimistic lock is removed before the record is put, whereas a two-phase commit removes its lock afterwards. CDC
-   * uses this order to distinguish them.
+   * uses this order to distinguish one-phase from two-phase commits.
    */
   commitDeferred(commitTs: Timestamp): void {
     checkArgument('commitTs', commitTs, is.bigint)

@@ -97,8 +97,8 @@ function* readWithCursor(
 }
 
 /**
- * Check of level `rc-check-ts`: the newest record of the key, of any kind, must not be newer than the read
- * timestamp. The cursor must be at that record.
+ * The conflict check for isolation level `rc-check-ts`: the newest record of the key, of any kind, must not be newer
+ * than the read timestamp. The cursor must be at that record.
  * @throws WriteConflictError
  */
 export function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, view: ReadView): void {
@@ -111,10 +111,11 @@ export function checkNoNewerVersion(cursor: EngineIterator, key: Uint8Array, vie
 export type ReadOutcome = Uint8Array | undefined | MvccError
 
 /**
- * Reads many keys at one timestamp. This is cheaper than single reads: one lookup finds all locks, and one
- * cursor visits the keys in order. The outcomes are in the order of `keys`, which may hold duplicates.
+ * Reads many keys at one timestamp. This is cheaper than single reads: one lookup finds all locks, and one cursor
+ * visits the keys in order. The outcomes are in the order of `keys`, which may hold duplicates.
  * @param keys encoded
- * @throws MvccCorruptionError, and errors of the engine. An MvccError is not thrown: it is the outcome of its key
+ * @throws MvccCorruptionError, and errors of the engine. An MvccError is not thrown, but returned as the outcome of the
+ * affected key
  */
 export function batchGet(
   source: EngineReader,

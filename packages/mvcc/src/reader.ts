@@ -46,8 +46,9 @@ export const mvccReaderCheck = is.implementing('MvccReader', 'loadLock', 'seekWr
 const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
 
 /**
- * Reads locks and write records for the transaction actions. Locks do not block it; the action decides how to handle
- * them. All calls share one write cursor, so each must end before the next begins. Keys are encoded.
+ * Reads locks and write records for the transaction actions. The reader does not check for lock conflicts; each action
+ * decides how to handle a lock. All calls share one write cursor, so each call must finish before the next one starts.
+ * Keys are encoded.
  */
 export class MvccReader {
   private readonly source: EngineReader
@@ -182,7 +183,7 @@ export class MvccReader {
   }
 }
 
-/** Runs `body` with a reader, and closes the reader afterwards, also when `body` fails. */
+/** Runs `body` with a reader, and closes the reader afterwards, even if `body` throws. */
 export function withReader<T>(
   source: EngineReader,
   memoryLocks: MemoryLocks | undefined,

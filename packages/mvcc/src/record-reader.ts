@@ -42,7 +42,10 @@ export class RecordReader {
     return value
   }
 
-  /** Reads an LEB128 varint of at most 64 bits. It is accumulated in three numbers of 28, 28 and 8 bits. */
+  /**
+   * Reads an LEB128 varint of at most 64 bits. To avoid bigint arithmetic, the value is accumulated in three numbers of
+   * 28, 28 and 8 bits.
+   */
   varint(): bigint {
     let low = 0
     let middle = 0
@@ -61,14 +64,14 @@ export class RecordReader {
   }
 
   /**
-   * Reads a varint as a number. Values above 2^53 - 1 are returned as 2^53 - 1: for a TTL or a count, both
-   * mean "unlimited".
+   * Reads a varint as a number. Values above 2^53 - 1 are returned as 2^53 - 1. This is harmless, because a TTL or
+   * count that large is effectively unlimited.
    */
   varintNumber(): number {
     return clamp(this.varint())
   }
 
-  /** Same as `varintNumber`, from eight fixed bytes. */
+  /** Like `varintNumber`, but reads a fixed-width, 8-byte integer. */
   uint64Number(): number {
     return clamp(this.uint64())
   }

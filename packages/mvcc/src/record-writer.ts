@@ -37,13 +37,13 @@ export class RecordWriter {
     this.length += value.length
   }
 
-  /** Fixed eight bytes, big endian. */
+  /** Writes a fixed-width, 8-byte big-endian integer. */
   uint64(value: bigint): void {
     writeUint64(this.buffer, this.length, value)
     this.length += 8
   }
 
-  /** LEB128. */
+  /** Writes an LEB128 varint. */
   varint(value: bigint): void {
     const halves: Halves = { high: 0, low: 0 }
     split(value, halves)
@@ -56,12 +56,12 @@ export class RecordWriter {
     this.byte(low)
   }
 
-  /** LEB128 of a safe integer that is not negative. */
+  /** Writes a non-negative safe integer as an LEB128 varint. */
   varintNumber(value: number): void {
     this.length = putVarint(this.buffer, this.length, value)
   }
 
-  /** Compact bytes: the length as zigzag varint, then the bytes. */
+  /** Writes TiKV's compact bytes encoding: the length as a zigzag varint, then the bytes. */
   compactBytes(value: Uint8Array): void {
     this.varintNumber(value.length * 2)
     this.bytes(value)

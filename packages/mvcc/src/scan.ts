@@ -4,7 +4,8 @@ import { ForwardScanner } from './forward-scanner.ts'
 import { type Scanner, type ScanOptions, scanOptionsCheck } from './scanner.ts'
 
 /**
- * Opens a scan over `source`. Close the scanner when you are done, and before `source`. Nothing is read before the first `next` or `scan`.
+ * Opens a scan over `source`. Close the scanner when you are done, and before you close `source`. Nothing is read
+ * before the first `next` or `scan`.
  */
 export function openScanner(source: EngineReader, options: ScanOptions): Scanner {
   checkArgument('source', source, is.engineReader)

@@ -11,17 +11,17 @@ export interface ScanOptions extends ReadView {
   readonly lowerBound?: Uint8Array
   /** Encoded key, exclusive; empty or omitted is unbounded. */
   readonly upperBound?: Uint8Array
-  /** `descending` starts below `upperBound`. */
+  /** A `descending` scan starts at the last key below `upperBound`. */
   readonly order: 'ascending' | 'descending'
-  /** Leaves every `value` empty, which saves reading it. */
+  /** Returns an empty `value` in every entry, which avoids loading the values. */
   readonly keysOnly?: boolean
   /** Number of entries that the caller expects to read, as a hint for read-ahead. */
   readonly expectedCount?: number
 }
 
 /**
- * A key and its value, or a key that could not be read and the error; the scan continues past it. Keys are raw and
- * belong to the caller.
+ * A key and its value, or a key and the error that prevented reading it. The scan continues after an error entry. Keys
+ * are raw (not memcomparable-encoded) and are owned by the caller.
  */
 export type ScanEntry =
   | { readonly key: Uint8Array; readonly value: Uint8Array; readonly error?: never }
@@ -35,14 +35,14 @@ export interface ScanLimits {
 const noValue = new Uint8Array(0)
 
 /**
- * Iterates over the lock and write column families in step. The subclass for each direction defines the key order and
- * how to find the visible version of a key.
+ * Iterates over the lock and write column families in lockstep. The subclass for each direction defines the key order
+ * and how to find the visible version of a key.
  */
 export abstract class Scanner {
   protected readonly source: EngineReader
   protected readonly options: ScanOptions
   protected readonly writes: EngineIterator
-  /** Omitted at level `rc`, which ignores locks. */
+  /** `undefined` at isolation level `rc` (read committed), which ignores locks. */
   protected readonly locks: EngineIterator | undefined
   private state: 'new' | 'open' | 'closed' = 'new'
 
@@ -60,14 +60,18 @@ export abstract class Scanner {
   }
 
   /**
-   * Returns the next entry, or `undefined` at the end. A locked key is an entry, not an error.
+   * Returns the next entry, or `undefined` at the end. A locked key is returned as an entry with `error` set, and does
+   * not throw.
    * @throws WriteConflictError, DefaultNotFoundError, MvccCorruptionError
    */
   next(): MaybePromise<ScanEntry | undefined> {
     return runSteps(this.step())
   }
 
-  /** Returns up to `limit` further entries. If it throws, as `next` may, the entries read so far are lost. */
+  /**
+   * Returns up to `limit` further entries. Throws the same errors as `next`, in which case the entries read by this
+   * call are discarded.
+   */
   scan(limits: ScanLimits): MaybePromise<ScanEntry[]> {
     return runSteps(this.scanSteps(limits))
   }
@@ -134,11 +138,11 @@ export abstract class Scanner {
     return { key: decodeKey(key), value: isPromise(value) ? yield* awaitPromise(value) : value }
   }
 
-  /** Puts both cursors at the first entry in scan order. */
+  /** Positions both cursors at the first entry in scan order. */
   protected abstract start(): Steps<void>
   /**
-   * Moves the write cursor past the key that was read last. This happens only before the next read, so that
-   * the last entry costs no extra step.
+   * Moves the write cursor past the key that was read last. The move is deferred until the next read, so that the
+   * cursor is not advanced needlessly after the last entry that the caller reads.
    */
   protected abstract advanceWriteCursor(): MaybePromise<unknown>
   /** The encoded key at the write cursor; `undefined` at the end. Called only after `advanceWriteCursor`. */

@@ -22,8 +22,8 @@ export function* wait<T>(value: MaybePromise<T>): Steps<T> {
 }
 
 /**
- * Runs `steps` to completion. Returns the result itself if there was nothing to wait for, and a promise otherwise;
- * errors are thrown or reject the promise accordingly.
+ * Runs `steps` to completion. Returns the result itself if there was nothing to wait for, and a promise otherwise; an
+ * error is thrown synchronously in the first case, and rejects the promise in the second.
  */
 export function runSteps<T>(steps: Steps<T>): MaybePromise<T> {
   const first = steps.next()

@@ -1,7 +1,9 @@
 import { checkArgument, is, physicalMs, type Timestamp } from '@stratakv/core'
 import type { Lock } from './lock-record.ts'
 
-/** True if the lock's TTL has expired at `currentTs`. The last millisecond still counts as alive. */
+/**
+ * True if the lock's TTL has expired at `currentTs`. The lock is still alive in the millisecond in which its TTL ends.
+ */
 export function isExpired(lock: Lock, currentTs: Timestamp): boolean {
   checkArgument('lock', lock, is.anyObject)
   checkArgument('currentTs', currentTs, is.bigint)

@@ -24,7 +24,7 @@ export function join(high: number, low: number): bigint {
   return scratch.getBigUint64(0)
 }
 
-/** Writes `value` modulo 2^64 big endian at `offset`; eight bytes must fit. */
+/** Writes `value` modulo 2^64 at `offset`, big endian. `target` must have room for eight bytes. */
 export function writeUint64(target: Uint8Array, offset: number, value: bigint): void {
   scratch.setBigUint64(0, value)
   for (let index = 0; index < 8; index++) target[offset + index] = scratch.getUint8(index)
@@ -36,7 +36,7 @@ export function writeUint64Descending(target: Uint8Array, offset: number, value:
   for (let index = 0; index < 8; index++) target[offset + index] = ~scratch.getUint8(index)
 }
 
-/** Reads eight bytes, big endian. The caller must have checked that they are there. */
+/** Reads eight bytes, big endian. The caller must have checked the bounds. */
 export function readUint64(source: Uint8Array, offset: number): bigint {
   for (let index = 0; index < 8; index++) scratch.setUint8(index, source[offset + index]!)
   return scratch.getBigUint64(0)

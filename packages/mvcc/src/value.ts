@@ -9,8 +9,9 @@ export interface ValueHolder {
 }
 
 /**
- * Loads the value of a put record or a put lock: from the record itself when short, else from the default column family.
- * @param key encoded
+ * Loads the value of a put record or a put lock: from the record itself if it is a short value, otherwise from the
+ * default column family.
+ * @param key the encoded key
  * @throws DefaultNotFoundError
  */
 export function loadValue(source: EngineReader, key: Uint8Array, record: ValueHolder): MaybePromise<Uint8Array> {

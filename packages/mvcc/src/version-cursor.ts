@@ -4,7 +4,7 @@ import { awaitPromise, type Steps } from './steps.ts'
 import { decodeWrite, isFenced, type VersionedWrite, type Write } from './write-record.ts'
 
 /**
- * Number of `next` calls a cursor tries before it seeks. A step costs a fraction of a seek, and most keys have few
+ * Number of `next` calls a cursor tries before it seeks. A `next` costs a fraction of a seek, and most keys have few
  * versions. (TiKV's `SEEK_BOUND` is also 8.)
  */
 const stepsBeforeSeek = 8
@@ -43,8 +43,9 @@ export function* skipRemainingVersions(cursor: EngineIterator, key: Uint8Array):
 }
 
 /**
- * Finds the put or delete that a read at `readTs` sees; `undefined` when there is none. The cursor must be at the newest
- * version of `key` at or below `readTs`, and moves on to older ones. A fenced record ends the search: see {@link isFenced}.
+ * Finds the put or delete that a read at `readTs` sees; `undefined` when there is none. The cursor must be at the
+ * newest version of `key` at or below `readTs`, and moves on to older ones. The search also returns `undefined` at a
+ * record whose GC fence hides it from this read: see {@link isFenced}.
  */
 export function* findDataWrite(
   cursor: EngineIterator,
@@ -63,7 +64,7 @@ export function* findDataWrite(
 
 /**
  * Fast path for {@link findVisiblePut}: returns the record at the cursor if it is a put of `key` without a GC fence.
- * Most reads find such a record, which saves creating a generator.
+ * Most reads find such a record, and so avoid creating a generator.
  */
 export function peekUnfencedPut(cursor: EngineIterator, key: Uint8Array): Write | undefined {
   if (!cursor.valid || !isVersionOf(cursor.key, key)) return undefined

@@ -5,20 +5,24 @@ import { RecordWriter, varint64Bytes } from './record-writer.ts'
 
 export type WriteKind = 'put' | 'delete' | 'lock' | 'rollback'
 
-/** A record of the write column family: how one transaction ended on one key. Every field is always present. */
+/**
+ * A record of the write column family: the commit or rollback of one transaction on one key. Every field is always
+ * present.
+ */
 export interface Write {
   readonly kind: WriteKind
   readonly startTs: Timestamp
   readonly shortValue: Uint8Array | undefined
   /**
-   * Another transaction started at this record's commit timestamp and was rolled back. Its rollback record would have
-   * the same key as this one, so this record represents both.
+   * True if another transaction, whose `start_ts` equals this record's `commit_ts`, was rolled back. Its rollback
+   * record would have the same key as this record, so this record represents both.
    */
   readonly hasOverlappedRollback: boolean
   /**
-   * Protects against a version that is resurrected after GC: adding an overlapped rollback rewrites this record,
-   * possibly just after GC removed it. The fence is the commit timestamp of the next newer put or delete at that time,
-   * or 0 if there was none. A read at or above the fence that reaches this record treats the key as absent.
+   * Prevents reads from seeing a version that was resurrected after GC. Adding an overlapped rollback rewrites this
+   * record, and GC may have removed the record just before the rewrite. The fence is the `commit_ts` of the next newer
+   * put or delete at the time of the rewrite, or 0 if there was none. If a read whose timestamp is at or above a
+   * nonzero fence reaches this record, it treats the key as absent.
    */
   readonly gcFence: Timestamp | undefined
 }

@@ -46,7 +46,7 @@ export interface ClusterRegistryDeps {
   readonly clock: Clock
   /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
   readonly regions: RegionsInfo
-  /** Returns the current config. */
+  /** Returns the current placement config. */
   readonly placement: () => PlacementConfig
 }
 
@@ -84,7 +84,7 @@ export class ClusterRegistry {
     if (this.#bootstrapTimeMs === undefined) throw new NotBootstrappedError()
   }
 
-  /** @throws StoreNotFoundError, StoreTombstoneError */
+  /** Returns a store that exists and is not a tombstone. @throws StoreNotFoundError, StoreTombstoneError */
   liveStore(id: StoreId): StoreRecord {
     const record = this.stores.get(id)
     if (record === undefined) throw new StoreNotFoundError(id)

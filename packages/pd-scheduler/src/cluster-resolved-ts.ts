@@ -16,8 +16,8 @@ export class ClusterResolvedTs {
 
   /**
    * Returns the minimum resolved timestamp.
-   * @param leaderStoreIds the stores that have a region leader. Other stores are ignored, because they accept no
-   * writes.
+   * @param leaderStoreIds the stores that host at least one region leader. Other stores are ignored, because they
+   * accept no writes.
    */
   minResolvedTs(leaderStoreIds: readonly StoreId[]): Timestamp {
     let minResolvedTs: Timestamp | undefined

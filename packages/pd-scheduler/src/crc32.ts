@@ -1,6 +1,7 @@
 /**
- * CRC-32 (IEEE 802.3, as in zlib) of a metadata record. The `Checksum` interface is not used: PD writes only about a
- * hundred bytes every few seconds, so a simple implementation is enough and avoids that dependency.
+ * CRC-32 (IEEE 802.3, as in zlib) of a metadata record. This does not use the `Checksum` interface, because PD writes
+ * only about a hundred bytes every few seconds, so a simple implementation is enough and PD need not depend on a
+ * `Checksum` provider.
  */
 export function crc32(bytes: Uint8Array): number {
   let register = 0xffff_ffff

@@ -331,7 +331,7 @@ export class UnknownSchedulerTypeError extends StrataError {
   }
 }
 
-/** The settings of a scheduler are invalid. */
+/** The config of a scheduler is invalid. */
 export class InvalidSchedulerError extends StrataError {
   readonly code = 'PD_INVALID_SCHEDULER'
   readonly scheduler: string
@@ -353,7 +353,7 @@ export class SchedulerExistsError extends StrataError {
   }
 }
 
-/** The store is not in the scheduler's settings. */
+/** The store is not in the scheduler's config. */
 export class SchedulerStoreNotFoundError extends StrataError {
   readonly code = 'PD_SCHEDULER_STORE_NOT_FOUND'
   readonly scheduler: string

@@ -15,7 +15,10 @@ import type { SerialQueue } from './serial-queue.ts'
 export interface EtcdKeyValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
-  /** Revision at which the key was created, and at which it last changed. */
+  /**
+   * `createRevision` is the revision at which the key was created, and `modRevision` is the revision of its last
+   * change.
+   */
   readonly createRevision: number
   readonly modRevision: number
   /** Number of writes to the key since it was created, starting at 1. */
@@ -73,8 +76,9 @@ const maxEtcdRequestBytes = 1.5 * 1024 * 1024
 const maxEtcdTransactionOperations = 128
 
 /**
- * The subset of etcd's key-value store that TiKV clients use at PD's address. It keeps only the current revision, and
- * has no leases or watches. Writes are durable when they resolve, and each increments the revision.
+ * The subset of etcd's key-value store that TiKV clients access through PD's endpoint. It keeps only the current
+ * revision, and has no leases or watches. A write is durable when its promise resolves, and each write increments the
+ * revision.
  */
 export class EtcdKv {
   readonly #metadata: Metadata
@@ -93,7 +97,7 @@ export class EtcdKv {
       this.#entries.set(toHex(entry.key), entry)
   }
 
-  /** Revision of the newest durable write; 1 in a new store, as in etcd. */
+  /** Revision of the newest durable write; 1 before the first write, as in etcd. */
   get revision(): number {
     return this.#revision
   }
@@ -279,7 +283,7 @@ function encodeEntry(entry: EtcdKeyValue): Uint8Array {
 /** @throws TypeError, InvalidHexError */
 export function decodeEntry(json: EntryJson, hexKey: string): EtcdKeyValue {
   if (![json.create, json.mod, json.version].every(isNonNegativeInteger))
-    throw new TypeError('its revisions are not numbers')
+    throw new TypeError('its revisions and version must be non-negative integers')
   return {
     key: fromHex(hexKey),
     value: fromHex(json.value),

@@ -14,10 +14,10 @@ export interface RegionRoutes {
 }
 
 /**
- * Routes keys in a hole of the region tree to the region that last covered them. After a split, the resulting regions
- * send their heartbeats in any order, and a new region must first elect a leader. Until then, clients are sent to the
- * pre-split region, whose store knows the current regions and redirects them. With an empty response, the client would
- * have to back off and retry.
+ * Routes keys that no reported region covers (a hole in the region tree) to the region that last covered them. After a
+ * split, the resulting regions send their heartbeats in any order, and a new region must first elect a leader. Until
+ * all of them have reported, clients are sent to the pre-split region, whose store knows the current regions and
+ * redirects the clients. If PD returned no region instead, a client would have to back off and retry.
  *
  * These fallback routes are used only for client requests. Scheduling sees only reported regions.
  */
@@ -33,8 +33,8 @@ export class FallbackRegionRoutes implements RegionRoutes {
   }
 
   /**
-   * Updates the uncovered parts after a heartbeat for `region`. `old` are the regions that it replaced, including its
-   * own previous version if its range changed.
+   * Updates the uncovered ranges after a heartbeat for `region`. `replaced` lists the regions that it replaced,
+   * including its own previous version if its range changed.
    */
   onRegionsReplaced(region: Region, old: readonly RegionState[]): void {
     if (old.length === 0 && this.#uncovered.count === 0) return

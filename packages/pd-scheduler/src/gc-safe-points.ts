@@ -21,7 +21,10 @@ import {
 } from './persisted-values.ts'
 import type { SerialQueue } from './serial-queue.ts'
 
-/** A service needs all MVCC versions from `safePoint` onward, until `expiresAt`. */
+/**
+ * A service safe point: GC must keep the MVCC versions that the service needs to read at or after `safePoint`, until
+ * `expiresAt`.
+ */
 export interface ServiceSafePointRecord {
   readonly serviceId: string
   readonly safePoint: Timestamp
@@ -51,7 +54,7 @@ export interface GcState {
 export interface TxnSafePointAdvance {
   readonly oldTxnSafePoint: Timestamp
   readonly newTxnSafePoint: Timestamp
-  /** The barrier that kept the safe point below the target; empty when none did. */
+  /** Describes the barrier that kept the safe point below the target. Empty if no barrier blocked it. */
   readonly blocker: string
 }
 
@@ -111,7 +114,7 @@ export class GcSafePoints {
     return /^\d{1,20}$/.test(text) ? BigInt(text) : 0n
   }
 
-  /** True once an application has set a safe point. Built-in GC can then no longer advance the GC safe point. */
+  /** True once an external application has set the GC safe point. Built-in GC can then no longer advance it. */
   get isExternal(): boolean {
     return this.#deps.etcd.get(externalGcKey) !== undefined
   }
@@ -125,8 +128,9 @@ export class GcSafePoints {
   }
 
   /**
-   * Resolves to the effective safe point. See `PlacementDriver.updateGcSafePoint` for `caller`. @throws
-   * InvalidSafePointError if it is in the future
+   * Advances the GC safe point if `requested` is higher, and resolves to the resulting safe point. See
+   * `PlacementDriver.updateGcSafePoint` for `caller`.
+   * @throws InvalidSafePointError if `requested` is in the future
    */
   async updateGcSafePoint(requested: Timestamp, caller?: string): Promise<Timestamp> {
     checkArgument('requested', requested, is.uint64)
@@ -134,8 +138,8 @@ export class GcSafePoints {
     this.#checkNotInFuture(requested)
     return this.#deps.queue.run(async () => {
       if (caller === builtInGcCaller && this.isExternal) return this.#gcSafePoint
-      // Even a request below the current safe point switches to external GC, because that application needs more
-      // history than built-in GC keeps.
+      // Even a request below the current safe point switches to external GC, because such a request shows that the
+      // application needs more history than built-in GC keeps.
       if (caller !== builtInGcCaller && requested > 0n) await this.#saveExternal(true)
       if (requested > this.#gcSafePoint) await this.#saveGcSafePoint(requested)
       return this.#gcSafePoint
@@ -151,8 +155,8 @@ export class GcSafePoints {
   }
 
   /**
-   * Sets a service's safe point for `ttlSeconds`; 0 or less removes it. A safe point below the current minimum is
-   * ignored, because the versions that it needs may already be garbage-collected.
+   * Sets a service's safe point with a TTL of `ttlSeconds`. A TTL of 0 or less removes the safe point. A safe point
+   * below the current minimum is ignored, because the versions that it needs may already be garbage-collected.
    * @returns the minimum service safe point after the call, and its remaining TTL
    * @throws InvalidServiceError, PdLimitError
    */
@@ -221,8 +225,8 @@ export class GcSafePoints {
         newTxnSafePoint = timestamp
         blocker = `BarrierID: ${JSON.stringify(id)}, BarrierTS: ${timestamp}, TTL: ${ttlSeconds} s`
       }
-      // The service safe point API may have set a barrier below the safe point. Such a barrier cannot move the safe
-      // point backward.
+      // A barrier that was set through the service safe point API may be below the current transaction safe point.
+      // Such a barrier must not move the transaction safe point backward.
       if (newTxnSafePoint < oldTxnSafePoint) newTxnSafePoint = oldTxnSafePoint
       if (newTxnSafePoint > oldTxnSafePoint) {
         const put = { kind: 'put', key: savedSafePointKey, value: encodeDecimal(newTxnSafePoint) } as const
@@ -321,7 +325,7 @@ export class GcSafePoints {
     return new Map([...this.#services].filter(([, { expiresAt }]) => expiresAt > now))
   }
 
-  /** Replaces all service safe points by those in `staged`. */
+  /** Replaces all service safe points with those in `staged`. */
   async #saveServices(staged: ReadonlyMap<string, ServiceSafePointRecord>): Promise<void> {
     if (staged.size > maxServices && staged.size > this.#services.size) {
       throw new PdLimitError('service safe points', maxServices, staged.size)

@@ -1,7 +1,7 @@
 import type { RegionRange } from '@stratakv/core'
 import type { RegionLabelRule } from './schedule/placement/region-label.ts'
 
-/** Largest keyspace id. The id is encoded in three bytes of each key. */
+/** Largest keyspace id. In API V2, each key's prefix holds the id in three bytes. */
 export const maxKeyspaceId = 0xff_ffff
 
 /** First byte of raw and of transactional keys in API V2. */
@@ -11,8 +11,8 @@ const groupMarker = 0xfb
 
 /**
  * The label rule of a keyspace. Regions are split at label rule boundaries and never merged across them, so each region
- * is within one keyspace. PD 8 has the same rules, but only for one of the keyspace's two ranges, raw and transactional
- * (pkg/keyspace/util.go).
+ * is within one keyspace. This rule covers both the raw and the transactional range of the keyspace, whereas the
+ * equivalent rule in PD 8 covers only one of the two (pkg/keyspace/util.go).
  */
 export function keyspaceLabelRule(id: number): RegionLabelRule {
   const label = { key: 'id', value: String(id), ttl: '', startedAtMs: 0, expiresAtMs: Number.POSITIVE_INFINITY }

@@ -113,9 +113,9 @@ export class Keyspaces {
   }
 
   /**
-   * Loads a keyspace for a client. A keyspace's regions are split at its boundaries when it is created. For `DEFAULT`
-   * this is deferred until a client first opens it or another keyspace is created, so a cluster that does not use API
-   * V2 gets no extra regions.
+   * Loads a keyspace for a client. A keyspace's regions are split at its boundaries when it is created. For `DEFAULT`,
+   * the split is deferred until a client first opens it or another keyspace is created, so a cluster that does not use
+   * API V2 gets no extra regions.
    */
   async open(name: string): Promise<Keyspace | undefined> {
     if (name === defaultName) await this.#addDefaultBoundaries()
@@ -150,9 +150,9 @@ export class Keyspaces {
   }
 
   /**
-   * Allowed transitions: between enabled and disabled, and from disabled through archived to tombstone. Setting the
-   * current state is a no-op. When a keyspace becomes a tombstone, its label rule is removed, so that its regions can
-   * be merged.
+   * Allowed transitions: between enabled and disabled, and from disabled through archived to tombstone. The call is a
+   * no-op if the keyspace is already in `state`. When a keyspace becomes a tombstone, its label rule is removed, so
+   * that its regions can be merged.
    * @throws KeyspaceNotFoundError, KeyspaceStateError, DefaultKeyspaceError
    */
   async setState(id: number, state: KeyspaceState): Promise<Keyspace> {
@@ -227,7 +227,10 @@ export class Keyspaces {
     await this.#deps.queue.run(() => this.#addBoundaries([defaultId], [], []))
   }
 
-  /** Adds the label rules of keyspaces that lack them. Must run as a task of the serial queue. */
+  /**
+   * Adds a label rule for each keyspace in `ids` that has none, deletes the rules in `removedRuleIds`, and writes
+   * `extraChanges` in the same commit. Must run as a task of the serial queue.
+   */
   async #addBoundaries(
     ids: readonly number[],
     removed: readonly string[],
@@ -282,7 +285,7 @@ function checkName(name: string): void {
 function checkConfig(config: KeyspaceConfig): void {
   const { length } = JSON.stringify(config)
   if (length > maxConfigLength) throw new PdLimitError('length of the config of a keyspace', maxConfigLength, length)
-  // In PD, this entry enables keyspace-level GC. Accepting it would promise per-keyspace safe points, which are not
+  // In PD, this entry enables keyspace-level GC. It is rejected here, because per-keyspace safe points are not
   // implemented.
   if (config.gc_management_type === 'keyspace_level')
     throw new InvalidKeyspaceError(

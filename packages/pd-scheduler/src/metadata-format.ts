@@ -2,8 +2,8 @@ import { crc32 } from './crc32.ts'
 import { MetadataCorruptionError, MetadataVersionError } from './errors.ts'
 
 /**
- * Encodes and decodes the metadata file. The package's `FORMAT.md` has the grammar and a worked example. The constants
- * that are written to disk must never be reassigned.
+ * Encodes and decodes the metadata file. The package's `FORMAT.md` has the grammar and a worked example. The values of
+ * the constants that are written to disk must never change.
  */
 
 /** A put, or a delete if `value` is `undefined`. */
@@ -154,7 +154,8 @@ function decodeHeader(path: string, file: Uint8Array): number {
 }
 
 /**
- * Returns the end offset of the record at `at`, or `undefined` if the record is invalid or has another sequence number.
+ * Returns the end offset of the record at `offset`, or `undefined` if the record is invalid or its sequence number is
+ * not `sequence`.
  */
 function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | undefined {
   if (file.length - at < recordHeaderBytes) return undefined
@@ -166,8 +167,8 @@ function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | und
 }
 
 /**
- * Returns the offset of the first valid record with a greater sequence number, if any. The scan is fast, because the
- * checksum is computed only at the few offsets with a plausible sequence number.
+ * Returns the offset of the first valid record whose sequence number is greater than `sequence`, if any. The scan is
+ * fast, because the checksum is computed only at the few offsets with a plausible sequence number.
  */
 function findNextValidRecord(file: Uint8Array, from: number, sequence: bigint): number | undefined {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)

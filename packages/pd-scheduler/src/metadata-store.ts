@@ -75,8 +75,8 @@ export class MetadataStore implements Metadata {
   static async open(fs: FileSystem, options: MetadataStoreOptions): Promise<MetadataStore> {
     const path = `${options.directory}/${metadataFileName}`
     const temporary = temporaryPath(path)
-    // A crash during a rewrite leaves the temporary file behind. It is safe to remove: the old file, if any, is still
-    // in place.
+    // A crash during a rewrite leaves the temporary file behind. It is safe to remove: the previous metadata file, if
+    // any, is still in place.
     if ((await fs.stat(temporary)) !== undefined) await fs.remove(temporary)
     if ((await fs.stat(path)) === undefined) await writeSnapshot(fs, options.directory, path, new Map())
     const file = await fs.open(path, 'write')
@@ -85,8 +85,8 @@ export class MetadataStore implements Metadata {
       const read = await file.readAt(bytes, 0)
       const recovered = recoverMetadata(path, bytes.subarray(0, read))
       if (recovered.validBytes < read) await file.truncate(recovered.validBytes)
-      // After a process crash, the data may be only in the page cache. PD is about to serve from that data, so sync it
-      // to make it survive a later power failure.
+      // After a process crash, the data just read may be only in the page cache. PD is about to serve that data, so
+      // sync the file to make it survive a later power failure.
       await file.sync('all')
       await fs.syncDirectory(options.directory)
       return new MetadataStore(fs, options, path, file, { ...recovered, sizeBytes: recovered.validBytes })
@@ -160,7 +160,7 @@ export class MetadataStore implements Metadata {
   }
 
   async #runWriteLoop(): Promise<void> {
-    // Let commits from the same tick join the first record.
+    // Yield once, so that commits made in the same event loop tick are batched into the first record.
     await Promise.resolve()
     let group: PendingCommit[] = []
     try {

@@ -29,7 +29,7 @@ const decimal: Decoder = (value) => parseDecimal(utf8.decode(value))
 const count: Decoder = (value) => {
   if (!isNonNegativeInteger(Number(decimal(value, '')))) throw new TypeError('it exceeds 2^53 - 1')
 }
-/** For records whose loader accepts any value. */
+/** Accepts any value. Used for records that are not validated when they are loaded. */
 const opaque: Decoder = () => {}
 
 function json(decode: (json: never, keySuffix: string) => unknown): Decoder {

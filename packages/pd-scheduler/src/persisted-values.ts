@@ -3,8 +3,9 @@ import { InvalidMetadataError, MetadataValueError } from './errors.ts'
 import type { StoreSettings } from './stores.ts'
 
 /**
- * Keys of the metadata file (`FORMAT.md`). Numbers are stored as decimal strings. Other values are JSON, with keys in
- * hex and 64-bit values as decimal strings, so the file can be inspected with `strings`.
+ * Keys of the metadata file (`FORMAT.md`). Numbers are stored as decimal strings. Other values are JSON, in which
+ * binary keys (such as region boundaries) are hex strings and 64-bit integers are decimal strings. The file can
+ * therefore be inspected with the `strings` command.
  */
 export const metadataKeys = {
   clusterId: 'cluster_id',
@@ -217,8 +218,8 @@ export function decodeRegion(json: RegionJson): Region {
 }
 
 /**
- * Rejects names with lone surrogates. UTF-8 encodes all of them as the same replacement character, so different names
- * would map to the same key. @throws InvalidMetadataError
+ * Rejects names with lone surrogates. UTF-8 encodes every lone surrogate as the same replacement character, so
+ * different names would map to the same key. @throws InvalidMetadataError
  */
 export function checkWellFormed(name: string): void {
   if (/\p{Surrogate}/u.test(name)) throw new InvalidMetadataError(name, 'the name is not valid Unicode')

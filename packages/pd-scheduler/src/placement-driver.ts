@@ -166,8 +166,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   #closing: Promise<void> | undefined
 
   /**
-   * Use {@link openPlacementDriver}.
-   * @param release closes the storage behind `metadata`; called once, at the end of `close`
+   * Use {@link openPlacementDriver} instead of calling this constructor.
+   * @param releaseStorage closes the storage behind `metadata`; called once, at the end of `close`
    */
   constructor(
     deps: PlacementDriverDeps,
@@ -279,7 +279,9 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     return this.#clientUrls
   }
 
-  /** Replaces the URLs in the member list. For a server that learns its port only when it listens. */
+  /**
+   * Replaces the URLs in the member list. Needed by a server that learns its port only after it has started listening.
+   */
   setClientUrls(clientUrls: readonly string[]): void {
     checkArgument('clientUrls', clientUrls, isStrings)
     this.#clientUrls = [...clientUrls]
@@ -295,8 +297,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Sets the cluster version, which gates store features. It may be lower than the current one; the next store that
-   * registers can raise it again. Resolves when the change is durable.
+   * Sets the cluster version, which gates store features. The new version may be lower than the current one, but the
+   * next store that registers can raise it again. Resolves when the change is durable.
    * @throws InvalidVersionError
    */
   async setClusterVersion(text: string): Promise<void> {
@@ -394,7 +396,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Sets the store limit: how many replicas may be added to or removed from a store per minute. Small regions count as
    * a fraction of a replica.
-   * @param stores `all` also applies to stores that join later
+   * @param stores the store ids, or `all`, which also sets the limit for stores that join later
    * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPlacementConfigError
    */
   async setStoreLimit(stores: readonly StoreId[] | 'all', limitType: StoreLimitType, perMinute: number): Promise<void> {
@@ -540,8 +542,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * The regions used for client routing. Unlike in {@link EmbeddedPlacementDriver.regions}, keys in a region hole (a
-   * range without a reported region) map to the region that last covered them.
+   * The region lookup used for client routing. Unlike {@link EmbeddedPlacementDriver.regions}, it maps a key in a
+   * region hole (a range without a reported region) to the region that last covered that key.
    */
   get routes(): RegionRoutes {
     return this.#regions.routes
@@ -624,7 +626,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /**
    * Advances the TSO past `timestamp` (PD's reset-ts). Tools call it after restoring data from another cluster, whose
    * timestamps may be ahead. Resolves when the change is durable.
-   * @throws InvalidTimestampError if the TSO is already past `timestamp`, or if it is more than
+   * @throws InvalidTimestampError if the TSO is already past `timestamp`, or if `timestamp` is more than
    * `pd-server.max-gap-reset-ts` ahead
    */
   async advanceTimestamps(timestamp: Timestamp): Promise<void> {
@@ -705,8 +707,8 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /**
-   * Runs a metadata change on the serial queue, so that the state it has validated cannot change before its commit is
-   * durable.
+   * Runs a metadata change on the serial queue, so that no other change can run between its validation and its durable
+   * commit.
    */
   async #runSerialized<T>(job: () => Promise<T>): Promise<T> {
     this.#checkOpen()

@@ -8,13 +8,14 @@ import { encodeRegion, metadataKeys } from './persisted-values.ts'
  */
 const flushBatchSize = 100
 const flushDelayMs = 3000
-/** Limits of one commit. They keep it far below the maximum record size, regardless of key length. */
+/** Limits of one commit. They keep a commit far below the maximum record size, even if the regions have long keys. */
 const maxRegionsPerCommit = 1000
 const maxCommitBytes = 4 * 1024 * 1024
 
 /**
- * Persists changed regions in the background. Losing the latest changes is harmless, because leaders keep sending
- * heartbeats, so no caller waits for these writes. A write failure surfaces in the metadata store's other commits.
+ * Persists changed regions in the background. No caller waits for these writes: losing the latest changes is harmless,
+ * because region leaders report them again in their heartbeats. If a write fails, later commits to the metadata store
+ * report the error.
  */
 export class RegionSaver {
   readonly #metadata: Metadata
@@ -61,8 +62,8 @@ export class RegionSaver {
   #startFlush(): void {
     this.#cancelTimer()
     if (this.#saving !== undefined || this.#dirty.size === 0) return
-    // The error can be ignored here: the metadata store is poisoned by a failure, and reports it to every later
-    // commit.
+    // The error can be ignored here: a failed write poisons the metadata store, which then rejects every later commit
+    // with that error.
     this.#saveBatch().catch(() => {})
   }
 

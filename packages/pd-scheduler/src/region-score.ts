@@ -31,7 +31,10 @@ export function regionScore(store: StoreUsage, options: RegionScoreOptions): num
   return options.regionScoreFormulaVersion === 'v1' ? regionScoreV1(store, options) : regionScoreV2(store, options)
 }
 
-/** Formula v2: the score grows faster than the data as free space shrinks. */
+/**
+ * Formula v2: the score is the total region size times a factor that grows as free space shrinks. A large penalty is
+ * added once free space falls below the reserve.
+ */
 function regionScoreV2(store: StoreUsage, { lowSpaceRatio }: RegionScoreOptions): number {
   const capacity = store.capacityBytes / 2 ** 30
   const available = store.availableBytes / 2 ** 30

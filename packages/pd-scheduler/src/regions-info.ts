@@ -170,8 +170,9 @@ export class RegionsInfo implements RegionLookup {
 
   #checkNotStale(report: RegionHeartbeat, cached: RegionState | undefined): void {
     const { region, term } = report
-    // Unsafe recovery creates regions that restart at version 1, and these are accepted. The only other region with
-    // that version is the bootstrap region, which covers all keys.
+    // Unsafe recovery creates regions whose epoch restarts at version 1 and conf_ver 1, so skip the staleness checks
+    // for that epoch. The bootstrap region has the same epoch but must still be checked; it is recognized by covering
+    // the whole key space.
     const wholeRange = region.startKey.length === 0 && region.endKey.length === 0
     if (region.epoch.version === 1 && region.epoch.confVer === 1 && !wholeRange) return
     const staleError = (newer: RegionState, reason: string) =>
@@ -275,9 +276,10 @@ function sanitizeFlow(flow: number): number {
 }
 
 /**
- * Determines the approximate size and key count from a heartbeat. A store that has scanned the region reports both. A
- * new leader only estimates the size from disk usage and reports zero keys. An estimate replaces scanned values only if
- * the region has split or merged since, and a missing size (0) never replaces them. An empty region counts as 1 MiB.
+ * Determines the approximate size and key count from a heartbeat. A store that has scanned the region reports both
+ * values. A new leader only estimates the size from disk usage, and reports zero keys. Such an estimate replaces cached
+ * values from a scan only if the region has split or merged since that scan. A missing size (0) never replaces the
+ * cached values. An empty region counts as 1 MiB.
  */
 function resolveApproximateSize(
   { region, approximateSizeBytes, approximateKeyCount }: RegionHeartbeat,

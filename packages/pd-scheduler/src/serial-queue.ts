@@ -1,8 +1,8 @@
 import { PdBusyError } from './errors.ts'
 
 /**
- * Runs jobs one at a time, so that the state a job has read cannot change before its own write is durable. Otherwise a
- * check could be invalidated across an `await`.
+ * Runs async jobs one at a time, so that the state that a job has read cannot change before the job's write is durable.
+ * Otherwise another job could run during an `await` and invalidate a check that the first job has already made.
  */
 export class SerialQueue {
   readonly #description: string

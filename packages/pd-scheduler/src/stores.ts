@@ -19,7 +19,10 @@ export interface StoreSettings {
   readonly weights: StoreWeights
   /** Store limits, in replicas per minute. An omitted limit defaults to the cluster-wide value. */
   readonly limits: Partial<Readonly<Record<StoreLimitType, number>>>
-  /** True if the store was declared physically destroyed. It cannot return, and another store may reuse its address. */
+  /**
+   * True if the store was declared physically destroyed. It cannot rejoin the cluster, and another store may reuse its
+   * address.
+   */
   readonly isDestroyed: boolean
 }
 
@@ -27,7 +30,7 @@ export const defaultStoreSettings: StoreSettings = { weights: defaultStoreWeight
 
 export interface StoreRecord extends StoreSettings {
   readonly meta: StoreMeta
-  /** The latest heartbeat; `undefined` if there was none since PD started. */
+  /** The stats from the latest heartbeat; `undefined` if the store has sent no heartbeat since PD started. */
   readonly report: StoreReport | undefined
   /** Time of the latest heartbeat, Unix ms; 0 if there was none. Not persisted. */
   readonly lastHeartbeatMs: number
@@ -112,7 +115,10 @@ export class StoresInfo {
     }
   }
 
-  /** The lowest version among live stores, using `changed` instead of that store's current metadata. */
+  /**
+   * The lowest version among the stores that are not tombstones. If `changed` is given, it is used in place of the
+   * registered metadata of the store with the same id.
+   */
   lowestVersion(changed?: StoreMeta): SemanticVersion | undefined {
     let lowest: SemanticVersion | undefined
     const consider = (meta: StoreMeta) => {

@@ -93,12 +93,13 @@ export class TsoService {
   }
 
   /**
-   * Skips all timestamps below `physicalMs`. Resolves when the change is durable. @throws the same errors as
-   * {@link TsoService.allocate}
+   * Advances the physical time to at least `physicalMs`, so that no lower timestamp is issued. Resolves when the change
+   * is durable. @throws the same errors as {@link TsoService.allocate}
    */
   async skipTo(physicalMs: number): Promise<void> {
     this.#allocator.skipTo(physicalMs, this.#deps.clock.now())
-    // Allocating a timestamp forces a durable window, and a restart resumes after that window.
+    // The allocation waits until a persisted window covers the new physical time. After a restart, timestamps resume
+    // past the end of that window.
     await this.allocate(1)
   }
 
@@ -146,7 +147,8 @@ export class TsoService {
     if (this.#saving !== undefined) return
     const endMs = this.#allocator.nextWindowEndIfDue()
     if (endMs === undefined) return
-    // The error is not lost: it poisons the metadata store, so callers that need the window get it.
+    // Only count the error here. A failed write poisons the metadata store, so callers that later need the window
+    // still get an error.
     this.#save(endMs).catch(() => this.#events.add(1, 'err_save'))
   }
 

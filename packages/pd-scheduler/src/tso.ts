@@ -2,18 +2,19 @@ import { assert, composeTimestamp, type Instant, logicalCount, type Timestamp } 
 
 export interface TsoOptions {
   /**
-   * How far the durable window extends ahead of the clock. After a crash, timestamps resume past its end, so they may
-   * be this far ahead of the clock. A longer window is persisted less often.
+   * How far the persisted window extends ahead of the clock. After a crash, timestamps resume past the end of the
+   * window, so they may be this far ahead of the clock. A longer window is persisted less often.
    */
   readonly windowMs: number
   /**
-   * The next window is persisted in the background when this much of the current one is left. Must exceed the
-   * worst-case sync time.
+   * The next window is persisted in the background when this much of the current window is left. Must exceed the
+   * worst-case fsync latency.
    */
   readonly renewAtMs: number
   /**
-   * Minimum interval between two forced 1 ms steps of the physical part. It limits how fast timestamps drift ahead of a
-   * clock that has stopped or stepped backward.
+   * Minimum interval between two forced increments of the physical part. It is incremented by 1 ms when the logical
+   * part is exhausted and the clock has not advanced. The interval limits how fast timestamps drift ahead of a clock
+   * that has stopped or stepped backward.
    */
   readonly forcedStepMs: number
 }
@@ -81,13 +82,14 @@ export class TsoAllocator {
   /** @param count an integer from 1 to 2^18 */
   allocate(unixMs: number, now: Instant, count: number): TsoResult {
     if (unixMs > this.#physicalMs) this.#setPhysical(unixMs, now)
-    // The physical part may now be past the end of the window. Keep it and request a new window, so that timestamps do
-    // not lag behind the clock after an idle period.
+    // The physical part may now be past the end of the window, for example after an idle period. Request a new window
+    // instead of capping the physical part, so that timestamps do not lag behind the clock.
     if (this.#physicalMs >= this.#windowEndMs) return this.#requestWindow()
     if (this.#logicalNext + count > logicalCount) {
       const sinceUpdateMs = now - this.#physicalUpdatedAt
       // Usually the clock is about to advance, and the caller retries within a millisecond. If the clock has stepped
-      // backward, callers would wait until it catches up, so the physical part is then forced forward.
+      // backward, waiting for it to catch up could take a long time, so the physical part is incremented after
+      // `forcedStepMs`.
       if (sinceUpdateMs < this.#options.forcedStepMs) {
         const remainingMs = this.#options.forcedStepMs - sinceUpdateMs
         return { kind: 'wait', delayMs: this.#physicalMs - unixMs < 1 ? Math.min(1, remainingMs) : remainingMs }
@@ -121,8 +123,8 @@ export class TsoAllocator {
   }
 
   #requestWindow(): TsoResult {
-    // If a window expired before it became durable, the disk is too slow for another window of that length, so extend
-    // it.
+    // If allocation has been blocked for a whole window length, the last window expired before it was persisted. The
+    // same could happen to the next window, so extend it by the time spent blocked.
     this.#blockedSinceMs ??= this.#physicalMs
     const blockedMs = this.#physicalMs - this.#blockedSinceMs
     const extraMs = blockedMs < this.#options.windowMs ? 0 : Math.min(blockedMs, maxExtraWindowMs)

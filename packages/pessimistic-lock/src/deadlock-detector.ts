@@ -20,7 +20,10 @@ export interface DeadlockDetectorDeps {
 }
 
 export interface DeadlockDetectorOptions {
-  /** `pessimistic-txn.wait-for-lock-timeout`: how long a wait can last. Older edges are ignored. Default: 1,000 ms. */
+  /**
+   * Time after which a wait-for edge expires and is ignored. Set it to `pessimistic-txn.wait-for-lock-timeout`, the
+   * longest that a wait can last. Default: 1,000 ms.
+   */
   readonly edgeTtlMs?: number
 }
 
@@ -39,14 +42,14 @@ export interface DeadlockDetection {
 
 /**
  * Detects deadlocks among the transactions of a cluster. The wait-for graph lives on the detector leader: the store
- * that leads the first region, the one with the empty start key. The other stores send their waits to it.
+ * that leads the first region, the one with the empty start key. The other stores send their wait-for edges to it.
  */
 export interface DeadlockDetector extends DeadlockDetection, DeadlockServer {
-  /** Must be registered with the store, to track whether it leads the first region. */
+  /** Must be registered with the store, so that the detector can track whether the store leads the first region. */
   readonly observer: RegionObserver
   /** True if this store is the detector leader. Otherwise, streams from other stores must be rejected or closed. */
   readonly isLeader: boolean
-  /** All waits in the cluster, for diagnostics. Empty unless this store is the detector leader. */
+  /** All wait-for edges in the cluster, for diagnostics. Empty unless this store is the detector leader. */
   readonly edges: readonly WaitForEdge[]
   /** Handles a request from another store and returns the deadlock it caused, if any. `isLeader` must be true. */
   serve(request: DeadlockRequest): Deadlock | undefined
@@ -105,7 +108,8 @@ export function createDeadlockDetector(
     if (leadsFirstRegion === (id === firstRegionId)) return
     firstRegionId = leadsFirstRegion ? id : undefined
     leaderGauge.set(leadsFirstRegion ? 1 : 0)
-    // The edges are from an earlier leader term. Waiters register their edges again when they retry.
+    // Any edges in the graph date from before this role change and are stale. Waiters register their edges again when
+    // they retry.
     graph.clear()
     stream.reset()
   }

@@ -21,7 +21,7 @@ export interface DeadlockStream {
   close(): void
 }
 
-/** Connects the deadlock detectors of a cluster's stores. */
+/** The client through which a store's deadlock detector connects to the detector leader. */
 export interface DeadlockLink {
   /**
    * Looks up which store leads the region with the empty start key, and opens a stream to it. Returns `undefined` if
@@ -39,7 +39,10 @@ export interface DeadlockServer {
 
 export const deadlockLinkCheck = is.implementing('DeadlockLink', 'connect')
 
-/** Connects stores in one process. `stores` is iterated again for each new stream, so stores may be added later. */
+/**
+ * Creates a client for stores that run in the same process. `stores` is iterated again for each new stream, so stores
+ * may be added later.
+ */
 export function inProcessDeadlockLink(stores: Iterable<DeadlockServer>): DeadlockLink {
   checkArgument('stores', stores, is.iterable)
   return {

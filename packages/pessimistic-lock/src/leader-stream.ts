@@ -4,7 +4,10 @@ import type { Deadlock } from './wait-for-graph.ts'
 
 /** Maximum number of requests queued for a stream. Further ones are dropped. */
 const maxQueueLength = 10_000
-/** Maximum attempts per request. The first stream may go to a store that is no longer the leader. */
+/**
+ * Maximum attempts per request. A retry is needed because the first attempt may use a stream to a store that is no
+ * longer the leader.
+ */
 const maxAttempts = 2
 
 export interface LeaderStreamDeps {
@@ -16,7 +19,8 @@ export interface LeaderStreamDeps {
 
 /**
  * Sends requests to the detector leader in order. Requests that cannot be sent are dropped. A deadlock then goes
- * undetected until one of its waits times out; the client's retry triggers detection again.
+ * undetected until one of the waiting transactions times out and retries its lock request, which triggers detection
+ * again.
  */
 export class LeaderStream {
   readonly #deps: LeaderStreamDeps
@@ -60,7 +64,7 @@ export class LeaderStream {
       }
       this.#stream = undefined
       failedCount++
-      // Drop the whole queue, because the other requests depend on the same stream.
+      // Drop the whole queue, because the remaining requests go to the same leader and would fail too.
       if (failedCount === maxAttempts) this.#dropQueue()
     }
     this.#isSending = false
@@ -71,7 +75,7 @@ export class LeaderStream {
     const { link, errors, onDeadlock } = this.#deps
     const resetCount = this.#resetCount
     errors.add(1, 'reconnect_leader')
-    // The stream may end before `connect` resolves.
+    // Declared before the call, because the stream may end, and `onEnd` read this variable, before `connect` resolves.
     let stream: DeadlockStream | undefined
     stream = await link.connect({
       onDeadlock,

@@ -1,7 +1,9 @@
 import type { Gauge, MemoryLock, MemoryLockEntry, Timestamp } from '@stratakv/core'
 import { hashKey } from '@stratakv/mvcc'
 
-/** Overhead counted per lock, in addition to its key and primary: the size of TiKV's struct. */
+/**
+ * Overhead counted per lock, in addition to its key and primary key. It is the size of TiKV's pessimistic lock struct.
+ */
 const structBytes = 48
 
 /** The size of a lock, as TiKV counts it. */
@@ -15,7 +17,7 @@ export class LockEntry {
   owner: LockMap | undefined
   /** The next entry in the same hash bucket. */
   next: LockEntry | undefined
-  /** Number of removals that have begun and not ended. */
+  /** Number of in-flight removals of this lock. */
   removalCount = 0
   readonly hash: number
   readonly bytes: number
@@ -40,7 +42,8 @@ export class LockEntry {
     this.#minCommitTs = lock.minCommitTs
   }
 
-  // Both getters return copies. A view would make V8 move the buffer off-heap, which permanently uses more memory.
+  // Both getters return copies. Creating a `subarray` view would make V8 move the buffer off-heap, which permanently
+  // uses more memory.
 
   get key(): Uint8Array {
     return this.#keyAndPrimary.slice(0, this.#keyLength)
@@ -58,7 +61,7 @@ export class LockEntry {
 
   hasKey(key: Uint8Array): boolean {
     if (key.length !== this.#keyLength) return false
-    // Compare from the end, where neighboring keys differ.
+    // Compare from the end, because keys in the same region tend to share a prefix.
     for (let at = key.length - 1; at >= 0; at--) if (key[at] !== this.#keyAndPrimary[at]) return false
     return true
   }
@@ -176,7 +179,7 @@ export class LockMap {
   }
 }
 
-/** V8 stores signed 32-bit integers without a heap allocation. */
+/** Converts the key's hash to a signed 32-bit integer, which V8 stores without a heap allocation. */
 function hashOf(key: Uint8Array): number {
   return hashKey(key) | 0
 }

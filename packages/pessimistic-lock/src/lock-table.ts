@@ -18,26 +18,31 @@ import { encodeLock, lockFromMemory } from '@stratakv/mvcc'
 import { LockMap, LockMemoryTracker } from './lock-map.ts'
 import { type AcquireLocks, LeaderRegion, staleLocks } from './region-locks.ts'
 
-// In-memory locks must follow their region but are not in its log. The cases below are where that could go wrong.
-// "Handover" means a leader transfer or a merge. TiKV's components/raftstore/src/store/txn_ext.rs solves the same
-// problem across threads. Here, a removal starts in the same synchronous step that proposes its write.
+// In-memory locks must move with their region, but are not in its Raft log. The list below covers the possible races.
+// "Handover" means a leader transfer or a merge, before which the locks are persisted through Raft. TiKV's
+// components/raftstore/src/store/txn_ext.rs solves the same problem across threads. Here, a removal starts in the same
+// synchronous step that proposes its write.
 //
 // - A removal is proposed, then the region is handed over. The removal precedes the locks that the handover writes to
-//   the log, so it would not remove them. Therefore a lock is not written while its removal is in flight. If the
+// the log, so it would not remove them. Therefore the handover skips a lock while its removal is in flight. If the
 //   removal is then rejected, the next leader lacks the lock. Losing a lock is safe: see MemoryLocks.
-// - The region is handed over, then a removal is proposed. It follows the written lock and deletes it on disk.
-// - A lock is acquired during a handover, too late to be written. It is rejected, and its command persists it instead.
+// - The region is handed over, then a removal is proposed. The removal follows the lock in the log and deletes it on
+//   disk.
+// - A lock is acquired during a handover, too late to be included. The table rejects it, so its command persists it.
 // - A handover is aborted. The locks are then both in memory and on disk. Readers check memory first, which has the
-//   newer ones. This is harmless because every removal also deletes the lock on disk.
-// - A removal is proposed, then the region splits. The removal succeeds or is rejected, depending on their log order.
+// newer locks. This is harmless because every removal also deletes the lock on disk.
+// - A removal is proposed, then the region splits. The removal succeeds or is rejected, depending on which is first in
+//   the log.
 //   It may finish after the lock has moved to a new region, so it references the locks rather than their region.
 // - A region splits during a handover. The new regions are not being handed over, and accept locks as soon as this
 //   store leads them.
-// - Another store leads a new region first, which makes the locks moved to it useless. They are dropped at the next
+// - Another store becomes a new region's first leader. The locks moved to that region are then stale. They are dropped
+//   at the next
 //   event for that region, or when the memory is needed.
 // - The store loses and regains leadership. Meanwhile another leader may have removed locks or granted them to other
 //   transactions, so all locks are dropped when leadership ends. A removal that finishes later is a no-op.
-// - A command with an older snapshot looks up a lock after one of these changes. "No lock" might be wrong, so it gets
+// - A command with an older snapshot looks up a lock after one of these changes. The answer "no lock" might be wrong,
+//   so it gets
 //   a region error.
 
 export interface LockTableDeps {
@@ -45,11 +50,14 @@ export interface LockTableDeps {
 }
 
 /**
- * Sizes are counted as in TiKV: the encoded key, the primary, and 48 bytes for each lock. In Node's memory a lock takes several times as much:
- * see the README.
+ * Sizes are counted as in TiKV: the encoded key, the primary key, and 48 bytes for each lock. The actual memory usage
+ * of a lock in Node.js is several times higher: see the README.
  */
 export interface LockTableOptions {
-  /** Maximum size of the locks in one region. Locks beyond it are rejected, so that they are written to disk. Default: 512 KiB. */
+  /**
+   * Maximum size of the locks in one region. Locks that would exceed the limit are rejected, and the caller writes them
+   * to disk instead. Default: 512 KiB.
+   */
   readonly maxRegionBytes?: number
   /** Maximum size of the locks in all regions together. Default: 100 MiB. */
   readonly maxTotalBytes?: number
@@ -158,7 +166,8 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
 
     onRegionChange(change: RegionChange) {
       const { region } = change
-      // A region can change only under a leader. If its locks are still unclaimed, that leader was another store.
+      // A region can change only while it has a leader. If its locks are still unclaimed, that leader was another
+      // store, so the locks are stale.
       dropUnclaimed(region.id)
       if (change.type === 'merge') dropUnclaimed(change.source.id)
       const changed = leaderRegions.get(region.id)

@@ -96,7 +96,7 @@ class RegionLocks implements MemoryLocks {
 
   beginRemoval(keys: readonly Uint8Array[]): LockRemoval | undefined {
     checkArgument('keys', keys, is.byteArrays)
-    // The version is not checked. If it has changed, the write will be rejected, and the removal undone.
+    // The epoch version is not checked here. If it has changed, the write will be rejected, and the removal undone.
     let removed: LockEntry[] | undefined
     for (const key of keys) {
       const entry = this.#leaderRegion.entries.get(key)
@@ -141,6 +141,7 @@ export const staleLocks: MemoryLocks = {
   get: throwStale,
   scan: throwStale,
   acquire: () => 'rejected',
-  // No lock on these keys can have been acquired in the new term, because the removing command holds their latches.
+  // There is nothing to remove: the calling command holds the latches of these keys, so no other command can have
+  // locked them in the new term.
   beginRemoval: () => undefined,
 }

@@ -2,18 +2,21 @@ import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge, wait
 
 /** A cycle of waiting transactions. */
 export interface Deadlock {
-  /** Hash of a key that the waiting transaction has locked and that its predecessor in the cycle is waiting for. */
+  /** Hash of a key that the requesting transaction has locked and that its predecessor in the cycle is waiting for. */
   readonly heldKeyHash: bigint
   /** The wait chain. It starts with the lock holder and ends with the edge that closed the cycle. */
   readonly chain: readonly WaitForEdge[]
 }
 
 export interface WaitForGraphOptions {
-  /** An edge expires this long after it was last registered. Should be at least the maximum wait. Default: 1,000 ms. */
+  /**
+   * An edge expires this long after it was last registered. Should be at least the lock wait timeout. Default: 1,000
+   * ms.
+   */
   readonly edgeTtlMs?: number
   /**
-   * Maximum number of edges. Beyond it, new edges are checked but not stored, so a later cycle may go undetected and
-   * its waits time out instead. Default: 100,000.
+   * Maximum number of edges. At the limit, new edges are checked for cycles but not stored. A later deadlock may then
+   * go undetected, in which case its transactions time out instead. Default: 100,000.
    */
   readonly maxEdgeCount?: number
 }
@@ -32,7 +35,7 @@ const waitForGraphOptionsCheck = is.options<WaitForGraphOptions>({
 
 /** The wait-for graph, with cycle detection. It has no clock: callers pass the time, and `now` must never decrease. */
 export class WaitForGraph {
-  /** May be changed at any time, and then applies to all edges. */
+  /** May be changed at any time. The new TTL also applies to existing edges. */
   edgeTtlMs: number
   readonly #maxEdgeCount: number
   /** The edges, indexed by the waiting transaction and then by the lock holder. */
@@ -52,7 +55,7 @@ export class WaitForGraph {
     return [...this.#edgesByWaiter.values()].flatMap((targets) => [...targets.values()].flatMap(({ edges }) => edges))
   }
 
-  /** Adds the edge unless it closes a cycle, in which case it returns the deadlock. */
+  /** Returns the deadlock if the edge would close a cycle. Otherwise adds the edge and returns `undefined`. */
   detect(edge: WaitForEdge, now: Instant): Deadlock | undefined {
     checkArgument('edge', edge, waitForEdgeCheck)
     checkArgument('now', now, is.anyNumber)
@@ -142,7 +145,10 @@ export class WaitForGraph {
     return now - registeredAt >= this.edgeTtlMs
   }
 
-  /** Deletes expired edges, at most once per TTL, so each edge is visited about twice. */
+  /**
+   * Deletes expired edges. The scan runs at most once per TTL, so it visits an edge only about twice before deleting
+   * it.
+   */
   #removeExpired(now: Instant): void {
     if (now - this.#lastCleanupAt < this.edgeTtlMs) return
     this.#lastCleanupAt = now

@@ -72,8 +72,9 @@ const waiterManagerOptionsCheck = is.options<WaiterManagerOptions>({
 })
 
 /**
- * Creates the waiter manager of one store. A woken transaction does not hold the lock yet: its client retries, and the
- * first to arrive gets it. `detector` must not be shared, because it supports only one listener.
+ * Creates the waiter manager of one store. Waking a transaction does not grant it the lock: its client retries the
+ * request, and the first request to arrive acquires the lock. `detector` must not be shared, because it supports only
+ * one listener.
  */
 export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterManagerOptions = {}): WaiterManager {
   checkArgument('deps', deps, waiterManagerDepsCheck)
@@ -130,9 +131,9 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
   }
 
   /**
-   * Removes the waiter's edge. Unlike TiKV, we do not also remove all edges of a transaction that releases locks: every
-   * edge is removed with its waiter, and a transaction that releases one lock while waiting for another must stay in
-   * the graph.
+   * Removes the waiter's edge from the detector. TiKV also removes all edges of a transaction when it releases locks.
+   * We do not, because every edge is already removed with its waiter, and a transaction that releases one lock while
+   * waiting for another must stay in the graph.
    */
   function cleanUp(waiter: Waiter): void {
     if (waiter.isRegistered) detector.cleanUpWaitFor(waiter.edge)
@@ -150,7 +151,8 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     const closingEdge = chain.at(-1)!
     for (const waiter of waitersFor(closingEdge.key)) {
       const { startTs, waitsForTs } = waiter.edge
-      // The response may be stale: the lock may have been released, or this may be a different wait.
+      // The deadlock report may be stale: the lock may have been released since, or the report may concern a different
+      // wait for this key.
       if (startTs !== closingEdge.startTs || waitsForTs !== closingEdge.waitsForTs || waiter.result.type !== 'timeout')
         continue
       // The edge closed a cycle, so the detector did not store it.
@@ -207,7 +209,8 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
         const released = waitersFor(key)
         for (const waiter of released) {
           waiter.result = { type: 'released', lockTs, commitTs }
-          // The waiter no longer waits for this transaction. It may retry and wait for others.
+          // The waiter no longer waits for the releasing transaction. After its retry, it may wait for another
+          // transaction.
           cleanUp(waiter)
           if (oldest === undefined || waiter.edge.startTs < oldest.edge.startTs) oldest = waiter
         }

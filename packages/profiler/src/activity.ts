@@ -4,8 +4,8 @@ import type { LoopLoad } from './loop-load.ts'
 /** A snapshot of process activity, formatted by {@link formatActivity}. */
 export interface Activity {
   /**
-   * The active resources that keep the process alive, such as sockets, timers and requests. Each instance is listed by
-   * type name.
+   * The type names of the resources that keep the process alive, such as sockets, timers and requests. A name appears
+   * once per instance.
    */
   readonly resources: readonly string[]
   /** Memory statistics in bytes. */
@@ -16,7 +16,7 @@ export interface Activity {
   readonly service?: string | undefined
 }
 
-/** Reads the activity of the process. Costs less than a millisecond. */
+/** Reads the active resources and memory statistics of the process. Takes less than a millisecond. */
 export function readActivity(): Pick<Activity, 'resources' | 'memory'> {
   const { used_heap_size, heap_size_limit, malloced_memory } = getHeapStatistics()
   const { rss, external, arrayBuffers } = process.memoryUsage()

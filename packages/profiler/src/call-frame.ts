@@ -1,7 +1,10 @@
 import type { Runtime } from 'node:inspector'
 import type { Frame } from './stacks/profile-builder.ts'
 
-/** Converts a V8 call frame. The line is the function's first line. WebAssembly functions keep their names. */
+/**
+ * Converts a V8 call frame to a `Frame`, whose `line` is the function's first line. WebAssembly functions keep their
+ * names.
+ */
 export function toFrame({
   functionName,
   url,

@@ -3,20 +3,24 @@ import type { LoopLoad } from './loop-load.ts'
 /** Tolerance for timers that fire early relative to the wall clock. Timers use the monotonic clock. */
 const maxEarlyMs = 50
 
-/** Returns the start of the interval that contains `now`. Both are Unix milliseconds. */
+/** Returns the start of the interval that contains `now`. `now` and the result are Unix milliseconds. */
 export function intervalStart(now: number, intervalMs: number): number {
   return Math.floor((now + maxEarlyMs) / intervalMs) * intervalMs
 }
 
-/** The end times of the current window and the current interval, in Unix milliseconds. */
+/**
+ * The end times of the current window and the current interval, in Unix milliseconds. An interval is the period of one
+ * stored profile. It is recorded as a series of shorter windows.
+ */
 export interface Boundaries {
   readonly window: number
   readonly interval: number
 }
 
 /**
- * Aligns windows and intervals to wall-clock multiples of their lengths, so that profiles of different nodes line up.
- * If the interval is not a multiple of the window, its last window is shorter.
+ * Returns when the current window and interval end. Both are aligned to wall-clock multiples of their lengths, so that
+ * profiles of different nodes line up. If the interval length is not a multiple of the window length, the interval's
+ * last window is shorter.
  */
 export function nextBoundaries(now: number, intervalMs: number, windowMs: number): Boundaries {
   const interval = intervalStart(now, intervalMs) + intervalMs
@@ -44,8 +48,9 @@ export interface OverloadDecision {
 }
 
 /**
- * Decides whether to keep the interval that just ended. The first profile of an overload is kept, because it shows the
- * cause. Later ones are dropped until the event loop recovers, so that writing them does not add to the load.
+ * Decides whether to keep the profiles of the interval that just ended. The profiles of the first overloaded interval
+ * are kept, because they show the cause of the overload. Later profiles are dropped until the event loop recovers, so
+ * that writing them does not add to the load.
  *
  * @param wasOverloaded whether the previous interval was overloaded
  */

@@ -58,8 +58,8 @@ const dayMs = 24 * 3_600_000
 export const profilerDefaults: Omit<ProfilerOptions, 'directory'> = {
   isEnabled: true,
   intervalMs: 60_000,
-  // A low rate, because each sample wakes the thread. Recording continuously at 23 Hz still yields more samples than
-  // the common 10 seconds per minute at 99 Hz.
+  // The rate is low because each sample wakes the thread. Recording continuously at 23 Hz still yields more samples
+  // than the common practice of recording at 99 Hz for 10 seconds per minute.
   frequencyHz: 23,
   maxOverloadDelayMs: 1000,
   recentRetentionMs: 3 * dayMs,
@@ -73,7 +73,10 @@ export type AdjustableOptions = Omit<ProfilerOptions, 'directory' | 'frequencyHz
 
 /** A profiler whose options can change while it runs. */
 export interface AdjustableProfiler extends ContinuousProfiler {
-  /** Resolves when the options have taken effect. The partial current interval is stored first. */
+  /**
+   * Resolves when the options have taken effect. If the change restarts or stops the recording, the part of the current
+   * interval recorded so far is stored first.
+   */
   adjust(options: Partial<AdjustableOptions>): Promise<void>
 }
 
@@ -108,10 +111,10 @@ const adjustOptionsCheck = is.options<Partial<AdjustableOptions>>({
 })
 
 /**
- * Starts profiling the process continuously. Use one profiler per process; a second would duplicate the work.
+ * Starts profiling the process continuously. Use one profiler per process; a second profiler would duplicate the work.
  *
  * The first recording pauses the thread while V8 enumerates all functions in the heap: about 10 ms in a fresh process
- * and 150 ms in a large one under load. Start the profiler early.
+ * and 150 ms in a large process under load. Start the profiler early.
  *
  * @throws FileIoError if the directory cannot be read
  */
@@ -148,12 +151,12 @@ interface Recording {
 }
 
 /**
- * Maximum number of concurrent on-demand CPU captures. V8 allows at most 100 concurrent recordings; each capture uses
- * up to 2, and continuous profiling needs some too.
+ * Maximum number of concurrent on-demand CPU captures. V8 allows at most 100 concurrent recordings. Each capture uses
+ * up to 2 of them, and continuous profiling also needs a few.
  */
 const maxCpuCaptureCount = 10
 
-/** Changing these options requires a new recorder. The others are retention limits. */
+/** Changing these options requires a new recorder. The other adjustable options are retention limits. */
 const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
 /** Ignores a sampler's failure to open. The caller that opened it has already received the error. */
@@ -165,7 +168,9 @@ class ProcessProfiler implements AdjustableProfiler {
   readonly #workers: WorkerProfiles
   readonly #closing = new AbortController()
   #options: ProfilerOptions
-  /** Opened on first use and kept open, because on-demand captures share it and it costs nothing while idle. */
+  /**
+   * Opened on first use and kept open, because on-demand captures share the sampler and it costs nothing while idle.
+   */
   #cpu: Promise<CpuSampler> | undefined
   #heap: Promise<HeapSampler> | undefined
   #recording: Recording | undefined

@@ -54,7 +54,10 @@ export function windowDurationMs(frequencyHz: number): number {
   return Math.max(1, Math.round(windowSampleCount / frequencyHz)) * 1000
 }
 
-/** Gap between the blocking steps at the end of a window, so that pending requests can be served. */
+/**
+ * Delay between the blocking steps at the end of a window (rotating, merging and storing), so that pending requests can
+ * be served.
+ */
 const stepGapMs = 5
 
 /** Maximum number of queued writes. Further profiles are dropped if the disk cannot keep up. */
@@ -75,7 +78,7 @@ export class IntervalRecorder {
   #interval: { readonly unixMs: number; readonly startedAt: Instant }
   #load: LoopLoad | undefined
   #isOverloaded = false
-  /** The times of the profiles last requested from the workers. */
+  /** The start time and duration of the profiles last requested from the workers. */
   #requestedTimes: ProfileTimes | undefined
   #lastMergedHour: MergeableHour | undefined
   #queuedWriteCount = 0
@@ -95,7 +98,7 @@ export class IntervalRecorder {
     this.#scheduleRotation()
   }
 
-  /** Stores the partial current interval. */
+  /** Stops recording and stores the part of the current interval recorded so far. */
   async close(): Promise<void> {
     this.#rotateTimer?.cancel()
     this.#snapshotTimer?.cancel()
@@ -149,7 +152,7 @@ export class IntervalRecorder {
       unixMs,
       durationMs: profileDurationMs(clock.now() - startedAt, this.#options.intervalMs),
     }
-    // A recorder that is closed immediately has nothing to store.
+    // A recorder that is closed right after it started has nothing to store.
     if (times.durationMs === 0) return
     const load = monitor.take()
     const decision = checkOverload(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)

@@ -22,8 +22,8 @@ export interface ProfileEntry {
    */
   readonly unixMs: number
   /**
-   * The recorded duration: the whole interval, or less if the process started during it. 0 for `heap` and `activity`,
-   * which are snapshots. One hour for an hourly aggregate.
+   * The recorded duration: the whole interval, or less if recording started or stopped during the interval. 0 for
+   * `heap` and `activity`, which are snapshots. One hour for an hourly aggregate.
    */
   readonly durationMs: number
   /**
@@ -43,7 +43,7 @@ export interface ProfileEntry {
 export interface ProfileQuery {
   /** Earliest start time in Unix milliseconds, inclusive. */
   readonly from?: number
-  /** Latest start time in Unix milliseconds, exclusive. */
+  /** Exclusive upper bound of the profiles' start time, in Unix milliseconds. */
   readonly to?: number
   readonly kind?: ProfileKind
   readonly thread?: string
@@ -53,7 +53,7 @@ export interface ProfileQuery {
 export interface MergeQuery {
   /** Start of the range in Unix milliseconds. */
   readonly from: number
-  /** Latest start time in Unix milliseconds, exclusive. */
+  /** End of the range in Unix milliseconds, exclusive. */
   readonly to: number
   readonly kind: 'cpu' | 'heap'
   /** Default: all threads. */
@@ -70,8 +70,8 @@ export interface Profiles {
    */
   read(entry: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined>
   /**
-   * Returns the profiles that cover a time range without overlap, or the snapshots in it for `heap`. Very long ranges
-   * are downsampled.
+   * Returns the `cpu` profiles that cover a time range without overlap, or the `heap` snapshots taken in that range.
+   * Very long ranges are downsampled.
    */
   covering(query: MergeQuery): readonly ProfileEntry[]
   /**
@@ -87,7 +87,7 @@ export interface ContinuousProfiler {
   readonly profiles: Profiles
   /**
    * Captures one profile of the main thread on demand, without storing it. Up to 10 captures may overlap, and `signal`
-   * aborts one.
+   * aborts only this capture.
    *
    * @param durationMs only used for `cpu`
    * @throws ClosedError, CpuSamplerUnavailableError, ProfilerBusyError, or the abort reason of `signal`

@@ -28,7 +28,7 @@ function calibrate(call: () => unknown): number {
 }
 
 /**
- * Median nanoseconds per call. Contenders run in short alternating slices, so that a noisy neighbor affects all
+ * Median nanoseconds per call. The codecs take turns in short time slices, so that a noisy neighbor affects all of them
  * equally.
  */
 function medians(calls: readonly (() => unknown)[]): number[] {
@@ -51,7 +51,7 @@ function checkSameMessage(codecs: readonly BoundCodec[], input: BenchInput): voi
   for (const [at, codec] of codecs.entries()) {
     const again = codecs[0]!.encode(codecs[0]!.decode(codec.encode(codec.decode(input.bytes))))
     if (Buffer.compare(again, input.bytes) !== 0)
-      throw new Error(`contender ${at} encodes a different message: ${input.name}`)
+      throw new Error(`codec ${at} encodes a different message: ${input.name}`)
   }
 }
 

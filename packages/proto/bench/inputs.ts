@@ -2,7 +2,7 @@ import { Context, Mutation, PrewriteRequest, RawGetRequest, RawGetResponse } fro
 import { GetRegionResponse } from '@stratakv/proto/pdpb'
 import { BatchCommandsRequest, BatchCommandsResponse } from '@stratakv/proto/tikvpb'
 
-/** One message to encode or decode, as bytes: every contender decodes them into its own objects. */
+/** One benchmark message, in encoded form. Each codec decodes the bytes into its own object representation. */
 export interface BenchInput {
   readonly name: string
   /** Full protobuf name. */

@@ -2,14 +2,17 @@ import type { FieldDescriptor } from './descriptors.ts'
 import { memberName, typeName } from './names.ts'
 import type { MessageEntry, TypeIndex } from './type-index.ts'
 
-/** A scalar type's TypeScript type, read and write method, and default-value check. */
+/**
+ * Describes how to generate code for a protobuf scalar type: its TypeScript type, wire type, read and write method, and
+ * default value.
+ */
 interface Scalar {
   readonly ts: string
   readonly wire: 0 | 1 | 2 | 5
   /** Method of WireReader and of WireWriter. */
   readonly method: string
   readonly zero: string
-  /** Condition under which a proto3 field is written. */
+  /** Returns the code of the condition under which a proto3 field is written: its value differs from the default. */
   present(value: string): string
 }
 
@@ -73,7 +76,10 @@ export class MessageWriter {
     return this.#entry.descriptor.oneofDecl![field.oneofIndex!]!.name
   }
 
-  /** Fields as members of the interface: each oneof once, at the position of its lowest field number. */
+  /**
+   * Yields the members of the generated interface. A oneof becomes one member, at the position of its lowest field
+   * number.
+   */
   *#members(): Generator<{ name: string; ts: string; zero: string }> {
     const seen = new Set<number>()
     for (const field of this.#fields) {

@@ -1,4 +1,7 @@
-/** `start_ts` -> `startTs`; a leading run of capitals is lowered as one word: `GC` -> `gc`, `RawGet` -> `rawGet`. */
+/**
+ * Converts a protobuf name to camel case: `start_ts` -> `startTs`, `RawGet` -> `rawGet`. Leading capitals are
+ * lowercased as one word: `GC` -> `gc`.
+ */
 export function memberName(protoName: string): string {
   return lowerFirstWord(protoName.replace(/_+([a-zA-Z0-9])/g, (_, letter: string) => letter.toUpperCase()))
 }

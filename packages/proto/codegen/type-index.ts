@@ -50,13 +50,16 @@ export class TypeIndex {
     return entry
   }
 
-  /** Key and value of a map field, or undefined for any other field. Their 64-bit integers are numbers. */
+  /**
+   * Returns the key and value descriptors of a map field, or `undefined` for any other field. 64-bit integer keys and
+   * values are generated as `number`, not `bigint`.
+   */
   mapEntry(field: FieldDescriptor): { key: FieldDescriptor; value: FieldDescriptor } | undefined {
     if (field.type !== 'TYPE_MESSAGE') return undefined
     const { descriptor } = this.message(field.typeName!)
     if (descriptor.options?.mapEntry !== true) return undefined
-    // A map field cannot have a jstype option. All our maps are keyed by IDs, which are numbers elsewhere, so
-    // `Map.get` would silently miss bigint keys.
+    // A map field cannot have a jstype option, so set it here. All our maps are keyed by IDs, which have the type
+    // `number` elsewhere. With `bigint` keys, `Map.get` would silently find nothing for such an ID.
     const asNumber = (part: FieldDescriptor): FieldDescriptor => ({ ...part, options: { jstype: 'JS_NUMBER' } })
     return { key: asNumber(descriptor.field![0]!), value: asNumber(descriptor.field![1]!) }
   }

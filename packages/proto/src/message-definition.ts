@@ -7,8 +7,8 @@ export interface MessageDefinition<T> extends MessageCodec<T> {
   /** Full protobuf name, e.g. `kvrpcpb.GetRequest`. */
   readonly typeName: string
   /**
-   * Creates a message. Members that `init` leaves out get their default: 0, 0n, false, '', empty bytes, [],
-   * or `undefined` for a message. Nothing in `init` is copied.
+   * Creates a message. Members that `init` leaves out get their default: 0, 0n, false, '', empty bytes, [], or
+   * `undefined` for a message. The values in `init` are shared, not copied.
    */
   create(init?: Partial<T>): T
   /** For generated code: reads fields up to `end` and merges them into `into`. */

@@ -35,8 +35,8 @@ export function operatorToMessage(operator: RegionOperator): pdpb.RegionHeartbea
 }
 
 /**
- * Converts a message to an operator. Returns `undefined` if the message has no step, like the keepalive responses, or
- * an unknown one. Keys are shared, not copied.
+ * Converts a message to an operator. Returns `undefined` if the message has an unknown step, or no step at all, as in a
+ * keepalive response. Keys are shared, not copied.
  * @throws UnknownPeerRoleError
  */
 export function operatorFromMessage(message: pdpb.RegionHeartbeatResponse): RegionOperator | undefined {

@@ -5,8 +5,8 @@ export const maxCachedStringBytes = 32
 
 /**
  * Interns short strings. Many strings appear in every request (request source, column family, resource group).
- * Comparing a string costs a fifth as much as creating it, and all requests in flight share one copy. Holds at most 256
- * strings of up to 32 ASCII bytes.
+ * Comparing the bytes with a cached string costs a fifth as much as creating a new string, and all requests in flight
+ * share one copy. Holds at most 256 strings of up to 32 ASCII bytes.
  */
 export class StringCache {
   readonly #slots: string[] = new Array<string>(slotCount).fill('')

@@ -7,7 +7,7 @@ export interface UndefinedMethod {
 
 /**
  * Methods of TiKV's service whose messages are not defined in this package. They belong to TiFlash (MPP execution,
- * disaggregated storage), and a TiKV store responds to them with UNIMPLEMENTED too. They are listed here for the
+ * disaggregated storage), and TiKV itself also responds to them with UNIMPLEMENTED. They are listed here for the
  * compatibility table.
  */
 export const undefinedMethods: readonly UndefinedMethod[] = [

@@ -17,10 +17,13 @@ const two32 = 2 ** 32
 
 const shortStrings = new StringCache()
 
-/** Names of the messages in which clients send commands and get their responses. */
+/** Matches the type names of client commands and their responses. */
 const commandMessages = /^(kvrpcpb|coprocessor|tikvpb\.BatchCommands)/
 
-/** Reads protobuf primitives from one buffer. Values of `bytes` fields are views of that buffer, and always plain `Uint8Array`. */
+/**
+ * Reads protobuf primitives from one buffer. Values of `bytes` fields are views of that buffer. They are always a plain
+ * `Uint8Array`, never a Node `Buffer`.
+ */
 export class WireReader {
   pos = 0
   readonly #bytes: Uint8Array
@@ -123,8 +126,8 @@ export class WireReader {
    * mean "unlimited". A clamped region ID or term matches no region, so that command fails without affecting the other
    * commands in its batch.
    *
-   * In messages between stores, to PD and on disk, it is a decode error, because a wrong term or epoch would be trusted
-   * there.
+   * In messages between stores, to PD and on disk, such a value is a decode error, because the reader would accept a
+   * clamped term or epoch as correct.
    */
   #clampOrFail(value: number): number {
     if (!commandMessages.test(this.#messageType)) this.fail('unsafe-integer')
@@ -169,7 +172,7 @@ export class WireReader {
     const length = this.#readLength()
     if (length === 0) return emptyBytes
     const pos = this.#advance(length)
-    // Not subarray: for a Buffer it returns another Buffer, whose slice() does not copy.
+    // Avoid `subarray`: on a `Buffer` it returns another `Buffer`, whose `slice()` does not copy.
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset + pos, length)
   }
 
@@ -189,7 +192,10 @@ export class WireReader {
     }
   }
 
-  /** Reads a length. Returns the offset at which the nested message or packed list that follows ends. */
+  /**
+   * Reads the length prefix of a nested message or packed list, and returns the offset at which that message or list
+   * ends.
+   */
   end(): number {
     const length = this.#readLength()
     const end = this.pos + length

@@ -19,15 +19,15 @@ const maxRetainedScratchBytes = 1024 * 1024
 /** Maximum length of a typed array that V8 allocates on its own heap, which is as cheap as allocating any object. */
 const maxOnHeapBytes = 64
 /**
- * Maximum length of a result that is allocated from a shared slab. Allocating a separate ArrayBuffer would take six
- * times as long as encoding a small response.
+ * Maximum length of an encoded message that is allocated from a shared slab. Allocating a separate ArrayBuffer would
+ * take six times as long as encoding a small response.
  */
 const maxSlabAllocationBytes = 2 * 1024
 /** Size of a slab, the same as Node's own Buffer pool. Retaining one small result keeps its whole slab in memory. */
 const slabBytes = 8 * 1024
 /** Every write of a primitive first reserves this much space: enough for a tag and a varint (5 + 10 bytes at most). */
 const slackBytes = 16
-/** Minimum length of a byte string that bypasses the scratch buffer and is copied directly into the result. */
+/** Minimum length of a byte string that bypasses the scratch buffer and is copied directly into the encoded message. */
 const minDirectCopyBytes = 16 * 1024
 /**
  * Maximum length of a byte string that is copied with a loop, which is faster than TypedArray.set for short strings.
@@ -90,17 +90,19 @@ export class WireWriter {
     return result
   }
 
-  /** Number of bytes written so far. Pass it to {@link length} later as the mark. */
+  /**
+   * Number of bytes written so far. Save it before writing a nested message, then pass it to {@link length} as `mark`.
+   */
   get size(): number {
     return this.#chunkBytes + this.#end - this.#pos
   }
 
-  /** Prepends the length of everything written since `mark`. */
+  /** Prepends the number of bytes written since {@link size} was equal to `mark`. */
   length(mark: number): void {
     this.uint32(this.size - mark)
   }
 
-  /** A tag below 128 (fields 1 to 15). */
+  /** Writes a single-byte tag, that is, a tag below 128 (fields 1 to 15). */
   tag1(tag: number): void {
     if (this.#pos < slackBytes) this.#grow(slackBytes)
     this.#bytes[--this.#pos] = tag
@@ -231,8 +233,8 @@ export class WireWriter {
       this.uint32(value.length)
       return
     }
-    // The string is not ASCII, so its encoded length is unknown. Encode it into space for the worst case, then move it
-    // next to what follows.
+    // The string is not ASCII, so its encoded length is unknown. Encode it into a range of the worst-case size, then
+    // move it to the end of that range, so that it is adjacent to the bytes already written.
     const start = this.#pos - maxLength
     const { written } = utf8.encodeInto(value, bytes.subarray(start, this.#pos))
     bytes.copyWithin(this.#pos - written, start, start + written)
@@ -252,7 +254,8 @@ export class WireWriter {
       bytes[pos] = low
       return
     }
-    // Four bytes from the low half, one that both halves share, and the rest from the high half.
+    // The low 32 bits fill the first four bytes. The fifth byte holds the last 4 bits of `low` and the first 3 bits of
+    // `high`. The remaining bytes come from `high`.
     const rest = high >>> 3
     const restBytes =
       rest === 0 ? 0 : rest < 0x80 ? 1 : rest < 0x4000 ? 2 : rest < 0x200000 ? 3 : rest < 0x10000000 ? 4 : 5

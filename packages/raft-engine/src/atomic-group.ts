@@ -2,8 +2,8 @@ import { StrataError } from '@stratakv/core'
 
 /**
  * Key that marks a batch as part of an atomic group. If rewriting a region needs several batches, they form a group,
- * and recovery applies all of them or none. The marker's region field holds the group id. (raft-engine 0.4,
- * `src/purge.rs`. Older engines, such as TiKV 6.1's, treat the markers as ordinary region values.)
+ * and recovery applies all of them or none. The marker is a key-value item whose region id field holds the group id.
+ * (raft-engine 0.4, `src/purge.rs`. Older engines, such as TiKV 6.1's, treat the markers as ordinary region values.)
  */
 const groupMarkerKey = Uint8Array.of(0x5f, 0x5f, 0x01)
 

@@ -21,7 +21,7 @@ export interface ScannedBatch {
   readonly header: BatchHeader
   /** The encoded footer: the item count, the items and their checksum. */
   readonly footer: Uint8Array
-  /** True if the entries were verified and their checksum does not match. */
+  /** True if the checksum of the batch's entries block was checked and does not match. */
   readonly isBlockCorrupt: boolean
 }
 
@@ -168,7 +168,10 @@ class ReadAheadBuffer {
   }
 }
 
-/** Copies footers into shared buffers. There may be a million of them, and separate arrays would take more memory than the footers. */
+/**
+ * Copies footers into shared buffers. A file may have a million footers, and the overhead of one typed array allocation
+ * each would exceed the size of the footers themselves.
+ */
 class FooterBuffer {
   #bytes = new Uint8Array(0)
   #used = 0

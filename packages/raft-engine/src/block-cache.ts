@@ -1,4 +1,4 @@
-/** A cached block, keyed by its file's slot and its offset. */
+/** A cached block, keyed by the slot of its file (the file's index in the `FileTable`) and its offset in that file. */
 interface CachedBlock {
   readonly slot: number
   readonly bytes: Uint8Array

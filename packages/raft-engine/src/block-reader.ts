@@ -35,7 +35,10 @@ export class BlockReader {
     return bytes
   }
 
-  /** The caller must pin the file with `acquire` before its next await. */
+  /**
+   * Reads a block from disk. The caller must pin the file with `LogFile.acquire` before the caller's next `await`, so
+   * that a purge cannot remove the file during the read.
+   */
   async #fetch({ slot, offset, storedBytes, isCompressed }: BlockLocation): Promise<Uint8Array> {
     // An empty block is not stored: all its entries are empty.
     if (storedBytes === 0) return emptyBytes

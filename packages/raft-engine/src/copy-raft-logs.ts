@@ -15,7 +15,7 @@ const copyRegionId: RegionId = 0
 const copyKey: Uint8Array = new TextEncoder().encode('copy')
 const copyInProgress: Uint8Array = new TextEncoder().encode('under way')
 
-/** Maximum number of entries per read. Needed because empty entries never reach a byte limit. */
+/** Maximum number of entries per read. A byte limit alone would not bound the number of empty entries. */
 const maxReadCount = 4096
 
 /** Progress of a copy. */
@@ -74,8 +74,8 @@ const raftLogCopyOptionsCheck = is.options<RaftLogCopyOptions>({
 })
 
 /**
- * Returns true if a copy into `engine` was aborted, failed or crashed. A node must not start on such an engine. A new
- * copy starts from scratch.
+ * Returns true if a copy into `engine` was aborted, failed or crashed. A node must not start on such an engine. Calling
+ * `copyRaftLogs` again restarts the copy from the beginning.
  */
 export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> {
   checkArgument('engine', engine, is.raftLogEngine)
@@ -159,7 +159,12 @@ async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: Cop
   }
 }
 
-/** Runs a read. If an entry that existed at the start of the copy is missing, the source has been modified. */
+/**
+ * Runs a read on the source. An entry that existed at the start of the copy and is now missing means that the source
+ * was modified.
+ *
+ * @throws RaftLogSourceChangedError
+ */
 async function readSource<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): Promise<T> {
   try {
     return await run()

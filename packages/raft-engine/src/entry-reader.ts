@@ -21,8 +21,8 @@ export class EntryReader {
   }
 
   /**
-   * Reads the payloads of up to `count` entries starting at `row`: as many as fit in `maxBytes`, but at least one.
-   * Locations are resolved synchronously, so concurrent writes and purges do not affect the result.
+   * Reads the payloads of up to `count` entries starting at `position` in the memtable: as many as fit in `maxBytes`,
+   * but at least one. Locations are resolved synchronously, so concurrent writes and purges do not affect the result.
    */
   read(region: MemTable, row: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
     const runs = groupByBlock(region, row, count, maxBytes)
@@ -79,7 +79,7 @@ export class EntryReader {
 
 function groupByBlock(region: MemTable, row: number, count: number, maxBytes: number): BlockRun[] {
   const { rows } = region
-  assert(row >= 0 && row + count <= rows.count, 'rows must be in range')
+  assert(row >= 0 && row + count <= rows.count, 'entry positions must be in range')
   const runs: BlockRun[] = []
   let takenBytes = 0
   for (let at = row; at < row + count; at++) {

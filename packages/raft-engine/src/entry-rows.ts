@@ -18,8 +18,9 @@ export interface BlockLocation {
 }
 
 /**
- * A region's entry index (Raft Engine's `EntryIndex` queue): the location of each entry, as a ring buffer in one typed
- * array. Each entry is a 20-byte row, and the array may be twice as large as needed. Row 0 is the first entry.
+ * The location of each entry of a region (Raft Engine's `EntryIndex` queue), stored as a ring buffer in one typed
+ * array. Each location takes 20 bytes, and the array may be twice as large as needed. Entries are addressed by
+ * position: the region's first entry is at position 0.
  */
 export class EntryRows {
   #words = new Uint32Array(0)
@@ -36,7 +37,10 @@ export class EntryRows {
     return this.#words.byteLength
   }
 
-  /** Adds `count` entries of one block. The first starts at `begin`, and `ends` holds the end offset of each. */
+  /**
+   * Appends the locations of `count` consecutive entries in `block`. The first entry starts at offset `begin` in the
+   * block, and `ends` holds the end offset of each entry.
+   */
   pushRun(block: BlockLocation, begin: number, ends: ArrayLike<number>, count: number): void {
     const needed = this.#count + count
     if (needed > this.#capacity) this.#resize(nextPowerOfTwo(needed))
@@ -93,20 +97,20 @@ export class EntryRows {
   }
 
   dropFirst(count: number): void {
-    assert(count <= this.#count, 'cannot drop more rows than exist')
+    assert(count <= this.#count, 'cannot drop more entries than exist')
     this.#head = this.#capacity === 0 ? 0 : (this.#head + count) & (this.#capacity - 1)
     this.#count -= count
     // Shrink only at 1/8 occupancy, so that alternating appends and compactions do not resize the buffer every time.
     if (this.#count <= this.#capacity / 8) this.#resize(nextPowerOfTwo(this.#count * 2))
   }
 
-  /** Drops `row` and all later rows. */
+  /** Drops the entries at `position` and above. */
   truncate(row: number): void {
     assert(row <= this.#count, 'truncation point must be in range')
     this.#count = row
   }
 
-  /** Appends the rows of `next` and returns `this`. */
+  /** Appends all locations in `next` and returns `this`. */
   appendRows(next: EntryRows): EntryRows {
     const needed = this.#count + next.#count
     if (needed > this.#capacity) this.#resize(nextPowerOfTwo(needed))

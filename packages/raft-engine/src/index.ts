@@ -1,6 +1,6 @@
 /**
- * Stores the Raft logs of many regions in one sequence of files, so that one sync serves all of them. The file format
- * is that of TiKV's Raft Engine.
+ * Stores the Raft logs of many regions in one sequence of files, so that one sync makes the writes of all regions
+ * durable. The file format is that of TiKV's Raft Engine.
  *
  * @packageDocumentation
  */

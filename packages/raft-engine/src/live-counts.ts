@@ -7,14 +7,14 @@ import type { FileTable } from './log-file.ts'
 export class LiveCounts {
   readonly #files: FileTable
   readonly #live: Record<LogQueue, number> = { append: 0, rewrite: 0 }
-  /** Entries and values in the files of the rewrite queue, live or dead. */
+  /** Total number of entries and values in the files of the rewrite queue, live or dead. */
   #rewrittenCount = 0
 
   constructor(files: FileTable) {
     this.#files = files
   }
 
-  /** Adds `count` live entries or values to a file. */
+  /** Adds `count` to the number of live entries and values of the file in `slot`. */
   add(slot: number, count: number): void {
     const file = this.#files.at(slot)
     file.liveCount += count
@@ -28,7 +28,7 @@ export class LiveCounts {
     this.#live[file.queue] -= count
   }
 
-  /** Counts entries or values that were dead as soon as they were written. */
+  /** Records entries or values that were already obsolete when they were written. */
   addDead(queue: LogQueue, count: number): void {
     if (queue === 'rewrite') this.#rewrittenCount += count
   }

@@ -57,9 +57,10 @@ function logDirectories({ directory, spillDirectory }: SanitizedOptions): string
 }
 
 /**
- * Returns the files after the last sequence gap. A purge removes the oldest file first, and each removal is durable
- * before the next, so a crash cannot cause a gap: a needed file was deleted by hand, or an old one was restored. (The
- * Rust engine silently ignores the files before a gap. We do so only in `tolerate-any-corruption` mode.)
+ * Returns the files after the last gap in the sequence numbers. A crash cannot cause a gap, because a purge removes the
+ * oldest file first and makes each removal durable before the next. A gap therefore means that someone deleted a needed
+ * file or restored an old file. (The Rust engine silently ignores the files before a gap. We do so only in
+ * `tolerate-any-corruption` mode.)
  */
 function filesAfterLastGap(files: readonly LogFileInfo[], mode: RecoveryMode): readonly LogFileInfo[] {
   let start = files.length

@@ -37,7 +37,8 @@ export class LogFile {
   }
 
   /**
-   * The signature of the file's batches: the low 32 bits of its sequence, or 0 in version 1, which has no signatures.
+   * The value that is XORed into the footer checksums of the file's batches: the low 32 bits of its sequence number, or
+   * 0 in format version 1, which has no signatures.
    */
   get signature(): number {
     return batchSignature(this.header.version, this.seq)

@@ -9,7 +9,10 @@ import {
 import { type BlockLocation, EntryRows } from './entry-rows.ts'
 import type { LiveCounts } from './live-counts.ts'
 
-/** A value of a region and the file that holds it. Immutable: a new value gets a new object. */
+/**
+ * A key-value pair of a region, and the slot of the file that holds it. Immutable: overwriting the key creates a new
+ * object.
+ */
 export interface StoredValue {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -17,8 +20,8 @@ export interface StoredValue {
 }
 
 /**
- * Consecutive entries from one batch item. Within the block, the first starts at `begin`, and `ends` holds the end
- * offset of each.
+ * Consecutive entries from one batch item. The first entry starts at offset `begin` in the block, and `ends` holds the
+ * end offset of each entry.
  */
 export interface EntryRun {
   readonly firstIndex: LogIndex
@@ -27,7 +30,10 @@ export interface EntryRun {
   readonly ends: ArrayLike<number>
 }
 
-/** The bytes of a key as a string, which hashes fast and sorts as the bytes do. Most keys have one byte. */
+/**
+ * Converts a key to a string with one character per byte, which is fast to hash and preserves byte order. Most keys are
+ * a single byte.
+ */
 function keyToString(key: Uint8Array): string {
   return key.length === 1 ? String.fromCharCode(key[0]!) : String.fromCharCode(...key)
 }
@@ -46,12 +52,12 @@ const regionOverheadBytes = 400
 export class MemTable {
   readonly id: RegionId
   rows = new EntryRows()
-  /** Number of entries in the rewrite queue. They are the first rows. */
+  /** Number of entries in the rewrite queue. They are always the first entries of the log. */
   rewriteCount = 0
   /**
-   * True if rewrite files may hold data of this region, live or dead. If the append queue deletes such data, a
-   * tombstone must be written to the rewrite queue before the append files are purged. Otherwise the old data would
-   * reappear after a restart.
+   * True if rewrite files may hold data of this region, live or dead. If a command in the append queue deletes such
+   * data, a tombstone must be written to the rewrite queue before the append files are purged. Otherwise the old data
+   * would reappear after a restart.
    */
   mayHaveRewrites = false
   /** Keys deleted since the last purge. Each needs a tombstone in the rewrite queue. */
@@ -79,7 +85,7 @@ export class MemTable {
     return this.rows.count === 0 ? undefined : this.#firstIndex + this.rows.count - 1
   }
 
-  /** Returns the position in `rows` of the entry at `index`, which must exist. */
+  /** Returns the position in `locations` of the entry at `index`, which must exist. */
   rowOf(index: LogIndex): number {
     return index - this.#firstIndex
   }
@@ -116,8 +122,9 @@ export class MemTable {
   }
 
   /**
-   * Returns the index for a compaction tombstone in the rewrite queue, or undefined if none is pending. For an empty
-   * log it is the maximum index, because the rewrite queue may still hold later entries that an append overwrote.
+   * Returns the index of the pending compaction tombstone for the rewrite queue and clears the pending flag. Returns
+   * undefined if no tombstone is pending. For an empty log, returns the maximum index: the rewrite queue may still hold
+   * overwritten entries with indexes above the compaction index, and the tombstone must cover them too.
    */
   takeCompaction(): LogIndex | undefined {
     if (!this.#hasPendingCompaction) return undefined
@@ -206,10 +213,11 @@ export class MemTable {
   }
 
   /**
-   * Points entries at their copies in the rewrite queue. An entry moves only if it is still at the location it was
-   * copied from and all earlier entries are already in the rewrite queue. All other copies are garbage.
-   * @param from the old location of each entry of the run
-   * @returns the number of entries moved
+   * Updates the locations of entries to their copies in the rewrite queue. An entry is updated only if it is still at
+   * the location it was copied from and all earlier entries are already in the rewrite queue. The copies of all other
+   * entries count as garbage.
+   * @param from the old location of each entry in `run`
+   * @returns the number of entries updated
    */
   rewriteEntries(block: BlockLocation, run: EntryRun, from: readonly SourceLocation[]): number {
     let begin = run.begin
@@ -224,7 +232,7 @@ export class MemTable {
           row <= this.rewriteCount &&
           this.rows.slot(row) === old.slot &&
           this.rows.blockOffset(row) === old.blockOffset
-        // This entry was replaced in the meantime, and so were all that follow.
+        // This entry was overwritten during the rewrite, and so were all later entries.
         if (!isSame) break
         this.#counts.drop(old.slot, 1)
         this.rows.replace(row, block, begin, end - begin)
@@ -238,7 +246,10 @@ export class MemTable {
     return movedCount
   }
 
-  /** Moves a value to its copy in the rewrite queue, unless it has changed since. */
+  /**
+   * Updates the location of a value to its copy in the rewrite queue, unless the value was overwritten or deleted after
+   * it was copied.
+   */
   rewriteValue(copied: StoredValue, slot: number): void {
     if (this.#values.get(keyToString(copied.key)) === copied) this.put({ ...copied, slot })
     else this.#counts.addDead('rewrite', 1)
@@ -268,7 +279,7 @@ export class MemTable {
     this.rewriteCount = Math.min(this.rewriteCount, row)
   }
 
-  /** Subtracts rows from the live counts of their files. */
+  /** Subtracts the entries at positions `[from, to)` from the live counts of their files. */
   #dropRows(from: number, to: number): void {
     let runStart = from
     for (let row = from + 1; row <= to; row++) {

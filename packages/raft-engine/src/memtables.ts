@@ -34,8 +34,9 @@ export interface RewriteTombstones {
 /**
  * The memtables of all regions. A write is applied to them once it is on disk.
  *
- * Recovery replays the rewrite queue first, then the append queue into a separate {@link MemTables}. Commands in the
- * append queue apply to both. Finally `mergeNewer` merges the append queue on top.
+ * Recovery first replays the rewrite queue into one {@link MemTables}, then the append queue into a second one.
+ * Commands in the append queue are applied to both instances. Finally, `mergeNewer` merges the second instance into the
+ * first.
  */
 export class MemTables {
   readonly #regions = new Map<RegionId, MemTable>()
@@ -149,8 +150,9 @@ export class MemTables {
   }
 
   /**
-   * Replays entries of an append file. They may start below the first entry found so far, because older files have been
-   * purged; they then replace all entries. Returns the gap if entries are missing, which indicates corruption.
+   * Replays entries of an append file. The entries may start below the first entry replayed so far, because the older
+   * files that held the start of the log have been purged. In that case they replace all existing entries. Returns a
+   * {@link ReplayGap} if entries are missing, which indicates corruption.
    */
   replayAppended(regionId: RegionId, block: BlockLocation, run: EntryRun): ReplayGap | undefined {
     const region = this.getOrCreate(regionId)
@@ -176,17 +178,17 @@ export class MemTables {
   }
 
   /**
-   * Merges the append queue over the rewrite queue. The append queue wins conflicts, because rewritten data is always
-   * older. `newer` must not be used afterwards.
+   * Merges `newer`, the memtables replayed from the append queue, into these memtables, which were replayed from the
+   * rewrite queue. `newer` takes precedence, because rewritten data is always older. It must not be used afterwards.
    */
   mergeNewer(newer: MemTables): void {
     for (const region of newer.all()) this.getOrCreate(region.id).mergeNewer(region)
   }
 
   /**
-   * Removes and returns the pending tombstones of cleaned regions and deleted values. They must be written before any
-   * rewritten data, or they would delete newer data. Tombstones added afterwards are written by the next purge. If the
-   * write fails, call `restoreTombstones`.
+   * Removes and returns the pending tombstones of cleaned regions and deleted values. The caller must write them before
+   * any rewritten data. Otherwise recovery would replay them after that newer data and delete it. Tombstones added
+   * afterwards are written by the next purge. If the write fails, call `restoreTombstones`.
    */
   takeTombstones(): RewriteTombstones {
     const cleaned = [...this.#pendingCleans]
@@ -199,9 +201,9 @@ export class MemTables {
   }
 
   /**
-   * Removes and returns the pending compaction tombstones, before append files are purged. A purged file may hold an
-   * append that overwrote rewritten entries and was later compacted. Once that append is purged, only the tombstone
-   * prevents the overwritten entries from reappearing after a restart.
+   * Removes and returns the pending compaction tombstones. The caller must write them before it purges append files. A
+   * purged file may hold an append that overwrote rewritten entries and was later compacted. Once that append is
+   * purged, only the tombstone prevents the overwritten entries from reappearing after a restart.
    */
   takeCompactions(): RewriteTombstones {
     const compacted: { regionId: RegionId; index: LogIndex }[] = []

@@ -4,7 +4,8 @@ import { type FormatVersion, formatVersionCheck } from './format/file-header.ts'
 /**
  * How recovery handles corrupt files.
  *
- * - `absolute-consistency`: fail on any corruption, even the preallocated tail that a crash leaves.
+ * - `absolute-consistency`: fail on any corruption, including the unused preallocated space that remains at the end of
+ *   a file after a crash.
  * - `tolerate-tail-corruption`: truncate a torn tail in the last file of each queue, and fail on any other corruption.
  * - `tolerate-any-corruption`: truncate every file at its first corruption. Entries in the middle of the log may be
  *   lost.
@@ -46,8 +47,9 @@ export interface RaftEngineOptions {
   /** Garbage ratio of the rewrite queue, from 0 to 1, above which `purge` may rewrite that queue. Default 0.6. */
   readonly purgeRewriteGarbageRatio?: number
   /**
-   * Memory limit for the memtables. Above it, `purge` also returns the regions with the longest logs, regardless of
-   * file age. Default: no limit. (Raft Engine swaps memtables to disk instead, in a build that TiKV does not ship.)
+   * Memory limit for the memtables. When it is exceeded, `purge` also asks the caller to compact the regions with the
+   * longest logs, regardless of file age. Default: no limit. (Raft Engine swaps memtables to disk instead, but only
+   * with a build feature that TiKV releases do not enable.)
    */
   readonly memoryLimit?: number
   /**
@@ -161,7 +163,7 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
       'a number of bytes, or 0 to disable compression',
     ),
     compressionLevel: checkSize('compression-level', options.compressionLevel ?? 1, 1, '1 to 65537', 65537),
-    bytesPerSync: checkSize('bytes-per-sync', options.bytesPerSync ?? MiB(4), 0, 'a number of bytes, 0 for never'),
+    bytesPerSync: checkSize('bytes-per-sync', options.bytesPerSync ?? MiB(4), 0, 'a number of bytes, or 0 to sync only on request'),
     formatVersion,
     targetFileSize,
     purgeThreshold,

@@ -14,8 +14,8 @@ export interface LogRange {
 }
 
 /**
- * Tracks each region's log range as it will be after the pending writes. A new write is validated against it before
- * anything is written to disk. Stores only the regions that those writes change.
+ * Tracks each region's log range as it will be after the pending writes. A new write is validated against these ranges
+ * before anything is written to disk. Only regions that the pending writes change are stored.
  */
 export class PendingLogRanges {
   readonly #current: (regionId: RegionId) => LogRange | undefined

@@ -90,7 +90,8 @@ export class PipeLog {
 
   /**
    * Appends whole batches. On error, either the file is rolled back or the engine is poisoned.
-   * @param bytes batches signed for the active file; must not be modified until the promise settles
+   * @param bytes batches whose checksums include the active file's signature; must not be modified until the promise
+   * settles
    */
   async append(bytes: Uint8Array, sync: boolean): Promise<void> {
     const file = this.active
@@ -129,7 +130,10 @@ export class PipeLog {
     this.#deps.metrics.observeSync(this.#deps.clock.now() - started)
   }
 
-  /** Closes the active file and starts the next one. If the new file cannot be created, the old one stays active. */
+  /**
+   * Truncates and syncs the active file, then creates the next one. If the new file cannot be created, the old one
+   * stays active.
+   */
   async rotate(): Promise<void> {
     const started = this.#deps.clock.now()
     const old = this.active
@@ -146,7 +150,9 @@ export class PipeLog {
     this.#deps.metrics.setFileCount(this.queue, this.#files.length)
   }
 
-  /** Sequence of the first file with live data, or of the active file. */
+  /**
+   * Returns the sequence number of the first file with live data, or that of the active file if no file has live data.
+   */
   firstLiveSeq(): number {
     return (this.#files.find(({ liveCount }) => liveCount > 0) ?? this.active).seq
   }
@@ -193,7 +199,8 @@ export class PipeLog {
     const ahead = Math.min(maxAllocateBytes, this.#options.targetFileSize - this.#allocatedBytes)
     const end = Math.max(neededBytes, this.#allocatedBytes + ahead)
     const started = this.#deps.clock.now()
-    // Preallocation only makes syncs faster. The write may still fit, and reports its own error if it does not.
+    // Ignore errors, because preallocation only makes syncs faster. The write may still succeed, and reports its own
+    // error if the disk is full.
     await file.handle.allocate(this.#allocatedBytes, end - this.#allocatedBytes).catch(() => {})
     this.#allocatedBytes = end
     this.#deps.metrics.observeAllocate(this.#deps.clock.now() - started)
@@ -240,7 +247,10 @@ export class PipeLog {
     this.#notify((listener) => listener.onFileOpened?.(this.queue, seq))
   }
 
-  /** Removes a partially created file. Otherwise recovery would no longer treat its predecessor as the last file. */
+  /**
+   * Removes a partially created file. If it remained, recovery would treat it as the last file and would not tolerate a
+   * torn tail in the previous file, which is still the active one.
+   */
   async #discard(handle: File | undefined, path: string, directory: string, cause: unknown): Promise<void> {
     const { fileSystem } = this.#deps
     try {

@@ -7,13 +7,13 @@ const weight = 1 / 16
  * Callers that await their writes tend to arrive together, in one group, so the disk is idle while that group is
  * assembled. Two half-sized groups keep both CPU and disk busy, but need twice as many syncs. Let C be the time to
  * assemble all queued writes, and D the time of one write and sync. One group needs C + D per round, two groups need
- * max(C, 2 D). Two are faster exactly when D < C.
+ * max(C, 2 D). Two groups are faster if and only if D < C.
  */
 export class PipelinePolicy {
   #assemblyMsPerByte = 0
   #diskMs = Number.POSITIVE_INFINITY
 
-  /** @param payloadBytes payload of the group that took `elapsedMs` to assemble */
+  /** @param payloadBytes payload size of the group that took `elapsedMs` to assemble */
   recordAssembly(elapsedMs: number, payloadBytes: number): void {
     if (payloadBytes > 0) this.#assemblyMsPerByte += (elapsedMs / payloadBytes - this.#assemblyMsPerByte) * weight
   }

@@ -1,20 +1,23 @@
 import type { RegionId } from '@stratakv/core'
 
 /**
- * Number of entries in old files at which a region is asked to compact its log instead of being rewritten, because
- * rewriting would be expensive.
+ * A region with at least this many entries in old files is asked to compact its log, because rewriting that many
+ * entries would be expensive.
  */
 export const rewriteMaxEntriesPerRegion = 32
-/** How many times a region is reported for compaction before its entries are rewritten anyway. */
+/** Number of consecutive purges that may ask a region to compact its log before its entries are rewritten anyway. */
 const maxReportCount = 9
 
-/** The region state that purge planning needs. Sequences refer to append files. */
+/** The region state that purge planning needs. Sequence numbers are those of append files. */
 export interface PurgeCandidate {
   readonly regionId: RegionId
-  /** The oldest append file with live data of this region, or undefined if there is none. */
+  /** Sequence number of the oldest append file with live data of this region, or undefined if there is none. */
   readonly firstSeq: number | undefined
   readonly rewriteCount: number
-  /** True when the region's first `count` entries are all in the rewrite queue or in append files up to `seq`. */
+  /**
+   * True if the region has at least `count` entries, and the first `count` are all in the rewrite queue or in append
+   * files up to `seq`.
+   */
   hasEntriesUpTo(count: number, seq: number): boolean
 }
 
@@ -27,13 +30,15 @@ export interface PurgeWatermarks {
 
 export interface PurgePlan {
   readonly rewrite: readonly RegionId[]
-  /** Regions that the caller of `purge` should compact. */
+  /** Regions whose logs the caller of `purge` should compact. */
   readonly report: readonly RegionId[]
-  /** Number of consecutive purges that have reported each region. */
+  /** For each region, the number of consecutive purges that have asked it to compact its log. */
   readonly reportCounts: ReadonlyMap<RegionId, number>
 }
 
-/** Watermarks at 20% and 70% of the files from `firstSeq` to `activeSeq`. Neither is the active file. */
+/**
+ * Returns the watermarks at 20% and 70% of the file range from `firstSeq` to `activeSeq`. Both are below `activeSeq`.
+ */
 export function purgeWatermarks(firstSeq: number, activeSeq: number): PurgeWatermarks {
   const fileCount = activeSeq - firstSeq + 1
   const watermark = (tenths: number) => Math.min(firstSeq + Math.floor((fileCount * tenths) / 10), activeSeq - 1)
@@ -41,11 +46,12 @@ export function purgeWatermarks(firstSeq: number, activeSeq: number): PurgeWater
 }
 
 /**
- * Chooses the regions to rewrite out of old append files, and those to report for compaction.
+ * Chooses the regions to rewrite out of old append files, and the regions that should compact their logs.
  *
- * A region with few old entries is rewritten. One with many is reported instead: rewriting would be expensive, and its
- * leader will probably compact it soon. That can fail, for example while a follower is down, and the log would then
- * grow without bound. So after nine consecutive reports the region is rewritten too. (raft-engine `src/purge.rs`.)
+ * A region with few old entries is rewritten. A region with many is asked to compact its log instead: rewriting would
+ * be expensive, and its leader will probably compact the log soon. Compaction may not happen, for example while a
+ * follower is down, and the log would then grow without bound. So after nine consecutive requests, the region is
+ * rewritten anyway. (See raft-engine's `src/purge.rs`.)
  */
 export function planPurge(
   candidates: Iterable<PurgeCandidate>,

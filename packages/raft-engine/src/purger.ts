@@ -36,7 +36,10 @@ export class Purger {
     this.#options = options
   }
 
-  /** Returns the regions that should compact their logs. Does nothing if a purge is running. */
+  /**
+   * Purges old files and returns the regions that should compact their logs. If a purge is already running, returns an
+   * empty list.
+   */
   purge(): Promise<RegionId[]> {
     if (this.#running !== undefined) return Promise.resolve([])
     this.#running = this.#purge().finally(() => {
@@ -46,7 +49,7 @@ export class Purger {
   }
 
   async waitForIdle(): Promise<void> {
-    // The caller of `purge` gets the error.
+    // Ignore the error here: it is reported to the caller of `purge`.
     await this.#running?.catch(() => {})
   }
 
@@ -62,7 +65,7 @@ export class Purger {
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
     metrics.setEntryCount('rewrite', this.#deps.counts.live('rewrite'))
     metrics.setMemoryUsage(this.#deps.regions.memoryBytes)
-    // Regions that were cleaned in the meantime cannot be compacted.
+    // Omit regions that a `clean` command removed during the purge: they have no log to compact.
     return [...regionsToCompact].filter((regionId) => this.#deps.regions.get(regionId) !== undefined)
   }
 
@@ -94,11 +97,11 @@ export class Purger {
     if (rewrite.firstSeq > lastOldSeq) counts.resetGarbage()
   }
 
-  /** Empties the oldest append files and removes them. */
+  /** Rewrites the live data of the oldest append files, then purges the files that have no live data left. */
   async #purgeAppendQueue(regionsToCompact: Set<RegionId>): Promise<void> {
     const { append, rewriter, regions } = this.#deps
-    // All writes to files before this one are in the memtables: groups are written sequentially, and a group rotates
-    // before it writes.
+    // All writes to files before the active file have been applied to the memtables: write groups run sequentially,
+    // and the file is rotated only before a group is written.
     const barrierSeq = append.active.seq
     await this.#writeTombstones(regions.takeTombstones())
     const { compactSeq, rewriteSeq } = purgeWatermarks(append.firstSeq, barrierSeq)
@@ -109,8 +112,8 @@ export class Purger {
     await rewriter.rewriteAppendQueue(skipCleaned(chosen, regions), rewriteSeq)
     await rewriter.sync()
     const deadSeq = Math.min(barrierSeq, append.firstLiveSeq())
-    // These tombstones cover only the files that are purged now. A file whose data dies later is left, with its
-    // tombstones, to the next purge.
+    // `purgeSeq` is fixed before the compaction tombstones are taken, so they cover every file that is purged now. A
+    // file whose data becomes obsolete later is left to the next purge, which also writes its tombstones.
     if (deadSeq > append.firstSeq) await this.#writeTombstones(regions.takeCompactions())
     await this.#purgeTo(append, deadSeq)
   }
@@ -161,8 +164,8 @@ export class Purger {
   }
 
   /**
-   * If the memtables exceed the memory limit, reports regions for compaction, longest log first, until their combined
-   * memory usage covers the excess.
+   * If the memtables exceed the memory limit, adds regions to `regionsToCompact`, longest log first, until the added
+   * regions use at least as much memory as the excess.
    */
   #reportLongLogs(regionsToCompact: Set<RegionId>): void {
     const { memoryLimit } = this.#options

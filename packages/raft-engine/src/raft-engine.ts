@@ -65,7 +65,7 @@ export interface RaftEngineStats {
   readonly appendFileCount: number
   readonly rewriteFileCount: number
   readonly recycledFileCount: number
-  /** Sequences of the oldest and of the active append file. */
+  /** Sequence numbers of the oldest append file and the active append file. */
   readonly appendSpan: readonly [firstSeq: number, activeSeq: number]
   readonly rewriteSpan: readonly [firstSeq: number, activeSeq: number]
   /** Number of live entries and values in the append queue. */
@@ -86,7 +86,7 @@ const raftEngineDepsCheck = is.object<RaftEngineDeps>({
 const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
- * Opens the log in `options.directory` and recovers it. No other engine may have it open.
+ * Opens the log in `options.directory` and recovers it. The directory must not be in use by another engine.
  * @throws RaftEngineOptionError, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {

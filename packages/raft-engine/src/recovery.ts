@@ -14,7 +14,7 @@ export interface RecoveryDeps {
   readonly replay: LogReplayer
 }
 
-/** A file that has been read ahead and waits to be replayed. */
+/** A file that has been read ahead and is waiting to be replayed. */
 interface OpenedFile {
   readonly handle: File
   readonly header: FileHeader
@@ -23,8 +23,8 @@ interface OpenedFile {
 }
 
 /**
- * Recovers one queue, oldest file first, repairing what the recovery mode allows. A few files are read ahead while one
- * is replayed.
+ * Recovers one queue, oldest file first, repairing corruption if the recovery mode allows it. While one file is
+ * replayed, the next few are prefetched.
  */
 export async function recoverQueue(
   queue: LogQueue,
@@ -75,9 +75,9 @@ async function openFile(
     const start = new Uint8Array(Math.min(sizeBytes, maxFileHeaderBytes))
     const header = decodeFileHeader(start.subarray(0, await handle.readAt(start, 0)))
     if ('errorKind' in header) {
-      // A crash during file creation leaves at most a header, so the file can be reinitialized. A longer file had
-      // data: it is corrupt, encrypted or from a newer engine, and must not be truncated. (TiKV 6.1 rejects it too;
-      // later engines truncate it.)
+      // A crash during file creation leaves at most a header, so such a file can be reinitialized. A longer file
+      // contains data: it is corrupt, encrypted or from a newer engine, and must not be truncated. (TiKV 6.1 also
+      // rejects such a file; later versions of the Rust engine truncate it.)
       const mayBeNew = sizeBytes <= maxFileHeaderBytes && header.errorKind !== 'version'
       if (!mayBeNew || mode === 'absolute-consistency' || (!isLast && mode !== 'tolerate-any-corruption')) {
         throw new RaftLogCorruptionError(path, 0, header.detail)
@@ -86,8 +86,8 @@ async function openFile(
     }
     const scan = await scanBatches(handle, header, {
       minReadBytes: options.recoveryReadBlockSize,
-      // Only in the last file can writes be torn: each other file was synced before the next one was started. Any write since the
-      // last sync can be torn, not only the last one.
+      // Only the last file can contain torn writes, because every other file was synced before its successor was
+      // created. Any write since the last sync can be torn, not only the final write.
       blockChecksum: isLast ? checksum : undefined,
     })
     return { handle, header, scan }
@@ -125,7 +125,8 @@ async function recoverFile(
       file.endOffset = batch.offset + batch.header.totalBytes
     }
     if (corruption === undefined) {
-      // After a process crash the last writes may be in the page cache only. Callers treat whatever is recovered as durable.
+      // After a process crash, the last writes may exist only in the page cache. Sync them, because callers treat all
+      // recovered data as durable.
       if (isLast) await handle.sync('all')
       return file
     }

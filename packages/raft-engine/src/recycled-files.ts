@@ -15,8 +15,8 @@ interface RecycledFile {
 
 /**
  * The pool of recycled append files, oldest first. Overwriting existing blocks is cheaper than allocating new ones. A
- * recycled file keeps its old name and contents until it is reused. Its stale batches then have the wrong signature, so
- * readers cannot mistake them for new ones; this requires format version 2.
+ * recycled file keeps its old name and contents until it is reused. After reuse, its stale batches carry the signature
+ * of the old file sequence number, so readers cannot mistake them for new batches. Signatures require format version 2.
  *
  * After a crash, recycled files are recovered as the oldest files of the log. The recovered state is the same, because
  * replay merely starts from an earlier point.
@@ -48,9 +48,9 @@ export class RecycledFiles {
 
   /**
    * Adds a purged file to the pool, or removes it if it cannot be recycled. Evicts the oldest files if the pool is over
-   * capacity. Each removal is durable before the next, so that a crash leaves no sequence gap. On failure, retry with
-   * the same file.
-   * @param activeCount number of append files in use
+   * capacity. Each removal is made durable before the next starts, so that a crash leaves no gap in the file sequence
+   * numbers. If the call fails, the caller should retry it with the same file.
+   * @param inUseCount number of append files in use
    */
   async retire(file: LogFile, activeCount: number): Promise<void> {
     while (this.#renaming !== undefined) await this.#renaming
@@ -77,7 +77,7 @@ export class RecycledFiles {
 
   /**
    * Runs a function that takes a recycled file and durably renames it, blocking removals meanwhile. Otherwise a power
-   * failure could leave the file under its old name with later files removed, which is a sequence gap.
+   * failure could undo the rename but keep the removal of later files, leaving a gap in the file sequence numbers.
    */
   async withRenameLock<T>(run: () => Promise<T>): Promise<T> {
     const renamed = run()
@@ -95,7 +95,8 @@ export class RecycledFiles {
    * with the new name and old contents would appear corrupt.
    */
   async take(seq: number, headerBytes: Uint8Array): Promise<RecycledFile | undefined> {
-    // An older file is awaiting removal. Renaming this one would leave a gap after it.
+    // If an older file is awaiting removal, reuse nothing: renaming a pooled file would leave a sequence gap after the
+    // older file.
     const recycled = this.#pendingRemoval.length > 0 ? undefined : this.#pool.shift()
     if (recycled === undefined) return undefined
     this.#metrics.setRecycledCount(this.#pool.length)
@@ -115,7 +116,10 @@ export class RecycledFiles {
     return { ...recycled, path }
   }
 
-  /** Called on open. Keeps as many reserved files as configured, removes the others, and creates missing ones. */
+  /**
+   * Called on open. Fills the pool with reserved (preallocated) files: keeps existing files up to the configured
+   * number, removes any surplus, and creates more if there are too few.
+   */
   async prefill(
     reservedPaths: readonly { readonly directory: string; readonly path: string }[],
     appendCount: number,
@@ -152,7 +156,7 @@ export class RecycledFiles {
     this.#pool = []
     const takenSeqs = new Set(recycled.map(({ path }) => parseReservedSeq(path)))
     let seq = 1
-    // Process the oldest file first, so that a crash leaves no gap.
+    // Process the oldest file first, so that a crash leaves no gap in the file sequence numbers.
     for (const { directory, path } of recycled) {
       if (parseReservedSeq(path) !== undefined) continue
       while (takenSeqs.has(seq)) seq++

@@ -19,11 +19,17 @@ interface LocatedBatch {
  */
 export class LogReplayer {
   readonly #reader: BatchReader
-  /** Open atomic groups, by id. Groups that remain at the end were interrupted by a crash and are ignored. */
+  /**
+   * Atomic groups whose last batch has not been read yet, by id. Groups that remain when replay ends were interrupted
+   * by a crash and are ignored.
+   */
   readonly #groups = new Map<number, LocatedBatch[]>()
   readonly #markerFinder = new GroupMarkerFinder()
   readonly #regions: MemTables
-  /** The memtables of the append queue. {@link LogReplayer.finish} merges them over the rewrite queue. */
+  /**
+   * The memtables of the append queue. {@link LogReplayer.finish} merges them into those of the rewrite queue, and the
+   * append queue wins conflicts.
+   */
   readonly #appended: MemTables
   readonly #items: ItemReplayer
 
@@ -41,7 +47,7 @@ export class LogReplayer {
 
   /**
    * Replays a batch. If the batch is malformed, does nothing and returns a description of the error.
-   * @throws RaftLogCorruptionError when entries are missing before those of the batch
+   * @throws RaftLogCorruptionError if there is a gap between a region's existing entries and its entries in the batch
    */
   batch(file: LogFile, batch: ScannedBatch): string | undefined {
     if (file.queue === 'append') return this.#apply({ file, batch }, this.#items)
@@ -52,7 +58,8 @@ export class LogReplayer {
     if (groupId === undefined) return this.#apply({ file, batch }, this.#items)
     if (part === undefined) return 'invalid atomic group marker: expected begin, middle or end'
     if (part === 'begin') this.#groups.set(groupId, [{ file, batch }])
-    // Ignore a part whose group has no first batch: an earlier crash interrupted the group.
+    // Ignore a `middle` or `end` batch if no `begin` batch was seen for its group: an earlier crash interrupted the
+    // group.
     else this.#groups.get(groupId)?.push({ file, batch })
     if (part === 'end') this.#applyGroup(groupId)
     return undefined
@@ -108,7 +115,9 @@ class GroupMarkerFinder implements LogItemVisitor {
 }
 
 class ItemReplayer implements LogItemVisitor {
-  /** Describes the gap if entries are missing before those of this batch. */
+  /**
+   * An error message, set if there is a gap between a region's existing entries and its entries in the current batch.
+   */
   gap: string | undefined
   /** If set, collects the regions that the batch touches. */
   regionIds: Set<RegionId> | undefined

@@ -13,7 +13,10 @@ import type { PipeLog } from './pipe-log.ts'
 
 /** Maximum entry bytes in a rewrite batch, as in the Rust engine. */
 const maxCopyBytes = KiB(128)
-/** Maximum number of regions in a rewrite batch, because each needs a few bytes even without entries. */
+/**
+ * Maximum number of regions in a rewrite batch. A separate limit is needed because a region adds a few bytes to the
+ * batch even if it has no entries.
+ */
 const maxCopyRegions = 4096
 /** Number of rewritten bytes between syncs. Bounds the cost of each sync. */
 const copySyncBytes = KiB(512)
@@ -31,8 +34,8 @@ export interface RewriterDeps {
   readonly metrics: RaftEngineMetrics
   /**
    * Syncs all writes that have been applied to the memtables. Must be called before a rewrite, because rewritten data
-   * reflects those writes. If a crash lost one of them but kept the rewritten data, that data would hide older data
-   * that has become valid again.
+   * reflects those writes. If a crash lost such a write but kept the rewritten data, the rewritten data would shadow
+   * the older data that the lost write had superseded and that recovery must restore.
    */
   readonly syncAppended: () => Promise<void>
 }
@@ -106,7 +109,7 @@ export class Rewriter {
     await this.sync()
   }
 
-  /** Rewrites the regions' live data in append files up to `lastSeq`. Small copies share a batch. */
+  /** Rewrites the regions' live data in append files up to `lastSeq`. Regions with little data share a batch. */
   async rewriteAppendQueue(regions: Iterable<MemTable>, lastSeq: number): Promise<void> {
     const pending = new PendingCopies()
     for (const region of regions) {
@@ -131,12 +134,13 @@ export class Rewriter {
     for (const region of regions) {
       const plan = this.#plan(region, 'rewrite', lastSeq)
       if (plan.rows.length === 0 && plan.values.length === 0) {
-        // The region has no live data in the old files, so the first file of its earlier group is no longer needed.
+        // The region has no live data in the old files, so the file in which its previous atomic group begins no
+        // longer needs to be pinned.
         region.unpin()
         continue
       }
-      // Version 1 has no atomic groups. A partial copy after a crash would look like a log with a gap, so use a single
-      // batch.
+      // Format version 1 has no atomic groups. If a crash interrupted a rewrite of several batches, the log would
+      // appear to have a gap, so use a single batch.
       const parts = this.#deps.pipe.active.header.version === 1 ? [plan] : splitPlan(plan)
       if (parts.length > 1) {
         await this.#copy(pending.take())
@@ -149,7 +153,10 @@ export class Rewriter {
     await this.#copy(pending.take())
   }
 
-  /** Writes `plans` as one batch. Each plan must be valid on its own, without an atomic group. */
+  /**
+   * Writes `plans` as one batch. The batch is not part of an atomic group, so each plan must be safe to replay by
+   * itself.
+   */
   async #copy(plans: readonly CopyPlan[]): Promise<void> {
     if (plans.length === 0) return
     const written = await this.#writeParts(plans, undefined)
@@ -320,7 +327,10 @@ function sizeOf({ rows, values }: CopyPlan): number {
   return values.reduce((sum, { key, value }) => sum + key.length + value.length, entriesBytes)
 }
 
-/** Splits a plan into batches. The values go into the first one, which may have no entries. */
+/**
+ * Splits a plan into smaller plans, one per batch. The key-value pairs all go into the first plan, which may have no
+ * entries.
+ */
 function splitPlan(plan: CopyPlan): CopyPlan[] {
   const parts: CopyPlan[] = []
   let begin = 0

@@ -12,7 +12,10 @@ import { type LogRange, PendingLogRanges } from './pending-log-ranges.ts'
  */
 const maxMergedEntriesBytes = KiB(64)
 
-/** A pending write. The group reads `changes` until the write is settled. */
+/**
+ * A pending write. The write group reads `changes` until the write is resolved or rejected, so they must not be
+ * modified before then.
+ */
 export interface Write {
   readonly changes: readonly RaftLogChange[]
   readonly sync: boolean
@@ -23,7 +26,7 @@ export interface Write {
   readonly reject: (error: unknown) => void
 }
 
-/** A batch of the log with the writes that are in it. */
+/** A sealed log batch and the writes that it contains. */
 interface Batch {
   readonly sealed: SealedBatch
   readonly writes: readonly Write[]
@@ -35,7 +38,7 @@ export interface WriteGroupDeps {
   /** No other group may use the writer until this group is dropped. */
   readonly writer: LogBatchWriter
   readonly metrics: RaftEngineMetrics
-  /** The range of a region's entries before this group. */
+  /** Returns the index range of a region's entries before this group's writes are applied. */
   readonly range: (regionId: number) => LogRange | undefined
 }
 
@@ -70,7 +73,7 @@ export class WriteGroup {
     return this.#wantsSync
   }
 
-  /** The range of a region's entries after this group. */
+  /** Returns the index range of a region's entries after this group's writes are applied. */
   range(regionId: number): LogRange | undefined {
     return this.#ranges.range(regionId)
   }
@@ -83,7 +86,10 @@ export class WriteGroup {
     this.#ranges.advance(changes)
   }
 
-  /** Assembles a reserved write. After an error the group is unusable. @throws RaftLogBatchTooLargeError */
+  /**
+   * Encodes a write into the current batch. Call `reserve` first. After an error the group is unusable. @throws
+   * RaftLogBatchTooLargeError
+   */
   add(write: Write): void {
     const { writer } = this.#deps
     this.#writes.push(write)
@@ -117,7 +123,7 @@ export class WriteGroup {
     return this.#deps.writer.sealedBytes
   }
 
-  /** All batches, signed for this file. The bytes are a view of the writer's memory. */
+  /** Signs all batches for `file` and returns their bytes as a view of the writer's memory. */
   signForFile(file: LogFile): Uint8Array {
     const { writer } = this.#deps
     for (const { sealed } of this.#batches) writer.sign(sealed, file.header.version, file.seq)
@@ -125,8 +131,8 @@ export class WriteGroup {
   }
 
   /**
-   * Applies the batches, written to `file` at `offset`, to the memtables. It is synchronous, so writes are atomic for
-   * readers.
+   * Applies the batches, written to `file` at `offset`, to the memtables. This method is synchronous, so readers never
+   * see a partially applied write.
    */
   apply(file: LogFile, offset: number): void {
     let at = offset

@@ -25,8 +25,8 @@ const maxGroupBytes = MiB(4)
 const maxWriteBytes = GiB(1)
 
 /**
- * Number of microtask ticks that a new group waits for more writes. Callers that were acknowledged together tend to
- * write again within a few ticks of each other, so waiting lets them share the next group too.
+ * Number of microtask ticks that a new group waits for more writes. Callers whose writes were acknowledged together
+ * tend to write again within a few ticks of each other, so waiting lets them share the next group too.
  */
 const gatherTicks = 4
 
@@ -34,14 +34,14 @@ export interface WriteQueueDeps {
   readonly clock: Clock
   readonly pipe: PipeLog
   readonly regions: MemTables
-  /** Called twice: one writer for the group that is being written, one for the next. */
+  /** Called twice, to create one writer for the group in flight and one for the next group. */
   readonly newWriter: () => LogBatchWriter
   readonly metrics: RaftEngineMetrics
   readonly listeners: readonly RaftEngineListener[]
   readonly poison: Poison
   /**
-   * True if a new file may find space (in the spill directory or a recycled file) although the active file's disk is
-   * full.
+   * Returns true if rotating to a new file may succeed even though the active file's disk is full, because there is a
+   * spill directory or a recycled file.
    */
   readonly hasFallbackSpace: () => boolean
 }
@@ -76,7 +76,7 @@ export class WriteQueue {
     this.#freeWriters = [deps.newWriter(), deps.newWriter()]
   }
 
-  /** A write with `sync` and without changes is a plain sync. */
+  /** Queues a write. If `changes` is empty and `sync` is set, the write only syncs the log. */
   write(changes: readonly RaftLogChange[], sync: boolean): Promise<number> {
     const payloadBytes = countPayloadBytes(changes)
     return new Promise((resolve, reject) => {
@@ -99,7 +99,10 @@ export class WriteQueue {
 
   async #run(): Promise<void> {
     await waitForMoreWrites()
-    /** A group that is written but not yet acknowledged. If the next group is ready, it is submitted first. */
+    /**
+     * A group that is written but not yet acknowledged. If the next group is ready, its disk write is started before
+     * this group is acknowledged.
+     */
     let written: PendingGroup | undefined
     while (written !== undefined || this.#next !== undefined || this.#waiting.length > 0) {
       if (written !== undefined && !this.#shouldWriteNextNow(written.group)) {
@@ -123,7 +126,8 @@ export class WriteQueue {
   }
 
   /**
-   * True if the next group should be written immediately. Otherwise the callers being acknowledged may still join it.
+   * Returns true if the next group should be written before `written` is acknowledged. Otherwise `written` is
+   * acknowledged first, so that its callers can add new writes to the next group.
    */
   #shouldWriteNextNow(written: WriteGroup): boolean {
     if (this.#next === undefined) return false
@@ -132,7 +136,7 @@ export class WriteQueue {
     return nextBytes * 4 >= allBytes && this.#pipeline.shouldPipeline(allBytes)
   }
 
-  /** The next group, ready to be written. Undefined when no waiting write was accepted. */
+  /** Assembles and returns the next group to write. Returns undefined if no waiting write was accepted. */
   #takeNext(): PendingGroup | undefined {
     const bytes = (this.#next?.group.payloadBytes ?? 0) + this.#waitingBytes
     this.#assemble(this.#pipeline.shouldPipeline(bytes) ? bytes / 2 : maxGroupBytes)
@@ -154,8 +158,8 @@ export class WriteQueue {
   }
 
   /**
-   * Adds waiting writes to the next group until it has `maxBytes` bytes. Seals its batch unless more writes may join
-   * it.
+   * Adds waiting writes to the next group until it has `maxBytes` bytes. Seals the group's open batch, unless more
+   * writes may still be added to the group.
    */
   #assemble(maxBytes: number): void {
     const { clock, poison } = this.#deps
@@ -170,7 +174,7 @@ export class WriteQueue {
         poison.check()
         this.#next.group.reserve(write)
       } catch (error) {
-        // The write may become valid once those ahead of it have completed or failed. Validate it again then.
+        // The write may become valid once the earlier writes have completed or failed. Validate it again then.
         if (hasGroupInFlight || this.#next.group.writes.length > 0) break
         taken++
         write.reject(error)
@@ -224,7 +228,7 @@ export class WriteQueue {
     this.#inFlight = undefined
     metrics.observeGroupWrite(clock.now() - started)
     if (failure === undefined) return true
-    // The next group was checked as if this one had succeeded, so it must be assembled again.
+    // The next group was validated on the assumption that this group would succeed, so it must be assembled again.
     const next = this.#next
     this.#next = undefined
     if (next !== undefined) this.#requeue(next, undefined)
@@ -277,7 +281,8 @@ export class WriteQueue {
 
   /**
    * Puts a group's writes back at the front of the queue. After an error they are retried individually, because one of
-   * them may be the cause, for example by being too large for the disk. A write that failed on its own is rejected.
+   * them may be the cause, for example by being too large for the disk. If the failed group had only one write, or the
+   * engine is poisoned, the writes are rejected instead.
    */
   #requeue(pending: PendingGroup, error: unknown): void {
     const { writes } = pending.group

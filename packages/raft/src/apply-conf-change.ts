@@ -6,7 +6,7 @@ import { isVoter } from './quorum/joint.ts'
 import type { RaftCore } from './raft-core.ts'
 import { broadcastAppend, sendAppend } from './replication.ts'
 
-/** True for the empty change, which leaves a joint configuration. */
+/** True for the empty change, which exits a joint configuration. */
 export function leavesJoint({ transition, changes }: ConfChange): boolean {
   return transition === 'auto' && changes.length === 0
 }
@@ -37,12 +37,13 @@ export function switchToConfig(core: RaftCore, members: Members): ConfState {
   const selfProgress = core.progress(core.id)
   if (selfProgress === undefined || selfProgress.isLearner) {
     // By default a removed leader keeps leading, without counting toward the quorum, until another leader is elected.
-    // This lets the other nodes learn of the change.
+    // This gives the other nodes time to learn of the change from it.
     if (core.options.stepDownOnRemoval) core.becomeFollower(core.term, 0)
     return state
   }
   if (state.voters.length === 0) return state
-  // With fewer voters, more entries may be committed. Otherwise probe the members, because new ones need the log.
+  // With fewer voters, more entries may now have a quorum. If the commit index does not advance, probe the members
+  // anyway, so that newly added members start receiving the log.
   if (core.maybeCommit()) broadcastAppend(core)
   else for (const id of core.memberIds) if (id !== core.id) sendAppend(core, id, false)
   if (core.transferee !== 0 && !isVoter(membership.voters, core.transferee)) core.transferee = 0

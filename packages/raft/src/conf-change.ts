@@ -18,7 +18,10 @@ export interface ConfChangeSingle {
  */
 export type ConfChangeTransition = 'auto' | 'implicit' | 'explicit'
 
-/** A membership change. Without `changes` and with transition `auto` it is the empty change, which leaves a joint configuration. */
+/**
+ * A membership change. If `changes` is empty and `transition` is `auto`, it is the empty change, which exits a joint
+ * configuration.
+ */
 export interface ConfChange {
   readonly transition: ConfChangeTransition
   readonly changes: readonly ConfChangeSingle[]
@@ -28,11 +31,11 @@ export interface ConfChange {
 
 /**
  * Encodes and decodes membership changes as the `data` of an entry. The application supplies the codec, because eraftpb
- * and etcd number the change types differently. The Raft core only decodes, to validate each change when it is
+ * and etcd number the change types differently. The Raft core uses only `decode`, to validate each change when it is
  * proposed.
  */
 export interface ConfChangeCodec {
-  /** The `data` of an entry of type `conf-change-v2`. */
+  /** Returns the `data` for an entry of type `conf-change-v2`. */
   encode(change: ConfChange): Uint8Array
   /**
    * Decodes a `conf-change` or `conf-change-v2` entry. Empty `data` is the empty change, which the leader proposes to

@@ -152,7 +152,7 @@ export function formatChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${changeLetters[type]}${nodeId}`).join(' ')
 }
 
-/** A membership change as etcd prints it in log lines. Empty for an entry without data. */
+/** Formats a membership change as etcd prints it in log lines. Returns an empty string for an entry without data. */
 export function formatConfChange(entry: Pick<Entry, 'type' | 'data'>, change: ConfChange): string {
   checkArgument('entry', entry, entryCheck)
   checkArgument('change', change, confChangeCheck)

@@ -66,8 +66,8 @@ export function handleVoteRequest(core: RaftCore, message: Message): void {
   const { from, type, term, index, logTerm } = message
   const isPreVote = type === 'pre-vote'
   const canVote =
-    // Grant a repeated request from the same candidate, any request while there is neither a vote nor a leader in this
-    // term, and a pre-vote for a later term.
+    // This node can vote if the request is a repeat from the candidate that it already voted for, if it has not voted
+    // and knows no leader in this term, or if the request is a pre-vote for a later term.
     core.vote === from || (core.vote === 0 && core.leader === 0) || (isPreVote && term > core.term)
   if (isPreVote && winsPreVoteTie(core, message)) {
     core.info(() => formatVote(core, message, 'ignored'))
@@ -92,8 +92,8 @@ export function handleVoteRequest(core: RaftCore, message: Message): void {
 }
 
 /**
- * Tie-break for `avoidSplitVotes`: true if this node and the sender of a pre-vote campaign for the same term with equal
- * logs, and this node has the greater id.
+ * Tie-break for `avoidSplitVotes`. True if this node and the sender of the pre-vote are both campaigning for the same
+ * term, their logs are equally up to date, and this node has the greater id.
  */
 function winsPreVoteTie({ options, role, id, term, log }: RaftCore, message: Message): boolean {
   if (!options.avoidSplitVotes || role !== 'pre-candidate' || message.term !== term + 1) return false
@@ -101,9 +101,9 @@ function winsPreVoteTie({ options, role, id, term, log }: RaftCore, message: Mes
 }
 
 /**
- * Defers this node's own campaign, because it has just granted a pre-vote. The timeout is set to its maximum instead of
- * being restarted, so that a node which keeps requesting votes but never receives the responses cannot block this node
- * indefinitely.
+ * Defers this node's own campaign, because it has just granted a pre-vote. The election timeout is raised to its
+ * maximum, but the timer is not reset. Otherwise a pre-candidate that keeps requesting votes but never receives the
+ * responses could keep this node from ever campaigning.
  */
 function deferCampaign(core: RaftCore): void {
   core.electionTimeout = 2 * core.options.electionTicks

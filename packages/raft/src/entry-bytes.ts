@@ -18,7 +18,9 @@ export function entriesBytes(entries: readonly Entry[]): number {
   return bytes
 }
 
-/** Size of the entries' `data` alone. In-flight windows and the limit of uncommitted entries count these bytes. */
+/**
+ * Total size of the entries' `data` fields. The in-flight window and `maxUncommittedBytes` are measured in these bytes.
+ */
 export function payloadBytes(entries: readonly Pick<Entry, 'data'>[]): number {
   let bytes = 0
   for (const { data } of entries) bytes += data.length

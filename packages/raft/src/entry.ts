@@ -2,14 +2,17 @@ import { is, type LogIndex, type Term } from '@stratakv/core'
 
 export type EntryType = 'normal' | 'conf-change' | 'conf-change-v2'
 
-/** A log entry. Its byte arrays belong to the log once it is passed in, and must not be modified afterwards. */
+/**
+ * A log entry. The log takes ownership of the entry's byte arrays, so the caller must not modify them after passing the
+ * entry in.
+ */
 export interface Entry {
   readonly type: EntryType
   readonly term: Term
   readonly index: LogIndex
   /**
-   * The payload. The group's {@link ConfChangeCodec} encodes membership changes. Empty in the first entry of each
-   * leader's term.
+   * The payload. For a membership change, it is encoded by the group's {@link ConfChangeCodec}. It is empty in the
+   * no-op entry that a leader appends at the start of its term.
    */
   readonly data: Uint8Array
   /** Opaque application flags that are stored with the entry. */

@@ -41,7 +41,7 @@ export function stepFollower(core: RaftCore, message: Message): void {
   }
 }
 
-/** Handles an append, heartbeat or snapshot of the leader of this term. */
+/** Handles an append, heartbeat or snapshot from the leader of the current term. */
 export function handleLeaderMessage(core: RaftCore, message: Message): void {
   if (message.type === 'append') appendEntries(core, message)
   else if (message.type === 'heartbeat') {
@@ -56,8 +56,8 @@ function forward(core: RaftCore, message: Message, description: string): boolean
     return false
   }
   const { type, from, entries, context } = message
-  // The forwarded message keeps its original `from`, because read responses are sent to that node and a leader
-  // transfer names its target there.
+  // The forwarded message keeps its original `from`: the leader sends a ReadIndex response to that node, and in a
+  // leader transfer request `from` is the transferee.
   const term = type === 'transfer-leader' ? core.term : 0
   core.messages.push(newMessage(type, core.leader, from === 0 ? core.id : from, term, { entries, context }))
   return true

@@ -70,7 +70,8 @@ export function stepLeader(core: RaftCore, message: Message): void {
 
 /** @throws RaftProposalDroppedError */
 export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
-  // This leader was removed from the group and leads only until another is elected.
+  // This leader was removed from the group, so it accepts no proposals, although it stays leader until another node is
+  // elected.
   if (core.progress(core.id) === undefined) throw new RaftProposalDroppedError()
   if (core.transferee !== 0) {
     core.debug(() => {
@@ -148,7 +149,8 @@ function handleAppendRejected(core: RaftCore, progress: Progress, message: Messa
 }
 
 function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index }: Message): void {
-  // A response to a probe counts even if `match` is unchanged, because replication can resume.
+  // Handle a response to a probe even if `match` is unchanged, because it allows the follower to return to the
+  // `replicate` state.
   const isUpdated = progress.acknowledge(index) || (progress.match === index && progress.state === 'probe')
   if (!isUpdated) return
   const { log } = core
@@ -158,7 +160,7 @@ function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index 
     core.debug(() => {
       return `${core.name} recovered from needing snapshot, resumed sending replication messages to ${formatId(from)} [${formatProgress(progress)}]`
     })
-    // Go through the probe state to reach replicate, as etcd's raft does.
+    // Go from the `snapshot` state to `replicate` by way of `probe`, as etcd's raft does.
     progress.becomeProbe()
     progress.becomeReplicate()
   }
@@ -234,8 +236,9 @@ function handleTransferLeader(core: RaftCore, progress: Progress, { from }: Mess
 }
 
 function readIndex(core: RaftCore, request: Message): void {
-  // Until it has committed an entry of its own term, a leader does not know how far its predecessors had committed.
-  // This also holds for a sole voter: the stored commit index may be behind what was acknowledged to clients.
+  // Until it has committed an entry of its own term, a leader does not know the commit index that earlier leaders
+  // reached. This also holds for a sole voter: after a restart, its persisted commit index may be lower than the index
+  // of a write that was acknowledged to a client.
   if (!core.hasCommittedInTerm) {
     core.pendingReadIndexMessages.push(request)
     return

@@ -7,7 +7,7 @@ import { checkArgument, type Instant, is, type Term } from '@stratakv/core'
  * acknowledged. (Raft dissertation, section 6.4.1.)
  *
  * A leader transfer breaks that guarantee, because `timeout-now` makes a voter campaign immediately and may arrive
- * late. Once it is sent, the leader has no lease for the rest of the term.
+ * late. After sending `timeout-now`, the leader therefore has no lease for the rest of the term.
  */
 export class Lease {
   readonly #durationMs: number
@@ -20,7 +20,10 @@ export class Lease {
     this.#durationMs = durationMs
   }
 
-  /** Extends the lease. A quorum has acknowledged a message that the leader of `term` sent at `sentAt` or later. */
+  /**
+   * Extends the lease. Call this when a quorum has acknowledged a message that the leader of `term` sent at `sentAt` or
+   * later.
+   */
   renew(term: Term, sentAt: Instant): void {
     checkArgument('term', term, is.anyNumber)
     checkArgument('sentAt', sentAt, is.anyNumber)

@@ -65,22 +65,25 @@ export interface Message {
   readonly logTerm: Term
   readonly index: LogIndex
   readonly entries: readonly Entry[]
-  /** The sender's commit index. In a heartbeat it is never beyond what the receiver is known to have. */
+  /** The sender's commit index. In a heartbeat, it is capped at the receiver's match index. */
   readonly commit: LogIndex
   /** In a `storage-append`: the vote of the hard state. If `term` is 0, the hard state has not changed. */
   readonly vote: NodeId
   readonly snapshot: Snapshot | undefined
   readonly reject: boolean
-  /** In a rejected append: last index at which the receiver's log may agree with the leader's. */
+  /** In an append rejection: the last index at which the follower's log may match the leader's. */
   readonly rejectHint: LogIndex
-  /** In a rejected append: the sender needs a snapshot at this index or later. Otherwise 0. See `RaftOptions.needsSnapshot`. */
+  /**
+   * In an append rejection: the follower needs a snapshot at this index or later. Otherwise 0. See
+   * `RaftOptions.needsSnapshot`.
+   */
   readonly requestSnapshot: LogIndex
   /**
    * In a vote request: marks a leader transfer. In a heartbeat and its response: identifies the pending ReadIndex
    * requests that the heartbeat confirms.
    */
   readonly context: Uint8Array
-  /** In a storage message: messages to deliver when the storage has done its work. */
+  /** In a storage message: the messages to deliver once the append or apply has completed. */
   readonly responses: readonly Message[]
 }
 

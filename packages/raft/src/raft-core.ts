@@ -28,12 +28,12 @@ export interface ReadState {
 const noBytes = new Uint8Array(0)
 
 /**
- * The state of a Raft node and its basic transitions. The protocol rules are in the sibling files, by role. Internal to
- * this package.
+ * The state of a Raft node and its basic transitions. The protocol logic for each role is in a separate file in this
+ * directory. Internal to this package.
  *
- * Outgoing messages are kept in two lists. Responses to appends and votes, including those of the node to itself, must
- * not be sent before the state that they acknowledge is durable (etcd's `msgsAfterAppend`). All other messages may be
- * sent at any time.
+ * Outgoing messages are kept in two lists. Responses to appends and votes, including those that the node sends to
+ * itself, must not be sent before the state that they acknowledge is durable (etcd's `msgsAfterAppend`). All other
+ * messages may be sent at any time.
  */
 export class RaftCore {
   readonly id: NodeId
@@ -55,7 +55,10 @@ export class RaftCore {
   transferee: NodeId = 0
   /** On a leader: no membership change may be proposed until the entry at this index is applied. */
   pendingConfIndex: LogIndex = 0
-  /** On a leader: the commit of this entry is broadcast immediately, even with `skipBroadcastCommit`. */
+  /**
+   * On a leader: when the entry at this index is committed, the new commit index is broadcast immediately, even with
+   * `skipBroadcastCommit`.
+   */
   expeditedIndex: LogIndex = 0
   /** On a leader: payload bytes of the entries that are proposed and not applied yet. */
   uncommittedBytes = 0
@@ -124,7 +127,10 @@ export class RaftCore {
 
   // Messages.
 
-  /** Queues a message from this node, with its current term. Votes must specify a term in `fields`. */
+  /**
+   * Queues a message from this node, with its current term. For vote requests and responses, the caller must specify
+   * the term in `fields`.
+   */
   send(type: MessageType, to: NodeId, fields: Partial<Message> = {}): void {
     const message = newMessage(type, to, this.id, this.#termOf(type, fields), fields)
     if (needsPersistence(type)) this.messagesAfterAppend.push(message)
@@ -140,7 +146,7 @@ export class RaftCore {
       case 'vote-response':
       case 'pre-vote':
       case 'pre-vote-response':
-        assert(term !== undefined && term > 0, 'a vote message has a term')
+        assert(term !== undefined && term > 0, 'a vote message must have a term')
         return term
       case 'propose':
       case 'read-index':
@@ -161,7 +167,7 @@ export class RaftCore {
   }
 
   becomePreCandidate(): void {
-    assert(this.role !== 'leader', 'a leader does not campaign')
+    assert(this.role !== 'leader', 'invalid transition [leader -> pre-candidate]')
     this.votes.clear()
     this.leader = 0
     this.role = 'pre-candidate'
@@ -169,7 +175,7 @@ export class RaftCore {
   }
 
   becomeCandidate(): void {
-    assert(this.role !== 'leader', 'a leader does not campaign')
+    assert(this.role !== 'leader', 'invalid transition [leader -> candidate]')
     this.reset(this.term + 1)
     this.vote = this.id
     this.role = 'candidate'
@@ -177,7 +183,7 @@ export class RaftCore {
   }
 
   becomeLeader(): void {
-    assert(this.role === 'candidate', 'only a candidate becomes leader')
+    assert(this.role === 'candidate', 'only a candidate may become leader')
     this.reset(this.term)
     this.leader = this.id
     this.role = 'leader'
@@ -280,11 +286,11 @@ export class RaftCore {
 
   /** Subtracts the payload size of applied entries from `uncommittedBytes`. */
   reduceUncommittedBytes(bytes: number): void {
-    // Entries of earlier terms were never counted.
+    // Clamp at 0, because entries of earlier terms were never added to `uncommittedBytes`.
     this.uncommittedBytes = Math.max(0, this.uncommittedBytes - bytes)
   }
 
-  // Log lines.
+  // Logging.
 
   get name(): string {
     return formatId(this.id)

@@ -75,9 +75,9 @@ export interface RaftOptions {
   readonly reportCommit?: boolean
   /**
    * A leader sends no message just to report a new commit index: the next append or heartbeat carries it. This halves
-   * the number of messages, and followers apply entries up to a heartbeat later. The commit is still broadcast
-   * immediately for membership changes, a leader's first entry, entries that a follower read needs, and those passed to
-   * `expediteCommit`. (raft-rs: `skip_bcast_commit`.) Default: false.
+   * the number of messages, but followers apply entries up to one heartbeat interval later. The commit index is still
+   * broadcast immediately for membership changes, a leader's first entry, entries that a follower read needs, and
+   * indexes passed to `expediteCommit`. (raft-rs: `skip_bcast_commit`.) Default: false.
    */
   readonly skipBroadcastCommit?: boolean
   /**
@@ -89,8 +89,8 @@ export interface RaftOptions {
    */
   readonly avoidSplitVotes?: boolean
   /**
-   * Set if the application could not apply the snapshot at which its empty log begins, and never acknowledged that
-   * snapshot. Until a snapshot at that index or later arrives, the node requests one instead of accepting entries. It
+   * Set this if the node's log is empty and begins at a snapshot that the application failed to apply and never
+   * acknowledged. Until a snapshot at that index or later arrives, the node rejects appends and requests a snapshot. It
    * votes, but does not campaign. (raft-rs: `request_snapshot`.) Default: false.
    */
   readonly needsSnapshot?: boolean

@@ -109,8 +109,8 @@ export class Raft {
   }
 
   /**
-   * Records that the application has applied the entries up to `index`. `bytes` is their encoded size and `payload`
-   * their payload size.
+   * Records that the application has applied the entries up to `index`. `bytes` is their encoded size and `payloadSize`
+   * is the size of their payloads.
    */
   appliedTo(index: LogIndex, bytes: number, payload: number): void {
     this.#applied(index, bytes)
@@ -138,8 +138,8 @@ export class Raft {
     const { membership } = core.members
     if (!membership.autoLeave || index < core.pendingConfIndex || core.role !== 'leader') return
     try {
-      // Empty data is the empty change, which leaves the joint configuration. The limit of uncommitted bytes never
-      // rejects it.
+      // Empty data decodes as an empty conf change, which leaves the joint configuration. An empty proposal is never
+      // dropped because of `maxUncommittedBytes`.
       propose(core, [{ type: 'conf-change-v2', data: new Uint8Array(0), context: new Uint8Array(0) }])
       core.info(() => {
         return `initiating automatic transition out of joint configuration ${formatMembership(membership)}`
@@ -185,8 +185,8 @@ export class Raft {
     const { type, term, from, index, snapshot } = message
     const { checkQuorum, preVote } = core.options
     if ((checkQuorum || preVote) && (type === 'heartbeat' || type === 'append')) {
-      // The sender is the leader of an older term. It would never learn of the newer term otherwise, because other
-      // nodes ignore this node's campaigns. The response carries the new term and makes the sender step down.
+      // The sender is the leader of an older term. Reply with the current term to make it step down. It would not
+      // learn of this term otherwise, because nodes with an active leader ignore this node's vote requests.
       core.send('append-response', from)
     } else if (type === 'pre-vote') {
       core.info(() => formatVote(core, message, 'rejected'))

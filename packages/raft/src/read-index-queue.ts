@@ -6,7 +6,7 @@ import { type JointVoters, jointCommittedIndex } from './quorum/joint.ts'
 /** A ReadIndex request that waits for a quorum to confirm that this node is still the leader. */
 export interface PendingRead {
   readonly request: Message
-  /** The leader's commit index when the read arrived. The reader must have applied it. */
+  /** The leader's commit index when the request arrived. The read can be served once this index is applied. */
   readonly index: LogIndex
 }
 
@@ -17,7 +17,7 @@ export interface PendingRead {
  */
 export class ReadIndexQueue {
   #pending: PendingRead[] = []
-  /** Number of the first read in `#pending`. */
+  /** Sequence number of the first read in `#pending`. */
   #firstPosition = 1
   readonly #acked = new Map<NodeId, number>()
 

@@ -46,9 +46,9 @@ export function broadcastCommit(core: RaftCore): void {
 }
 
 /**
- * True if a new commit index need not be sent to the follower in a message of its own. That is the case if the follower
- * still has entries to acknowledge, because its acknowledgement triggers this check again, or if it has already been
- * sent every expedited commit.
+ * True if the leader need not send the follower a separate message for a new commit index. With `skipBroadcastCommit`,
+ * this holds in two cases: the follower still has entries to acknowledge, so its acknowledgement will trigger this
+ * check again; or the follower has already been sent a commit index of at least `expeditedIndex`.
  */
 export function canDeferCommit({ options, log, expeditedIndex }: RaftCore, progress: Progress): boolean {
   if (!options.skipBroadcastCommit || progress.state !== 'replicate') return false

@@ -2,9 +2,10 @@ import { checkArgument, is } from '@stratakv/core'
 import type { Message } from './message.ts'
 
 /**
- * Keeps a replica from voting during the first election timeout after a restart. It may have acknowledged a leader just
- * before the restart, and that leader's lease relies on such a node not voting for another. Votes for a leader transfer
- * are allowed, because the leader itself requested the election.
+ * Keeps a replica from voting during the first election timeout after a restart. The replica may have acknowledged a
+ * leader's message just before the restart, and that leader's lease is safe only if the replica does not vote for
+ * another node within an election timeout. Votes for a leader transfer are allowed, because the leader itself requested
+ * the election.
  */
 export class RestartVoteGuard {
   #ticksLeft: number

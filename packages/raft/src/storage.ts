@@ -16,7 +16,8 @@ export interface RaftStorage {
   /** Term of an entry in `[firstIndex - 1, lastIndex]`. @throws RaftCompactedError, RaftUnavailableError */
   term(index: LogIndex): Term
   /**
-   * The entries of `[from, to)` that fit into `maxBytes` together; the first is always included.
+   * Returns the longest prefix of the entries `[from, to)` whose total size is at most `maxBytes`. The first entry is
+   * always included.
    * @throws RaftCompactedError, RaftUnavailableError
    */
   entries(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[]

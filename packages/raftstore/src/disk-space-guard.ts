@@ -60,7 +60,8 @@ export class DiskSpaceGuard {
   }
 
   get isLow(): boolean {
-    // The count of free bytes is an estimate that can fall below 0 between two reports.
+    // Check for a reserve of 0 (disabled) explicitly, because `#availableBytes` is an estimate that can be negative
+    // between two reports.
     const reserveBytes = this.#reserve()
     return reserveBytes > 0 && this.#availableBytes < reserveBytes
   }

@@ -8,7 +8,7 @@ import {
   toHex,
 } from '@stratakv/core'
 
-/** The data directory belongs to a different cluster than PD does. */
+/** The cluster ID stored in the data directory differs from the cluster ID that PD reports. */
 export class ClusterIdMismatchError extends StrataError {
   readonly code = 'RAFTSTORE_CLUSTER_ID_MISMATCH'
   readonly localClusterId: ClusterId
@@ -67,8 +67,8 @@ export class StateRecordError extends StrataError {
 }
 
 /**
- * The Raft log lacks an entry that the engine records as committed. A log file was lost, or the log belongs to another
- * store.
+ * The Raft log lacks an entry that the apply state in the KV engine records as committed. Either a log file was lost,
+ * or the log belongs to another store.
  */
 export class RaftLogLostError extends StrataError {
   readonly code = 'RAFTSTORE_LOG_LOST'

@@ -23,7 +23,7 @@ import {
 } from './state-records.ts'
 import { checkLogOwner } from './store/log-owner.ts'
 
-/** The two engines of a store that is not running. */
+/** The KV engine and the Raft log engine of a store that is not running. */
 export interface ClosedStore {
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
@@ -52,8 +52,8 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
   await checkLogOwner(engine, logEngine)
   const found: LostLog[] = []
   for (const record of await loadRegionRecords(engine)) {
-    // Skip regions that are applying a snapshot: `RaftStore.open` finishes that and resets the log to the snapshot
-    // index.
+    // Skip destroyed replicas, and replicas that are applying a snapshot. `RaftStore.open` finishes applying the
+    // snapshot and resets the log to the snapshot index.
     if (record.state === 'tombstone' || record.state === 'applying') continue
     try {
       await loadReplica(engine, logEngine, record)
@@ -74,8 +74,8 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
  * entry, as it does after a snapshot. Writes that were only in the lost entries stay lost, even if they were
  * acknowledged.
  *
- * This is safe only for a region whose single replica is on this store, because other replicas could have different
- * entries at the same indexes, and because the reset discards this replica's vote.
+ * This is safe only if the region's only replica is on this store. If there were other replicas, they could still have
+ * the lost entries, and new entries would reuse the same indexes. The reset also discards this replica's vote.
  *
  * If the process crashes during the call, the log is still reported as lost and the call can be repeated.
  */
@@ -102,7 +102,10 @@ export async function resetLostLog(store: ClosedStore, log: LostLog): Promise<vo
   await engine.write([{ type: 'put', cf: 'raft', key: applyStateKey(regionId), value: state }], { sync: true })
 }
 
-/** Position of the last applied entry. The term is 0 if it was recorded only in the log. */
+/**
+ * Returns the position of the last applied entry. The returned term is 0 if the apply state does not record that
+ * entry's term, which can then be found only in the Raft log.
+ */
 async function appliedPosition(engine: KvEngine, { region }: RegionRecord): Promise<LogPosition> {
   const key = applyStateKey(region.id)
   const state = await engine.get('raft', key)

@@ -35,13 +35,15 @@ export interface PeerMessage {
 export type ExtraMessageKind = 'wake-up' | 'hibernate-request' | 'hibernate-response'
 
 /**
- * Sends messages to other stores. Messages may be lost, because Raft retransmits. Neither method may throw or block.
+ * Sends messages to other stores. The transport may drop messages, since Raft retransmits them. Neither method may
+ * throw or block.
  */
 export interface PeerTransport {
   send(message: PeerMessage): void
   /**
    * Sends a message of type `snapshot` and the region's data. Chunks are read from the engine on demand. Calls `done`
-   * once: with `true` when the receiver has persisted the whole snapshot, otherwise with `false`, and Raft retries.
+   * exactly once: with `true` when the receiver has persisted the whole snapshot, or with `false` on failure, in which
+   * case Raft retries.
    */
   sendSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>, done: (isAccepted: boolean) => void): void
 }

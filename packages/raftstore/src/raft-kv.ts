@@ -116,9 +116,9 @@ export class RaftKv implements Kv {
     if (read !== undefined) checkArgument('read', read, replicaReadCheck)
     if (context.staleReadTs !== undefined) return this.#staleSnapshot(context, context.staleReadTs)
     const replica = this.#validateRead(context)
-    // After a store failure, a region whose only voter is local can still be read, because no other store can become
-    // its leader. This does not hold if some acknowledged writes have not reached the engine; a restart replays those
-    // from the log.
+    // After this store has failed, it can still serve reads of a region whose only voter is local, because no other
+    // store can become that region's leader. The exception is a region with acknowledged writes that have not reached
+    // the engine: a read would miss them until a restart replays them from the log.
     const isSoleLeader = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
     if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAcks)
       return this.#takeSnapshot(replica)
@@ -166,7 +166,8 @@ export class RaftKv implements Kv {
     const replicaContext = { ...context, replicaRead: true }
     const replica = this.#validateRead(replicaContext)
     const guard = this.#store.readGuard
-    // A follower's read is checked on the leader's store instead.
+    // Only a leader runs the read guard here. A follower sends the read with its ReadIndex request, and the leader's
+    // store runs the guard.
     const rejection = replica.isLeader ? guard?.check(read) : undefined
     if (rejection !== undefined) throw guard!.toError(rejection)
     await replica.reads.waitReplicaReadable(read)
@@ -188,7 +189,7 @@ export class RaftKv implements Kv {
     const rejection = this.#diskSpace.rejectionReason(changes, context.addsData)
     if (rejection !== undefined) throw new StoreDiskFullError([this.#store.storeId], rejection)
     this.#diskSpace.recordWrite(writeBytes)
-    // A request without an epoch targets the current one.
+    // A request without an epoch uses the region's current epoch.
     const epoch = context.epoch ?? region.epoch
     await replica.propose({ epoch, body: { type: 'write', changes } }, onStage)
     this.#bytesWritten += writeBytes

@@ -13,9 +13,12 @@ export interface ApplyProgress {
   readonly truncated: LogPosition
 }
 
-/** A prepared merge. The source waits until the merge is committed on the target or rolled back. */
+/**
+ * The state of a prepared merge. The source region waits until the merge is committed on the target region or rolled
+ * back.
+ */
 export interface MergeState {
-  /** Every replica of the source has the entries before this index. */
+  /** Every replica of the source region has all entries before this index. */
   readonly minIndex: LogIndex
   /**
    * The target region as it was when the merge was prepared. The merge can be committed only while the target has this

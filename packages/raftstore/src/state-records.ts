@@ -24,7 +24,8 @@ import { StateRecordError } from './errors.ts'
 import type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
 
 /**
- * The log of a region created by bootstrap or a split starts after this position (TiKV RAFT_INIT_LOG_TERM and _INDEX).
+ * The log of a region created by bootstrap or a split starts after this position (TiKV's `RAFT_INIT_LOG_TERM` and
+ * `RAFT_INIT_LOG_INDEX`).
  */
 export const initialTerm: Term = 5
 export const initialLogIndex: LogIndex = 5
@@ -41,7 +42,7 @@ const apiVersions: Readonly<Record<ApiVersionName, APIVersion>> = {
   V2: APIVersion.V2,
 }
 
-/** `apiVersion` is the encoding of the store's data. (TiKV writes V1 even when TTL is enabled.) */
+/** `apiVersion` is the API version in which the store's data is encoded. (TiKV writes V1 even when TTL is enabled.) */
 export function encodeStoreIdent(identity: StoreIdentity, apiVersion: ApiVersionName = 'V1'): Uint8Array {
   const { clusterId, storeId } = identity
   return StoreIdent.encode(StoreIdent.create({ clusterId, storeId, apiVersion: apiVersions[apiVersion] }))
@@ -78,10 +79,10 @@ export function decodePreparedRegion(key: Uint8Array, record: Uint8Array): Regio
 
 /**
  * The peer state of a region on this store:
- * - `normal`: a replica
+ * - `normal`: a running replica
  * - `applying`: a replica whose data is incomplete, because a Raft snapshot is replacing it
  * - `merging`: a replica whose region is waiting to be merged into another
- * - `tombstone`: only this record, which identifies the destroyed peer
+ * - `tombstone`: the replica was destroyed, and only this record remains to identify its peer
  */
 export type RegionRecordState = 'normal' | 'applying' | 'tombstone' | 'merging'
 
@@ -188,8 +189,8 @@ export function decodeApplyState(
       `applied ${appliedIndex} is outside of the log from ${truncated.index} to ${commitIndex}`,
     )
   }
-  // The record has only the term of the commit position. If the applied position differs, its term must be read from
-  // the log.
+  // The record stores the term of the commit index, but not that of the applied index. If the two indexes differ, the
+  // applied term is returned as 0 and must be read from the log.
   const applied = { index: appliedIndex, term: commitIndex === appliedIndex ? commitTerm : 0 }
   return { applied, truncated, commit: { index: commitIndex, term: commitTerm } }
 }
@@ -200,7 +201,7 @@ export interface StoredRaftState {
   readonly lastIndex: LogIndex
 }
 
-/** The key of a {@link StoredRaftState} among a region's values in the log engine. (TiKV raft_log_engine's `R`.) */
+/** The per-region log engine key that holds the {@link StoredRaftState}. It is `R`, as in TiKV's raft_log_engine. */
 export const raftStateKey: Uint8Array = Uint8Array.of(0x52)
 
 export function encodeRaftState({ hardState, lastIndex }: StoredRaftState): Uint8Array {
@@ -216,8 +217,9 @@ export function decodeRaftState(record: Uint8Array): StoredRaftState {
 }
 
 /**
- * Log engine key (`P`) that holds the id of the last uninitialized peer that had a nonzero term. Uninitialized peers
- * appear in no region record. TiKV has no such key, and logs written by earlier versions lack it.
+ * The per-region log engine key (`P`) that holds the id of the last uninitialized peer with a nonzero term. The id is
+ * stored here because an uninitialized peer has no region record. TiKV has no such key, and logs written by earlier
+ * StrataKV versions lack it.
  */
 export const peerIdKey: Uint8Array = Uint8Array.of(0x50)
 

@@ -14,7 +14,10 @@ import { decodeCommand } from './wire/command-codec.ts'
 
 const dataColumnFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
-/** All keys except TiDB's, which begin with `m` or `t` and are the same in V1 and V2. An empty end is unbounded. */
+/**
+ * The key ranges outside TiDB's data. TiDB's keys begin with `m` or `t` and are encoded identically in V1 and V2. An
+ * empty end key means unbounded.
+ */
 const nonTidbRanges: readonly (readonly [Uint8Array, Uint8Array])[] = [
   [emptyBytes, Uint8Array.of(0x6d)],
   [Uint8Array.of(0x6e), Uint8Array.of(0x74)],
@@ -66,7 +69,8 @@ export async function checkApiVersionSwitch(
 async function unappliedKeys(engine: KvEngine, logEngine: RaftLogEngine): Promise<Uint8Array[]> {
   const keys: Uint8Array[] = []
   for (const record of await loadRegionRecords(engine)) {
-    // A snapshot that is being applied replaces the data, and the log starts after it.
+    // Skip destroyed replicas. Also skip replicas that are applying a snapshot: it replaces their data, and their log
+    // starts after it.
     if (record.state === 'tombstone' || record.state === 'applying') continue
     const { entries, progress } = await loadReplica(engine, logEngine, record)
     for (const { index, type, data } of entries) {

@@ -55,8 +55,9 @@ const regionsCheck = is.arrayOf(regionCheck)
  *
  * A store that joins an existing cluster starts without a region. PD moves replicas to it later.
  *
- * `apiVersion` is the encoding of the store's data from now on, and is recorded in the store ident. For `logEngine`,
- * see `checkApiVersionSwitch`.
+ * `apiVersion` is the API version that the store uses from now on, and is recorded in the store ident. If `logEngine`
+ * is given, a change of API version is also checked against the unapplied writes in the Raft log (see
+ * `checkApiVersionSwitch`).
  *
  * @throws ClusterIdMismatchError, StoreNotEmptyError, ApiVersionSwitchError, StateRecordError
  */
@@ -121,7 +122,7 @@ function writeIdent(engine: KvEngine, identity: StoreIdentity, apiVersion: ApiVe
   return engine.write([{ type: 'put', cf: 'default', key: storeIdentKey, value }], { sync: true })
 }
 
-/** True when a data column family holds data keys or CF raft holds anything. */
+/** True if a data CF contains any data key, or the `raft` CF contains any key. */
 async function hasData(engine: KvEngine): Promise<boolean> {
   for (const cf of ['default', 'lock', 'write'] as const) {
     if (await hasAnyKey(engine, cf, dataMinKey, dataMaxKey)) return true

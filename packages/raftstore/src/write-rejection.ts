@@ -2,7 +2,7 @@ import { NoSpaceError, type RegionError, StoreDiskFullError, type StoreId, Store
 
 const outOfSpaceReason = 'no space left on the disk: this store accepts no more writes; free disk space and restart it'
 
-/** The error for writes that arrive after an engine has failed. None of them is written. */
+/** Returns the error for writes that arrive after an engine has failed. Such writes are never applied. */
 export function writeErrorAfterFailure(storeId: StoreId, failure: Error): RegionError {
   // After running out of space once, an engine rejects later writes with a different error whose cause is the
   // NoSpaceError.

@@ -8,8 +8,9 @@ import { fromRocksdbError } from './rocksdb-errors.ts'
 /** A corruption found in a database. */
 export interface RocksdbCorruption {
   /**
-   * Where the corruption is. `log`: in a WAL; on open, everything after it is dropped. `tables`: in an SST file or the
-   * MANIFEST. `format`: the directory has no database of this engine.
+   * Where the corruption is. `log`: in a WAL; opening the database drops all records after the corruption. `tables`: in
+   * an SST file or the MANIFEST. `format`: the database was not created by this engine, or has an unsupported format
+   * version.
    */
   readonly in: 'log' | 'tables' | 'format'
   /** The error message of RocksDB. */
@@ -65,8 +66,8 @@ export async function inspectRocksdb(
 }
 
 /**
- * Tries three WAL recovery modes, from strictest to most tolerant. The first that succeeds indicates how severe the
- * corruption is.
+ * Tries to open the database in three WAL recovery modes, from strictest to most tolerant. The first mode that succeeds
+ * indicates how severe the corruption is.
  */
 async function openInStrictestMode(
   path: string,

@@ -16,8 +16,8 @@ const columnFamilyPrefixes: Readonly<Record<ColumnFamily, number>> = {
 export const formatKey: Uint8Array = Uint8Array.of(0x00, 0x01)
 
 /**
- * ASCII "R" followed by the format version, currently 1. The "R" is needed because RocksDB can also open LevelDB
- * databases.
+ * ASCII "R" followed by the format version, currently 1. The "R" marks the database as this engine's, which is needed
+ * because RocksDB can also open LevelDB databases.
  */
 export const formatValue: Uint8Array = Uint8Array.of(0x52, 0x01)
 

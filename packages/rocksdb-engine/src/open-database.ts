@@ -37,7 +37,7 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
   try {
     const isNew = await checkFormat(db, path)
     if (isNew) await writeFormat(db)
-    // Called after the format is written, so that this write becomes durable too.
+    // `WalSyncer.watch` syncs all WAL files, so calling it last also makes the format record durable.
     return { db, walSyncer: await WalSyncer.watch(path) }
   } catch (thrown) {
     await db.close()
@@ -46,8 +46,9 @@ export async function openDatabase(options: RocksdbEngineOptions): Promise<Opene
 }
 
 /**
- * Durably creates the directory and its missing parents, because RocksDB syncs only the directory's contents. Avoids
- * the `recursive` option of `mkdir`, with which Node 20 loops forever where directories cannot be created, as in /proc.
+ * Creates the directory and its missing parents, and fsyncs the parent of each new directory, because RocksDB syncs
+ * only the database directory itself. Does not use the `recursive` option of `mkdir`: with it, Node 20 loops forever on
+ * paths where directories cannot be created, such as /proc.
  */
 async function createDirectory(path: string): Promise<void> {
   const parent = dirname(path)

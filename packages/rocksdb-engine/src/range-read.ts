@@ -3,8 +3,8 @@ import type { RocksdbRange, RocksdbSession, RocksdbStream } from './rocksdb-bind
 export type Entry = readonly [key: Uint8Array, value: Uint8Array | null]
 
 /**
- * Reads up to `maxCount` entries of `range` with a new RocksDB iterator. This needs three trips to the thread pool, to
- * open, read and close (the last is not awaited), so large reads are more efficient.
+ * Reads up to `maxCount` entries of `range` with a new RocksDB iterator. Each read takes three thread pool round trips
+ * (open, read and close; the close is not awaited), so a few large reads are more efficient than many small ones.
  */
 export class RangeRead {
   readonly entries: Promise<Entry[]>

@@ -8,7 +8,7 @@ import { RocksdbUnavailableError } from './rocksdb-errors.ts'
 export interface RocksdbSession {
   read(options: { readonly capacity: number; readonly autoDestroy: true }): RocksdbReadBatch
   iterator(range: RocksdbRange, options: { readonly capacity: number }): RocksdbStream
-  /** A snapshot is released when the call returns, but running reads can still use it. */
+  /** Closes the session. A snapshot is released when the call returns, but reads already in flight can still use it. */
   close(): Promise<void>
 }
 
@@ -21,7 +21,7 @@ export interface RocksdbDatabase extends RocksdbSession {
   getProperty(name: string): Promise<string>
 }
 
-/** A batch of changes. It uses the given arrays until `flush` has settled. */
+/** A batch of changes. It keeps references to the key and value arrays until `flush` has settled. */
 export interface RocksdbWriteBatch {
   tryPut(key: Uint8Array, value: Uint8Array): void
   tryDelete(key: Uint8Array): void

@@ -59,7 +59,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   readonly #db: RocksdbDatabase
   readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
-  /** The database version (a shared snapshot) that new readers use. Created on demand, and reset by every write. */
+  /** The snapshot that new readers share. Created on demand, and reset by every write. */
   #current: RocksdbVersion | undefined
   #closing: Promise<void> | undefined
 
@@ -145,7 +145,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     return this.#closing
   }
 
-  /** Returns the current version of the database. The caller must release it. */
+  /** Returns a shared snapshot of the current state of the database. The caller must release it. */
   acquireVersion(): RocksdbVersion {
     this.#current ??= new RocksdbVersion(this.#db)
     this.#current.acquire()
@@ -228,7 +228,10 @@ class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
   }
 }
 
-/** Reads several values. The version may be released while this runs, because RocksDB keeps the snapshot of a running read. */
+/**
+ * Reads several values. `sharedSnapshot` may be released before the read finishes, because RocksDB keeps the snapshot
+ * of an in-flight read alive.
+ */
 async function readMany(
   path: string,
   version: RocksdbVersion,

@@ -23,8 +23,8 @@ interface NativeError extends Error {
  * `operation` names what failed, for the message.
  *
  * The binding maps RocksDB's status to an errno and omits the status name from the message, so corruption, I/O errors
- * and a held lock all have errno EIO. The message prefix distinguishes them: for a failed system call, RocksDB's
- * `env/io_posix.cc` and `env/fs_posix.cc` start it with "While", or with "lock" if the lock is held.
+ * and a held lock all have errno EIO. They differ in the message prefix: for a failed system call, RocksDB's
+ * `env/io_posix.cc` and `env/fs_posix.cc` start the message with "While", or with "lock" if the lock is held.
  */
 export function fromRocksdbError(path: string, operation: string, thrown: unknown): StrataError {
   if (thrown instanceof StrataError) return thrown

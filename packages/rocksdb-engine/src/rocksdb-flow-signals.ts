@@ -12,7 +12,7 @@ import type { RocksdbDatabase } from './rocksdb-binding.ts'
  * RocksDB column family.
  *
  * The binding is asynchronous, but the caller needs a synchronous result. So each poll returns the values read by the
- * previous one.
+ * previous poll.
  */
 export class RocksdbFlowSignals implements FlowSignals {
   readonly stallThresholds: WriteStallThresholds
@@ -25,7 +25,8 @@ export class RocksdbFlowSignals implements FlowSignals {
     this.#db = db
     this.#backlog = backlog
     this.stallThresholds = {
-      // RocksDB delays writes one memtable before it stops them, unless the limit is 3 or less.
+      // RocksDB slows writes down at one memtable below the limit and stops them at the limit. With a limit of 3 or
+      // less, it has no slowdown stage.
       waitingMemtables: {
         slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
         stop: maxMemtableCount,

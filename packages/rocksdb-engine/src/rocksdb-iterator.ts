@@ -37,14 +37,15 @@ const readBytesTarget = KiB(256)
 
 export interface RocksdbIteratorDeps {
   readonly path: string
-  /** The version to read. The caller has acquired it, and the iterator releases it. */
+  /** The snapshot to read from. The caller has acquired it, and the iterator releases it. */
   readonly version: RocksdbVersion
   onClose(iterator: RocksdbIterator): void
 }
 
 /**
- * A cursor over entries prefetched from RocksDB. Steps within them are synchronous, in both directions. A step or seek
- * beyond them needs a new RocksDB iterator, because the binding's iterators cannot seek or change direction.
+ * A cursor over a buffer of entries prefetched from RocksDB. Moving within the buffer is synchronous, in both
+ * directions. Moving or seeking outside it needs a new RocksDB iterator, because the binding's iterators cannot seek or
+ * change direction.
  */
 export class RocksdbIterator implements EngineIterator {
   readonly #deps: RocksdbIteratorDeps
@@ -151,8 +152,8 @@ export class RocksdbIterator implements EngineIterator {
   }
 
   /**
-   * Seeks within the entries of the last read, if it went forwards. MVCC readers often seek only a few entries ahead.
-   * Returns false if the target is outside them.
+   * Seeks within the prefetched entries, if they were read in the forward direction. This helps MVCC readers, which
+   * often seek only a few entries ahead. Returns false if the target is outside the prefetched entries.
    */
   #seekWithin(target: Uint8Array): boolean {
     const entries = this.#entries

@@ -1,13 +1,13 @@
 import type { RocksdbDatabase, RocksdbSession } from './rocksdb-binding.ts'
 
 /**
- * The state of the database between two writes, shared by all readers in that interval. It takes a RocksDB snapshot up
- * front, because reads start on another thread some time after the call, and must not see writes made since.
+ * A reference-counted RocksDB snapshot, shared by all readers that start between two writes. Even point reads need a
+ * snapshot: they run on another thread some time after the call, and must not see writes made in the meantime.
  */
 export class RocksdbVersion {
   readonly session: RocksdbSession
   #refCount = 0
-  /** True once the database has changed. A retired version gets no new users. */
+  /** True once the database has changed. A retired snapshot is not given to new readers. */
   #retired = false
 
   constructor(db: RocksdbDatabase) {
@@ -23,7 +23,7 @@ export class RocksdbVersion {
     this.#free()
   }
 
-  /** Must be called when the database has changed. The version must get no new users from then on. */
+  /** Must be called when the database has changed. The snapshot must not be given to new readers afterwards. */
   retire(): void {
     this.#retired = true
     this.#free()

@@ -11,10 +11,11 @@ import { join } from 'node:path'
  * - A WAL file only grows. Preallocated space past its end does not count toward its size.
  * - When a memtable is full, RocksDB starts a new WAL and never returns to the old one.
  *
- * So this class keeps the newest WAL open and checks its size after each write. If the file did not grow, there is a
- * new WAL, and the next sync covers all WAL files and the directory. This costs one fstat per write.
+ * So this class keeps the newest WAL open and checks its size after each write. If the file did not grow, RocksDB has
+ * switched to a new WAL, and the next sync covers all WAL files and the directory. This costs one fstat per write.
  *
- * A WAL that RocksDB has deleted needs no sync: RocksDB first syncs the SST file with the same data, and the MANIFEST.
+ * A WAL that RocksDB has deleted needs no sync: before deleting a WAL, RocksDB syncs the SST file that holds its data,
+ * and the MANIFEST.
  */
 export class WalSyncer {
   readonly #directory: string

@@ -17,8 +17,8 @@ import type { WalSyncer } from './wal-syncer.ts'
 const maxGroupChangeCount = 4096
 
 /**
- * Maximum size of a write group, as for RocksDB's own write groups. The last batch added may exceed it. Larger groups
- * would only delay the sync.
+ * Maximum size of a write group, as for RocksDB's own write groups. The last batch added may take the group over this
+ * limit. Larger groups would only delay the sync.
  */
 const maxGroupBytes = MiB(1)
 
@@ -69,7 +69,7 @@ interface Waiter {
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
   readonly #waiting: (Group | RangeDeletion)[] = []
-  /** The last group in `#waiting`, if it can accept more batches. */
+  /** The last group in `#pending`, if it can accept more batches. */
   #currentGroup: Group | undefined
   #running: Promise<void> | undefined
   /** True if there are writes that have not been synced yet. */
@@ -195,8 +195,9 @@ export class WriteQueue {
   }
 
   /**
-   * Makes the queue reject all later writes, after any failure. RocksDB would continue after some failures. But after a
-   * failed sync the WAL's state on disk is unknown, and RocksDB is not even aware of the failure.
+   * Makes the queue reject all later writes. Called after any failure, even those that RocksDB would continue after:
+   * after a failed sync, the WAL's state on disk is unknown, and RocksDB is unaware of the failure because `WalSyncer`
+   * does the syncing.
    */
   #poisonWith(operation: string, thrown: unknown): StrataError {
     const error = fromRocksdbError(this.#deps.path, operation, thrown)

@@ -20,8 +20,8 @@ export interface AbandonedLockResolverDeps {
 }
 
 /**
- * Two poll intervals plus the default `resolved-ts.advance-ts-interval` must stay below the 10 s bound in
- * docs/guides/changes.md.
+ * Two poll intervals plus the default `resolved-ts.advance-ts-interval` must stay below 10 s, because
+ * docs/guides/changes.md promises that a CDC stream resumes within the lock TTL plus 10 s.
  */
 const pollIntervalMs = 2000
 /**
@@ -32,10 +32,10 @@ const concurrency = 16
 
 /**
  * Resolves the locks that crashed clients leave in the regions that this store leads. Otherwise such a lock holds back
- * the resolved timestamp until its key is read. CDC subscribers cannot do this themselves: the lock may be in another
- * keyspace.
+ * the resolved timestamp until its key is read. CDC subscribers cannot resolve the lock themselves, because it may be
+ * in another keyspace.
  *
- * A transaction is checked once two consecutive polls have seen it, so short transactions cause no extra RPCs.
+ * A transaction is checked once two consecutive polls have seen its locks, so short transactions cause no extra RPCs.
  */
 export class AbandonedLockResolver {
   readonly #deps: AbandonedLockResolverDeps
@@ -62,7 +62,8 @@ export class AbandonedLockResolver {
   #poll(): void {
     const previous = this.#seen
     this.#seen = new Map()
-    // A region with too many locks to track may hold a lock of any transaction.
+    // `startTimestamps` is undefined if the region has too many locks to track. It may then hold a lock of any
+    // transaction, so `maxTimestamp` is used to cover them all.
     for (const { region, startTimestamps = new Set([maxTimestamp]) } of this.#deps.timestamps.lockedRegions()) {
       this.#seen.set(region.id, startTimestamps)
       let maxTs = -1n

@@ -27,8 +27,8 @@ export function rawVersionKeyRange({ rawVersions }: ApiVersion): RecordCacheOpti
 }
 
 /**
- * Makes the record cache store API V2 raw values as they are written. If PD is unreachable, they are cached only when
- * read.
+ * Makes the record cache store API V2 raw values on write. Enabling this requires a timestamp from PD; if PD is
+ * unreachable, values continue to be cached only on read.
  */
 export function enableRawWriteCaching(cache: RecordCache, placementDriver: Pick<PlacementDriver, 'timestamps'>): void {
   placementDriver.timestamps(1).then(

@@ -86,7 +86,7 @@ export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService
     metrics.update(capture.regionIds, (regionId) => resolved.resolvedTsOf(regionId))
   })
   const onEnded = (regionId: RegionId, error: StrataError, peer: string) => {
-    // Region errors are routine, and clients retry them.
+    // Region errors are not logged: they are routine, and clients retry after them.
     if (error instanceof RegionError) return
     logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
   }

@@ -72,7 +72,7 @@ export function bodyText({ body }: Pick<HttpResponse, 'body'>): string {
   return typeof body === 'string' ? body : new TextDecoder().decode(body)
 }
 
-/** Queries PD over the network. */
+/** Returns a function that queries PD's HTTP API over the network. */
 export function createRemotePdQuery(pd: PdHttpClient): ClusterAccess['requestPlacementDriver'] {
   return async (path, signal) => {
     const { status, text } = await pd.getRaw(path, signal)

@@ -19,9 +19,10 @@ export class ClusterApiVersionError extends StrataError {
 }
 
 /**
- * Prevents a new store from joining a cluster with a different API version, because it would misread the cluster's
- * data. Call it before joining. It does nothing for a store that has already joined: its existing data determines which
- * versions are allowed.
+ * Prevents a new store from joining a cluster with a different API version, because the store would misread the
+ * cluster's data. If the cluster has no recorded version yet, records `localVersion`. Call this before joining. It does
+ * nothing for a store that has already joined, because that store's existing data determines which versions are
+ * allowed.
  *
  * @throws ClusterApiVersionError
  */
@@ -35,14 +36,14 @@ export async function claimClusterApiVersion(
     const [record] = await records.read(recordName)
     if (record?.text === localVersion) return
     if (record !== undefined) throw new ClusterApiVersionError(localVersion, record.text)
-    // If another new store wins the race, the next iteration checks its version.
+    // If another new store records its version first, the next iteration compares that version with ours.
     if (await records.replace(recordName, 0, localVersion)) return
   }
 }
 
 /**
- * Publishes the API version that new stores must use. Every store calls it after joining, so stores can be reconfigured
- * one at a time.
+ * Publishes the API version that new stores must use. Every store calls this on startup, after joining, and overwrites
+ * the recorded version. This lets an operator change the API version one store at a time.
  */
 export async function publishClusterApiVersion(records: ClusterRecords, localVersion: ApiVersionName): Promise<void> {
   const [record] = await records.read(recordName)

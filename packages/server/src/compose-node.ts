@@ -85,11 +85,11 @@ export class LogEngineMissingError extends StrataError {
 /**
  * Assembles a storage node from its dependencies (`parts`).
  *
- * @throws InvalidArgumentError, or ConfigValueError for an invalid config key, before any part is used. The engines
- * stay open.
+ * @throws InvalidArgumentError, or ConfigValueError for an invalid config key, before any dependency is used. The KV
+ * engine and the Raft log engine stay open.
  * @throws LogEngineMissingError, ClusterIdMismatchError, ClusterApiVersionError, StoreNotEmptyError,
- * ApiVersionSwitchError, StateRecordError, RaftLogLostError, or any error from a part. In these cases both engines are
- * closed.
+ * ApiVersionSwitchError, StateRecordError, RaftLogLostError, or any error from a dependency. In these cases both
+ * engines are closed.
  */
 export async function composeNode(parts: NodeParts, config: Config, ...extraArgs: []): Promise<ComposedNode> {
   checkArgument('parts', parts, validNodeParts)
@@ -166,7 +166,7 @@ async function compose(
   const isMemoryEngine = config['storage.engine'] === 'memory'
   const diskSpaceGate = new DiskSpaceGuard({
     reserveBytes: () => liveConfig.current['storage.reserve-space'],
-    // A memory engine stores each key and value once.
+    // The memory engine stores each key and value only once, so it has no write amplification.
     ...(isMemoryEngine ? { writeAmplification: 1 } : {}),
   })
   const raftStore = await RaftStore.open(
@@ -178,8 +178,8 @@ async function compose(
       random,
       checksum,
       fileSystem: snapshots.fileSystem,
-      // Disable early acknowledgment on a nearly full disk: the engine might run out of space before it applies the
-      // write.
+      // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
+      // while applying it.
       canAckEarly: () => diskSpaceGate.hasDiskHeadroom,
       onSnapshotCorrupted: (regionId, error) =>
         raftLogger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
@@ -424,7 +424,7 @@ async function compose(
       logger: gcLogger,
       telemetry,
       records,
-      // Exactly one store leads the first region, so that store coordinates GC.
+      // Exactly one store has the leader of the first region, so that store is chosen as the GC leader.
       isGcLeader: () => raftStore.views().some(({ isLeader, region }) => isLeader && region.startKey.length === 0),
       resolveLocksBefore: (...args) => client.resolveLocksBefore(...args),
     },
@@ -438,7 +438,8 @@ async function compose(
     return error
   })
   await raftStore.waitForSoleVoterLeaders()
-  // Registering the observer only now lets all current leader regions share one TSO request.
+  // The observer is registered only after the single-voter regions have elected their leaders, so that all current
+  // leaders share one TSO request to update `max_ts`.
   raftStore.observe(storage.observer)
   await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
   if (recordCache !== undefined && apiVersion.rawVersions !== undefined)
@@ -455,7 +456,7 @@ async function compose(
   )
   cleanupSteps.push(() => pdWorker.close())
   if (apiMigration !== undefined) await apiMigration.start()
-  // After this, PD can route clients to the regions.
+  // Once the regions are reported, PD can route clients to them.
   await pdWorker.reportAll()
   cleanupSteps.push(() => heartbeats.close())
   await heartbeats.start()
@@ -479,7 +480,7 @@ async function compose(
   }
   const stopServices = (timeoutMs: number) =>
     shutDown([
-      // Clear faults first, because frozen or delayed calls would block the other steps.
+      // Clear injected faults first, because calls that they block or delay would hold up the other steps.
       async () => {
         faults?.close()
         rpcFaultInjector?.close()
@@ -495,7 +496,7 @@ async function compose(
       () => gcWorker.close(),
       async () => safePointGuard.close(),
       async () => ttlSweeper?.close(),
-      // Storage does not wait for lock waiters, so they are canceled first.
+      // `storage.close` does not wait for lock waiters, so they are canceled first by closing the lock manager.
       async () => lockManager.close(),
       async () => flowControl?.close(),
       () => storage.close(),
@@ -579,7 +580,10 @@ const noTransport: PeerTransport = {
   },
 }
 
-/** Disk space of a memory engine: `capacityBytes` of memory, minus the keys and values that it holds. */
+/**
+ * Returns a function that reports a memory engine's usage as disk space: the capacity is `capacityBytes`, and the
+ * available space is the capacity minus the size of the stored keys and values.
+ */
 function memoryEngineSpace(engine: KvEngine, capacityBytes: number): () => Promise<DiskSpace> {
   return async () => {
     const sizes = await Promise.all(columnFamilies.map((cf) => engine.approximateSizeBytes(cf, emptyBytes, emptyBytes)))

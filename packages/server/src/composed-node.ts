@@ -43,7 +43,7 @@ export interface ComposedNode {
   /** The store's start time in Unix seconds, as reported to PD. */
   readonly startTimestamp: number
   readonly storage: Storage
-  /** Regions with a replica on this store. A new replica counts as soon as it has received its first snapshot. */
+  /** Regions with a replica on this store. A new replica is included as soon as it has received its first snapshot. */
   readonly regions: readonly Region[]
   /** Returns the status of this store's replica of a region; `undefined` if there is none or it is uninitialized. */
   readonly replicaStatus: (regionId: RegionId) => ReplicaStatus | undefined
@@ -83,7 +83,9 @@ export interface ComposedNode {
    * @internal
    */
   readonly apiMigration: ApiMigrationHandle | undefined
-  /** Memory quota for responses, held from when they are built until the client has read them. */
+  /**
+   * Memory quota for responses. A response counts against the quota from when it is built until the client has read it.
+   */
   readonly responseQuota: ByteQuota
   /** Splits a region that this store leads. */
   readonly splitRegion: SplitRegion

@@ -9,8 +9,8 @@ const compressionThresholdBytes = KiB(4)
 const gzipAsync = promisify(gzip)
 
 /**
- * Compresses a large text response if the client accepts gzip, as browsers and Prometheus do. A five-week Key
- * Visualizer heatmap is 10 MB uncompressed.
+ * Compresses a large text response if the client accepts gzip, as browsers and Prometheus do. For example, a five-week
+ * Key Visualizer heatmap is 10 MB uncompressed.
  *
  * @param acceptEncoding the request's `accept-encoding` header
  */
@@ -26,7 +26,7 @@ export async function compressResponse(response: HttpResponse, acceptEncoding = 
     return response
   return {
     ...response,
-    // Higher levels take several times as long for little gain.
+    // Higher compression levels take several times as long for little gain.
     body: await gzipAsync(body, { level: constants.Z_BEST_SPEED }),
     headers: { ...headers, 'content-encoding': 'gzip', vary: 'accept-encoding' },
   }

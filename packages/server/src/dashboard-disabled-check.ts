@@ -26,7 +26,7 @@ export function createDashboardDisabledCheck({
       const response = await requestPlacementDriver('/pd/api/v1/config/pd-server')
       if (response.status === 200) isDisabled = JSON.parse(bodyText(response))['dashboard-address'] === 'none'
     } catch {
-      // PD is unreachable, which the dashboard reports itself.
+      // PD is unreachable. The error is ignored here, because the dashboard itself reports PD outages.
     }
     isDisabled ??= false
   }

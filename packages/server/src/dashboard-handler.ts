@@ -41,8 +41,8 @@ function isDashboardPath({ path }: HttpRequest): boolean {
 }
 
 /**
- * Adds the dashboard to the PD port. `next` is the handler of PD's HTTP API: it serves all other paths, and the
- * dashboard calls it in-process.
+ * Adds the dashboard to the PD port. `next` is the handler of PD's HTTP API. It serves all non-dashboard paths, and the
+ * dashboard also calls it in-process to query PD.
  *
  * On this port, `/config` serves NgMonitoring's settings, as TiDB Dashboard expects. On a store's status port it serves
  * TiKV's config.
@@ -59,7 +59,7 @@ export function withDashboard(
   }
 }
 
-/** Queries the PD in this process. */
+/** Returns a function that queries the PD running in this process by calling its HTTP handler directly. */
 function createLocalPdQuery(handle: HttpHandler): ClusterAccess['requestPlacementDriver'] {
   return async (target, signal) => {
     const { pathname: path, searchParams: query, search } = new URL(target, 'http://node')

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** Fallback if the limit cannot be read. Most systems allow at least this many. */
+/** Fallback if the limit cannot be read. Most systems allow at least this many file descriptors. */
 const fallbackLimit = 1024
 
 /** The process's file descriptor limit (`ulimit -n`). Node.js raises the soft limit to the hard limit at startup. */

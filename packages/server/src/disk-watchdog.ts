@@ -21,14 +21,15 @@ export interface DiskWatchdog {
 }
 
 /**
- * Number of timer ticks per timeout. Counting ticks instead of elapsed time avoids a false alarm when a suspended
- * process resumes.
+ * Number of timer ticks in one timeout period. A hang is detected by counting ticks instead of measuring elapsed time,
+ * which avoids a false alarm when a suspended process resumes.
  */
 const ticksPerTimeout = 6
 
 /**
- * Periodically writes and syncs a temporary file in each directory. A store with a hung disk still sends Raft
- * heartbeats, so it would remain leader while unable to complete writes. A `timeoutMs` of 0 disables the probes.
+ * Detects hung disks by periodically writing and syncing a temporary file in each directory. Without this check, a
+ * store with a hung disk would keep sending Raft heartbeats and remain leader while unable to complete writes. A
+ * `timeoutMs` of 0 disables the probes.
  */
 export function watchDisks(
   { fs, clock }: { readonly fs: Pick<FileSystem, 'open' | 'remove'>; readonly clock: Clock },
@@ -42,7 +43,8 @@ export function watchDisks(
       for (const directory of directories) {
         const pending = inFlight.get(directory)
         if (pending === undefined) {
-          // An error is not a hang: a full disk must stay readable, and the engines report their own I/O errors.
+          // A probe that fails is not treated as a hang: a store with a full disk must keep serving reads, and the
+          // engines report their own I/O errors.
           const end = () => inFlight.delete(directory)
           inFlight.set(directory, { ticks: 0, done: probe(fs, `${directory}/disk-probe.tmp`).then(end, end) })
         } else if (++pending.ticks >= ticksPerTimeout) return resolve(new DiskHangError(directory, timeoutMs))

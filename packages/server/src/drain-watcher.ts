@@ -25,15 +25,16 @@ const retryDelayMs = 1000
 
 /**
  * Ends this store's drain (leader eviction before a restart) once the store has restarted or the drain has timed out.
- * The store does this itself, because the command that requested the drain may have exited, and PD evicts leaders until
- * the drain is removed.
+ * The store must do this itself: the CLI command that requested the drain may have exited, and PD keeps evicting
+ * leaders until the drain is ended.
  */
 export class DrainWatcher {
   readonly #deps: DrainWatcherDeps
   readonly #options: DrainWatcherOptions
   readonly #closing = new AbortController()
   /**
-   * The current drain and when it was first seen. Using local time makes this independent of other machines' clocks.
+   * The label value of the current drain, and when this store first saw it. The timeout is measured from that local
+   * time, so it does not depend on other machines' clocks.
    */
   #seen: { readonly text: string; readonly at: Instant } | undefined
   #timer: Timer | undefined

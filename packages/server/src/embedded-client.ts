@@ -47,7 +47,7 @@ export interface EmbeddedClientDeps {
 /** The address of this store for the in-process transport. No socket listens there. */
 const inProcessAddress = 'in-this-process:0'
 
-/** The keyspace of `raw`, `txn` and `snapshot` with API V2. Every cluster has it. */
+/** The keyspace that `node.raw`, `node.txn` and `node.snapshot` use with API V2. It exists in every cluster. */
 const defaultKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
 
 /**

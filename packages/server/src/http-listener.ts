@@ -66,7 +66,10 @@ function disconnectSignal(response: ServerResponse): AbortSignal {
   return disconnected.signal
 }
 
-/** Node.js represents some repeated headers as arrays. */
+/**
+ * Returns the request headers as strings. Node.js represents some repeated headers as arrays, which are joined with
+ * commas.
+ */
 function joinedHeaders({ headers }: IncomingMessage): Record<string, string | undefined> {
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, value?.toString()]))
 }

@@ -4,7 +4,10 @@ import type { GroupMember } from '@stratakv/pd-scheduler'
 import { sendHttpRequest } from './pd-http/http-request.ts'
 
 export interface LeaderForwardingOptions {
-  /** This member's name. It marks the request as forwarded, so that the leader does not forward it again. */
+  /**
+   * This PD member's name. It is sent in the `pd-redirector` header, which tells the receiver not to forward the
+   * request again.
+   */
   readonly name: string
   readonly security?: ChannelSecurityOptions
 }
@@ -14,9 +17,10 @@ const timeoutMs = 10_000
 /** Forwards HTTP requests to the PD leader, as PD 6.1 does (pkg/apiutil/serverapi/middleware.go). */
 export function createLeaderForwarder({ name, security }: LeaderForwardingOptions) {
   return async (request: HttpRequest, leader: GroupMember): Promise<HttpResponse> => {
-    // Forward the raw query string: keys in it are bytes, which `query` would decode as UTF-8.
+    // Forward the raw query string, because it can contain binary keys, which `query` would corrupt by decoding them
+    // as UTF-8.
     const { method, path, query, search = query.toString(), body } = request
-    // The leader requires the same token as this member.
+    // Pass on the client's token, because the leader requires the same token as this member.
     const authorization = request.headers?.authorization
     const response = await sendHttpRequest({
       method,

@@ -14,8 +14,8 @@ export function listenerLimits(config: Config, responseQuota: ByteQuota): Listen
     unreadResponses: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
     maxReceiveBytes: config['server.grpc-receive-size-max'],
     maxConcurrentStreams: config['server.grpc-concurrent-stream'],
-    // Each of the up to three ports gets a quarter of the file descriptors. The rest is reserved for files, because a
-    // store that cannot open its Raft log must stop.
+    // A node has up to three ports, and each gets a quarter of the file descriptor limit. The rest is reserved for
+    // files, because a store that cannot open its Raft log must stop.
     maxConnectionCount: Math.floor(fileDescriptorLimit() / 4),
   }
 }

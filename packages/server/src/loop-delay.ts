@@ -17,7 +17,8 @@ const nsPerMs = 1e6
 export function systemLoopDelay(): LoopDelay {
   const histogram = monitorEventLoopDelay({ resolution: sampleIntervalMs })
   histogram.enable()
-  // Node.js reports the time between samples, so an idle loop shows `sampleIntervalMs`.
+  // Node.js reports the full time between samples, which is `sampleIntervalMs` on an idle loop. Subtract it to get the
+  // delay.
   const delayOf = (ns: number) => Math.max(0, ns / nsPerMs - sampleIntervalMs)
   return {
     take() {

@@ -17,7 +17,8 @@ export interface MemoryBudgets {
    */
   readonly maxMemoryEngineBytes: number
   /**
-   * Budget for caching recently used lock and write records. 0 with the memory engine, which is as fast as the cache.
+   * Budget for caching recently used lock and write records. It is 0 with the memory engine, because reading from that
+   * engine is as fast as reading from the cache.
    */
   readonly maxRecordCacheBytes: number
 }

@@ -6,7 +6,10 @@ import type { Logger } from './log/logger.ts'
 /** The local file system, accessed through the backend that `storage.io-backend` selects. */
 export interface NodeFileSystem {
   readonly fs: FileSystem
-  /** Logs the backend in use. Call it once the node is serving, so that a failed start logs only its cause. */
+  /**
+   * Logs the backend in use. Call it only after the node has started serving, so that the log of a failed startup
+   * contains only the cause of the failure.
+   */
   logBackend(): void
   /** Waits for in-flight calls. Later calls fail. */
   close(): Promise<void>

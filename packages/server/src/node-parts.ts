@@ -50,8 +50,8 @@ export interface NodeParts {
    */
   readonly logEngine?: RaftLogEngine
   /**
-   * Creates the transport to other stores, once the ids of this store are known. The node closes it. Default: none.
-   * Regions then have a single replica, on this store.
+   * Creates the transport to other stores, once the ids of this store are known. The node closes it. Default: no
+   * transport, in which case each region has a single replica, on this store.
    */
   readonly transport?: (self: NodeIdentity) => Transport
   /**
@@ -97,12 +97,15 @@ export interface NodeParts {
   /** Default: WebAssembly, and the native library `@node-rs/crc32` where it is installed and faster. */
   readonly checksum?: Checksum
   /**
-   * Returns the space on the engine's disk. With `storage.engine = "memory"`, it defaults to the engine's budget within
-   * `memory-usage-limit`. Otherwise there is no default: the store reports no disk space, and `storage.reserve-space`
-   * has no effect.
+   * Returns the capacity and available space of the engine's disk. With `storage.engine = "memory"`, it defaults to the
+   * engine's budget within `memory-usage-limit`. Otherwise there is no default: the store reports no disk space, and
+   * `storage.reserve-space` has no effect.
    */
   readonly diskSpace?: () => Promise<DiskSpace>
-  /** Free bytes for the Raft log, if it may be on another disk. `storage.reserve-space` applies to it too. Needs `diskSpace`. */
+  /**
+   * Returns the available bytes on the Raft log's disk, for a log that may be on a different disk than the engine.
+   * `storage.reserve-space` applies to that disk too. Requires `diskSpace`.
+   */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
   /**
    * Creates the event loop delay monitor for store heartbeats. The node closes it. Default: the delay is not measured.

@@ -24,9 +24,12 @@ export interface NodePlacementDriver {
   readonly records: ClusterRecords
   /** `undefined` if PD is external or has several members. */
   readonly embedded: EmbeddedPlacementDriver | undefined
-  /** This node's member, in a multi-member embedded PD. */
+  /** This node's PD member, if the embedded PD has several members. */
   readonly member?: PdMemberHandle
-  /** See {@link PdConnection.withStartupRetries}. The signal of `openNodePd` cancels it too. */
+  /**
+   * See {@link PdConnection.withStartupRetries}. The retries also stop when the signal passed to `openNodePd` is
+   * aborted.
+   */
   withStartupRetries<T>(phase: () => Promise<T>, isCancelled?: () => boolean): Promise<T>
   close(): Promise<void>
 }

@@ -7,7 +7,7 @@ import type { Config } from './config/keys.ts'
 import { LiveConfig } from './config/live-config.ts'
 import type { Logger } from './log/logger.ts'
 
-/** The profiler of a node's process. It starts automatically shortly after the node. */
+/** The profiler of a node's process. It starts automatically shortly after the node starts. */
 export interface NodeProfiler {
   /**
    * Returns the profiler, starting it if necessary. @throws FileIoError if its directory cannot be read, ClosedError
@@ -28,12 +28,15 @@ export interface NodeProfilerDeps {
 }
 
 /**
- * Delay before the profiler starts, which blocks the process once for about 100 ms. By then the first requests have
- * been served, and other stores have not yet transferred leaders to this store.
+ * Delay before the profiler starts. Starting it blocks the process once for about 100 ms. After this delay, the first
+ * requests have been served, but other stores have not yet transferred leaders to this store.
  */
 const startDelayMs = 3000
 
-/** Maximum total size of in-memory profiles, which compete with the memory engine's data. */
+/**
+ * Maximum total size of profiles that are kept in memory. It is small, because they take memory away from the memory
+ * engine's data.
+ */
 const maxMemoryBytes = MiB(16)
 
 /**

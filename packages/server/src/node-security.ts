@@ -47,7 +47,7 @@ function warnAboutUnprotectedPorts(config: Config, logger: Logger): void {
   for (const key of ['server.addr', 'embedded-pd.addr', 'server.status-addr'] as const) {
     const address = config[key]
     if (address === '' || isLoopback(address)) continue
-    // This port requires a token instead.
+    // Unless `dashboard.access` is `open`, the status port requires a token, so it is protected even without TLS.
     if (key === 'server.status-addr' && config['dashboard.access'] !== 'open') continue
     logger.warn(
       'this address allows unauthenticated read and write access: set security.* to require client certificates',

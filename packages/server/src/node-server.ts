@@ -75,12 +75,12 @@ export interface ServeNodeDeps {
   /** Returns the PD instance while this node's member is the leader. Default: `placementDriver`. */
   readonly leaderPd?: (() => EmbeddedPlacementDriver | undefined) | undefined
   /**
-   * Where the cluster token is persisted. Defaults to the embedded PD's etcd KV. If neither is given, the token is
-   * local to this node.
+   * Where the cluster token is persisted. Defaults to the embedded PD's etcd KV. If neither `records` nor
+   * `placementDriver` is given, the token is kept in this node's memory.
    */
   readonly records?: ClusterRecords | undefined
   readonly telemetry: PrometheusTelemetry
-  /** Methods that other stores call on this one, such as `methods` of a `GrpcTransport`. */
+  /** RPC methods that other stores call on this store, such as the `methods` of a `GrpcTransport`. */
   readonly storeMethods?: readonly MethodBinding[] | undefined
   /** @internal Created by StorageNode. If omitted, no faults are injected. */
   readonly faults?: NodeFaults | undefined
@@ -88,7 +88,7 @@ export interface ServeNodeDeps {
   readonly historyLocation?: HistoryLocation | undefined
   /** The process's profiler. Omit it if the process is not profiled, or is profiled by another node. */
   readonly profiler?: NodeProfiler | undefined
-  /** @internal Id of another store in this process that records its profiles, if any. */
+  /** @internal If another store in this process records the profiles of the process, the id of that store. */
   readonly profilingStoreId?: StoreId | undefined
 }
 
@@ -104,11 +104,11 @@ const validDeps = is.having<Omit<ServeNodeDeps, 'faults' | 'historyLocation' | '
 })
 
 /**
- * Opens the configured ports (store, PD, status) and registers their addresses with PD. `close` terminates calls and
- * closes the ports; the caller then closes the node and PD.
+ * Opens the configured ports (store, PD, status) and registers their addresses with PD. The returned `close` terminates
+ * in-flight RPCs and closes the ports; the caller then closes the node and PD.
  *
- * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError. On failure, all
- * ports are closed.
+ * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError. On failure,
+ * all ports are closed.
  */
 export async function serveNode(deps: ServeNodeDeps, ...extraArgs: []): Promise<ServedNode> {
   checkArgument('deps', deps, validDeps)
@@ -191,11 +191,11 @@ export async function serveNode(deps: ServeNodeDeps, ...extraArgs: []): Promise<
 interface NodeServices {
   readonly store: readonly MethodBinding[]
   readonly faultInjection: PdListenerDeps['faultInjection']
-  /** Clears injected faults, so that shutdown does not wait for the calls that they block. */
+  /** Clears injected faults, so that shutdown does not wait for RPCs that are blocked by a fault. */
   close(): Promise<void>
 }
 
-/** The RPC methods that the store serves. */
+/** Creates the RPC methods that the store serves. */
 function createNodeServices(deps: ServeNodeDeps, onUnexpectedError: UnexpectedErrorHandler): NodeServices {
   const { node, faults } = deps
   const { clock, storeId } = node

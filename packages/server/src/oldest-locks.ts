@@ -7,7 +7,7 @@ export interface ListedLock {
   /** The encoded key. */
   readonly key: Uint8Array
   readonly lock: Lock
-  /** Some pessimistic locks are only in memory. */
+  /** Where the lock is stored. In-memory pessimistic locks are not written to disk. */
   readonly place: 'disk' | 'memory'
 }
 
@@ -16,7 +16,7 @@ const maxCount = 1000
 /** Maximum total size of the listed keys, including primary keys. */
 const maxKeyBytes = KiB(512)
 
-/** Returns the locks of the oldest transactions, oldest first, up to the limits of one response. */
+/** Returns the locks sorted by ascending `start_ts`, truncated to the count and size limits of one response. */
 export function oldestLocks(locks: readonly ListedLock[]): readonly ListedLock[] {
   const sorted = locks.toSorted(({ lock: one }, { lock: other }) => Number(one.startTs - other.startTs))
   let keyBytes = 0

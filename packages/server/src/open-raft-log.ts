@@ -24,9 +24,9 @@ export interface RaftLogDeps {
 const levelCacheBytes = 8 * 1024 * 1024
 
 /**
- * Opens the Raft log selected by `raft-engine.enable`, first migrating the entries if the directory holds the other
- * kind. The old log is removed only after the copy is durable and recorded in the marker, so a crash always leaves one
- * complete log.
+ * Opens the Raft log selected by `raft-engine.enable`. If the data directory holds the log of the other engine, its
+ * entries are migrated first. The old log is removed only after the copy is durable and recorded in the data
+ * directory's marker file, so a crash always leaves one complete log.
  *
  * @throws errors from opening or copying the logs
  */
@@ -74,7 +74,7 @@ function openDirectory(
   return openRaftLogAt(deps, pathOf(directory, kind), config, kind)
 }
 
-/** @param directory identifies the kind of log at `path` */
+/** @param kind the kind of Raft log at `path` */
 export async function openRaftLogAt(
   { fs, clock, telemetry }: Omit<RaftLogDeps, 'logger'>,
   path: string,

@@ -13,8 +13,8 @@ export interface AwaitPlacementDriverDeps {
 }
 
 /**
- * Waits indefinitely until PD responds, and resolves to the cluster id. After a site-wide power failure all machines
- * start together, and a store that timed out would stay down.
+ * Waits indefinitely until PD responds, and resolves to the cluster id. There is no timeout, because after a site-wide
+ * power failure a store may start before PD, and would stay down if it gave up.
  *
  * @param endpoints PD addresses, each as `host:port`
  * @param signal aborts the wait, which then rejects with RpcStatusError CANCELLED
@@ -53,7 +53,7 @@ export async function awaitPlacementDriver(
 
 /** A node's network connection to PD. */
 export class PdConnection {
-  /** The caller closes it. */
+  /** The owner of this connection must close the client. */
   readonly client: PdClient
   #startup: { readonly isCancelled: () => boolean; hasWarned: boolean } | undefined
 
@@ -89,7 +89,8 @@ export class PdConnection {
   /**
    * Runs a phase of the node's startup, during which every PD call is retried until PD responds. Phases must not
    * overlap.
-   * @param isCancelled once this returns true, calls fail again when their retry budget is spent
+   * @param isCancelled once this returns true, calls are no longer retried indefinitely, and fail when their normal
+   * retry budget is exhausted
    */
   async withStartupRetries<T>(phase: () => Promise<T>, isCancelled: () => boolean = () => false): Promise<T> {
     checkArgument('phase', phase, is.function)

@@ -11,8 +11,8 @@ export interface PdMemberLoggerDeps {
 }
 
 /**
- * Logs a PD member's state changes: what it is waiting for, the leader, and the membership. On the leader, it also logs
- * replication progress.
+ * Logs a PD member's state changes: what it is waiting for, the leader, and the membership. On the leader, also logs
+ * region replication progress.
  */
 export class PdMemberLogger {
   readonly #deps: PdMemberLoggerDeps

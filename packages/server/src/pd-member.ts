@@ -48,8 +48,8 @@ export interface PdMemberHandle {
   /** `host:port`, with the bound port. */
   readonly address: string
   /**
-   * Resolves if the member stops because of a disk failure. Removal from the PD cluster is not a failure, because the
-   * node's store then uses the other members.
+   * Resolves if the member stops because of a disk failure. It does not resolve when the member is removed from the PD
+   * cluster, because the node's store keeps running and uses the remaining members.
    */
   readonly diskFailed: Promise<Error>
   /**
@@ -62,7 +62,10 @@ export interface PdMemberHandle {
    * aborts.
    */
   dashboardUrl(signal?: AbortSignal): Promise<string>
-  /** Transfers PD leadership if this member is the leader, which avoids an election after `close`. Never rejects. */
+  /**
+   * Transfers PD leadership if this member is the leader, so that the other members need not hold an election after
+   * `close`. Never rejects.
+   */
   transferLeadership(): Promise<void>
   close(): Promise<void>
 }
@@ -72,11 +75,12 @@ const logFileBytes = MiB(1)
 const maxLogBytes = MiB(4)
 
 /**
- * Opens a member's directory and port without waiting for the other members, which need the port to find it.
+ * Opens a member's directory and port. Does not wait for the other members, because they can discover this member only
+ * once its port is open.
  *
  * @param config a config whose addresses were filled in by `applyJoinList`
- * @throws ListenAddressInUseError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. On failure,
- * everything is closed again.
+ * @throws ListenAddressInUseError, ListenError, SecurityFilesError, or an error of PlacementDriverMember.open. On
+ * failure, everything is closed again.
  */
 export async function openPdMember(deps: PdMemberDeps, directory: string, config: Config): Promise<PdMemberHandle> {
   const { clock, logger, rpc, telemetry, profiler } = deps
@@ -99,7 +103,8 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
     steps.push(() => member.close())
     const memberLog = new PdMemberLogger({ member, clock, logger: withComponent(logger, 'pd') })
     steps.push(async () => memberLog.close())
-    // Any member can receive dashboard requests, but only the leader has the records.
+    // Any member can receive dashboard requests, but only the leader has the cluster records that hold the token, so
+    // they are read through a PD client.
     const connection = new PdConnection(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
     const { client } = connection
     steps.push(async () => client.close())

@@ -15,7 +15,7 @@ import { type ShutdownStep, shutDown } from './shutdown.ts'
 
 /**
  * A standalone member of a multi-member PD, without a store. `embedded-pd.join` lists all members. PD is available
- * while a majority of them is.
+ * while a majority of the members is up.
  */
 export class PlacementDriverMemberNode implements AsyncDisposable {
   /** Where this member serves, as `host:port`. */
@@ -102,7 +102,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
     return this.#dashboardUrl(signal)
   }
 
-  /** Transfers leadership, terminates calls and releases the directory. Idempotent. */
+  /** Transfers leadership, terminates in-flight RPCs and releases the directory. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= shutDown([...this.#steps].reverse())
     return this.#closing

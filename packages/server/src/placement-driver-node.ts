@@ -158,7 +158,7 @@ export class PlacementDriverNode implements AsyncDisposable {
     return dashboardUrl(this.#token, this.#config, 'pd', await this.serve())
   }
 
-  /** Terminates calls and releases the directory. Idempotent. */
+  /** Terminates in-flight RPCs and releases the directory. Idempotent. */
   close(): Promise<void> {
     this.#closing ??= shutDown([...this.#steps].reverse())
     return this.#closing

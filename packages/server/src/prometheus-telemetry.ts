@@ -43,13 +43,13 @@ export interface MetricDistribution {
 
 /**
  * A {@link Telemetry} exported through prom-client. Observations are stored here in typed arrays and plain numbers and
- * passed to prom-client only on a scrape, because its own `observe` costs more than reading a key.
+ * passed to prom-client only on a scrape, because prom-client's `observe` takes longer than a point get.
  */
 export function prometheusTelemetry(
   deps: { readonly clock: Clock },
   /**
-   * `processMetrics` adds process metrics from the first `exposition` on. prom-client then samples the event loop until
-   * the process exits.
+   * `processMetrics` enables process metrics, starting with the first call to `exposition`. From then on, prom-client
+   * samples the event loop until the process exits.
    */
   options: { readonly processMetrics: boolean },
 ): PrometheusTelemetry {
@@ -190,7 +190,7 @@ class NumberSeries extends Series<{ value: number }> implements Counter, Gauge {
   constructor(definition: MetricDefinition, type: 'counter' | 'gauge') {
     super(definition)
     this.type = type
-    // A metric without labels is shown from the start, with the value 0.
+    // A metric without labels is exported from the start, with the value 0.
     if (this.labels.length === 0) this.set(0)
   }
 

@@ -118,7 +118,10 @@ export function raftEngineOptions(config: Config, directory: string, diskBytes: 
   }
 }
 
-/** Returns the embedded PD's options that differ from their defaults, which are assumed to be set by the operator. */
+/**
+ * Returns the embedded PD's options that differ from their defaults. Such options are assumed to have been set
+ * explicitly by the user.
+ */
 export function placementConfigOverrides(config: Config): Partial<PlacementConfig> {
   const overrides = Object.entries(placementOptions)
     .map(([name, option]) => [name, config[option.key], configKeys[option.key].default] as const)

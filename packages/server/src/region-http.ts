@@ -3,8 +3,8 @@ import type { MemberStatus, ReplicaStatus } from '@stratakv/raftstore'
 import type { ComposedNode } from './composed-node.ts'
 
 /**
- * Serves a region's metadata and Raft status at `GET /region/{id}`, in TiKV's format. Keys are byte arrays, encoded as
- * in PD.
+ * Serves a region's metadata and Raft status at `GET /region/{id}`, in TiKV's format. Keys are returned as byte arrays,
+ * in the encoded form that PD uses for region boundaries.
  */
 export function createRegionHandler({ replicaStatus }: Pick<ComposedNode, 'replicaStatus'>): HttpHandler {
   return ({ method, path }) => {

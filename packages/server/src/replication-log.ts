@@ -7,7 +7,7 @@ export class ReplicationMessages {
   #lastReplicaMessage = ''
   readonly #removing = new Map<StoreId, number>()
 
-  /** The messages about everything that has changed since the last call. */
+  /** Returns log messages for everything that has changed since the last call. */
   next(progress: ReplicationProgress): string[] {
     return [...this.#replicaMessages(progress), ...this.#storeRemovalMessages(progress)]
   }

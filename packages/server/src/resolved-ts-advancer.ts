@@ -17,12 +17,12 @@ export interface AdvanceScheduleOptions {
 }
 
 /**
- * Decides when to advance the resolved timestamps of subscribed regions. Ordered streams buffer a change until a
- * resolved timestamp passes it, so the interval drops to its minimum after a write and then doubles up to the idle
- * interval.
+ * Decides when to advance the resolved timestamps of subscribed regions. Ordered change streams buffer each change
+ * until the resolved timestamp reaches its commit timestamp. To keep that wait short, the interval drops to its minimum
+ * after a write and then doubles up to the idle interval.
  *
- * Advancing early just once is not enough: an earlier write that is still in flight can hold the timestamp below the
- * change.
+ * A single early advance is not enough: an earlier write that is still in flight can keep the resolved timestamp below
+ * the change's commit timestamp.
  */
 export class AdvanceSchedule {
   readonly #idleIntervalMs: number
@@ -94,8 +94,8 @@ export class ResolvedTsAdvancer {
   }
 
   /**
-   * Arms the timer, unless it is already due early enough. While an advance is running, the timer is armed when it
-   * finishes.
+   * Arms the timer, unless it is already set to fire by the scheduled time. Does nothing during an advance, because the
+   * timer is armed when the advance finishes.
    */
   #scheduleNext(): void {
     if (!this.#isRunning || this.#isStepping) return

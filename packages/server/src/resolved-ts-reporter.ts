@@ -44,8 +44,8 @@ export class ResolvedTsReporter {
   }
 
   /**
-   * The minimum safe timestamp of all replicas; 0 if any is unknown. Followers are included, because a new leader needs
-   * some time to load a region's locks.
+   * The minimum safe timestamp of this store's replicas; 0 if any is unknown. Followers are included, because after a
+   * leader change the new leader has no resolved timestamp until it has scanned the region's locks.
    */
   #minSafeTs(): Timestamp {
     const { store, safe } = this.#deps

@@ -2,8 +2,8 @@ import type { HttpHandler, StoreId } from '@stratakv/core'
 import { pprofError } from './pprof/pprof-http.ts'
 
 /**
- * Handles profile requests on a store that shares its process with the store that records the profiles. It returns an
- * error naming that store.
+ * Creates the profile endpoints for a store whose process is profiled by another store. They return an error that names
+ * the profiling store.
  */
 export function createSharedProfilesHandler(profilingStoreId: StoreId): HttpHandler {
   return ({ path }) =>

@@ -5,7 +5,10 @@
 export const inspectIntervalMs = 500
 /** Number of inspections per score update. */
 const inspectionsPerRound = 30
-/** The score doubles if at least this fraction of inspections timed out. */
+/**
+ * The timeout ratio at which the score grows fastest: it doubles if at least this fraction of a round's inspections
+ * timed out.
+ */
 const maxTimeoutRatio = 0.1
 /** Without timeouts, the score falls from 100 to 1 within this time. */
 const recoveryMs = 5 * 60_000

@@ -48,7 +48,8 @@ async function handleStatus(deps: StatusServerDeps, request: HttpRequest): Promi
 }
 
 /**
- * Reloads the config file. Unlike TiKV's empty response, the response lists the changed keys that require a restart.
+ * Reloads the config file. The response lists the changed keys that require a restart, whereas TiKV's response is
+ * always empty.
  */
 async function reloadConfig(config: LiveConfig): Promise<HttpResponse> {
   try {

@@ -63,7 +63,7 @@ import { createStoreTransport } from './store-transport.ts'
 import { productVersion } from './version.ts'
 
 export interface StorageNodeOptions {
-  /** The data directory. Overrides `storage.data-dir`. Rejected with `storage.engine = "memory"`. */
+  /** The data directory. Overrides `storage.data-dir`. Not allowed with `storage.engine = "memory"`. */
   readonly dataDir?: string
   /**
    * Omitted keys have their defaults. Sizes are in bytes, durations in milliseconds. Use `checkConfig` to parse a
@@ -91,7 +91,7 @@ export interface StorageNodeOptions {
    */
   readonly profiling?: boolean | StorageNode
   /**
-   * Enables fault injection for tests: see {@link StorageNode.faults}. It costs nothing if omitted. There is
+   * Enables fault injection for tests: see {@link StorageNode.faults}. If omitted, there is no overhead. There is
    * deliberately no config key for it, so a config file cannot enable it by mistake.
    */
   readonly faults?: FaultOptions
@@ -327,18 +327,21 @@ export class StorageNode implements AsyncDisposable {
   }
 
   /**
-   * Returns a feed of the writes and deletes on all stores, in commit order, from now or from `from`. Raw keys are
-   * included only with API V2. @throws the same errors as `TikvClient.changes`
+   * Returns a change feed of the writes and deletes on all stores, in commit order. It starts at `options.from`, or at
+   * the current time by default. Raw keys are included only with API V2.
+   * @throws the same errors as `TikvClient.changes`
    */
   changes(options?: ChangesOptions, ...extraArgs: []): Changes {
     return this.#resources.node.changes(options, ...extraArgs)
   }
 
   /**
-   * Returns `raw`, `txn`, `begin`, `snapshot` and `changes` for a keyspace. With API V2, the node's own methods use the
-   * keyspace `DEFAULT`. Repeated calls with the same name return the same object, which is closed with the node.
+   * Returns a client (`raw`, `txn`, `begin`, `snapshot` and `changes`) that is scoped to the keyspace `name`. With API
+   * V2, the node's own methods use the keyspace `DEFAULT`. Repeated calls with the same name return the same object,
+   * which is closed with the node.
    *
-   * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client
+   * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD
+   * client
    */
   keyspace(name: string, ...extraArgs: []): Promise<EmbeddedClientApi> {
     return this.#resources.node.keyspace(name, ...extraArgs)
@@ -446,7 +449,7 @@ function createMemoryFileSystem(random: Random): NodeFileSystem {
   return { fs: createMemoryDisk({ random }), logBackend() {}, close: async () => {} }
 }
 
-/** Generated seeds are below this, so that they are easy to type. */
+/** Exclusive upper bound of generated seeds. It is small so that seeds are easy to type. */
 const maxGeneratedSeed = 1_000_000
 
 function openFaults(
@@ -481,8 +484,8 @@ async function openEngines(
   const engine = await openLevelEngine({
     path: directory.enginePath,
     blockCacheBytes: config['storage.block-cache.capacity'],
-    // During a flush, a memtable's data is on disk twice, in its log and its table, so a small disk gets small
-    // memtables.
+    // During a flush, a memtable's data is on disk twice: in the WAL and in the new SST file. The memtable size is
+    // therefore scaled to the disk capacity.
     memtableBytes: Math.min(maxMemtableBytes, Math.max(minMemtableBytes, Math.floor(capacityBytes / 64))),
   })
   try {

@@ -17,7 +17,10 @@ export interface StoreHealthDeps {
 }
 
 export interface StoreHealthOptions {
-  /** A store that has stalled for this long is reported as busy, because its followers start elections. */
+  /**
+   * A store that has stalled for this long is reported as busy, because by then the followers of the regions it leads
+   * start elections.
+   */
   readonly electionTimeoutMs: number
 }
 
@@ -78,7 +81,7 @@ export class StoreHealth {
     const durationMs = clock.now() - startedAt
     this.#inspectionStartedAt = undefined
     this.#longestMs = Math.max(this.#longestMs, durationMs)
-    // A slower inspection was already counted as timed out by the timer.
+    // An inspection that exceeded the interval has already been recorded as a timeout by the timer.
     if (durationMs < inspectIntervalMs) this.#score.record(false)
   }
 }

@@ -83,7 +83,10 @@ export class StoreHeartbeater {
     this.#reportStore().catch(() => {})
   }
 
-  /** Does not wait for PD, which may be unreachable. */
+  /**
+   * Stops the timers and waits for in-flight disk and engine operations. Does not wait for PD, which may be
+   * unreachable.
+   */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const timer of this.#timers) timer.cancel()
@@ -129,7 +132,9 @@ export class StoreHeartbeater {
     else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
   }
 
-  /** Reclaims space in the background without blocking disk checks. Runs never overlap. */
+  /**
+   * Reclaims space in the background without blocking disk checks. Does nothing if reclamation is already in progress.
+   */
   #reclaimSpace(): void {
     if (this.#isReclaiming) return
     this.#isReclaiming = true

@@ -18,8 +18,8 @@ export interface StoreMetrics {
 const database = 'kv'
 
 /**
- * Store-level gauges. They are updated at each heartbeat, so they add no cost to reads and writes. Names are TiKV's
- * where it has the metric.
+ * Store-level gauges. They are updated at each heartbeat, so they add no cost to reads and writes. Metrics that also
+ * exist in TiKV use TiKV's names.
  */
 export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
   const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })

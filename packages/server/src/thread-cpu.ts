@@ -11,8 +11,8 @@ interface ThreadSample {
 }
 
 /**
- * TiKV's per-thread CPU metric, from which its dashboards compute a store's load. `main` runs all of the node's
- * JavaScript. It has values only on Linux.
+ * TiKV's per-thread CPU metric, from which its dashboards compute a store's load. The thread named `main` runs all of
+ * the node's JavaScript. The metric has samples only on Linux.
  */
 export function threadCpuMetric(): Metric {
   const metric = {
@@ -30,7 +30,7 @@ async function readThreadSamples(): Promise<ThreadSample[]> {
   const ids = await readdir(tasks).catch(() => [])
   const samples = await Promise.all(
     ids.map(async (tid): Promise<ThreadSample | undefined> => {
-      // A thread can exit between the two calls.
+      // The thread may have exited since the directory was listed.
       const stat = await readFile(`${tasks}/${tid}/stat`, 'latin1').catch(() => '')
       return parseThreadStat(tid, stat, Number(tid) === process.pid)
     }),

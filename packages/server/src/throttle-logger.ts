@@ -3,7 +3,8 @@ import type { RecordedFlowAction } from '@stratakv/flow-control'
 import type { Logger } from './log/logger.ts'
 
 /**
- * Throttling must be off for this long before its end is logged, because a policy may toggle it many times a minute.
+ * Throttling must be off for this long before its end is logged, because flow control may turn it on and off many times
+ * a minute.
  */
 const debounceMs = 10_000
 

@@ -1,5 +1,5 @@
 /**
- * The version of this package. It is a constant because bundlers do not include package.json, from which it could be read. A test checks
- * that both agree.
+ * The version of this package. It is hard-coded because package.json is not available in a bundled build. A test checks
+ * that it matches package.json.
  */
 export const productVersion = '0.0.0'

@@ -5,9 +5,9 @@ import type { Storage } from '@stratakv/storage'
 /**
  * Exposes the in-flight writes whose timestamps this store chooses, for resolved-ts tracking.
  *
- * Async commit and one-phase commit choose a timestamp above `max_ts` and acquire in-memory locks atomically. The locks
- * stay until the write is acknowledged, and the transaction commits above its start timestamp. Versioned raw writes
- * have no locks.
+ * Async commit and one-phase commit atomically choose a timestamp greater than `max_ts` and acquire memory locks. The
+ * locks are held until the write is acknowledged, and `commit_ts` is always greater than `start_ts`, so a lock's
+ * `start_ts` is a safe bound for the resolved ts. Versioned raw writes take no locks and are tracked separately.
  */
 export function writesInFlight({
   concurrency,
@@ -19,7 +19,8 @@ export function writesInFlight({
       rawWrites?.advanceMinTs(timestamp)
     },
     minLockTs({ id, startKey, endKey }) {
-      // A raw write becomes visible at its timestamp, whereas a transaction commits above its start timestamp.
+      // The result must be lower than the timestamp of every in-flight write. A raw write becomes visible at exactly
+      // `rawTs`, so 1 is subtracted. A transaction's `start_ts` is already lower than its `commit_ts`.
       const rawTs = rawWrites?.minInFlightTs(id)
       let lowest: Timestamp | undefined = rawTs === undefined ? undefined : rawTs - 1n
       concurrency.checkRange(startKey, endKey, ({ startTs }) => {

@@ -43,7 +43,7 @@ export const defaultBatchTsoProviderOptions: BatchTsoProviderOptions = {
 /** Timeout of a TSO request to PD. When it expires, the callers waiting for timestamps are rejected. */
 const requestTimeoutMs = 1_000
 /**
- * Maximum number of attempts per fetch. A fetch is retried if a concurrent `advanceTimestampFloor` call made the response stale.
+ * Maximum number of attempts per fetch. A fetch is retried if a concurrent `advanceMinTs` call made the response stale.
  */
 const maxFetchAttempts = 3
 const unavailableMessage = 'failed to get timestamps from PD'
@@ -70,7 +70,9 @@ export class BatchTsoProvider {
     this.#options = options
   }
 
-  /** The next timestamp; `undefined` when the batch is used up or too old: call {@link refill} then. */
+  /**
+   * Returns the next timestamp, or `undefined` if the batch is exhausted or expired. In that case, call {@link refill}.
+   */
   take(): Timestamp | undefined {
     const ageMs = this.#deps.clock.now() - this.#fetchedAt
     if (this.#next >= this.#end || ageMs > this.#options.allocAheadMs) return undefined
@@ -85,7 +87,7 @@ export class BatchTsoProvider {
   advanceMinTs(timestamp: Timestamp): void {
     if (timestamp < this.#next) return
     this.#next = timestamp + 1n
-    // Timestamps were taken recently, so more will be needed.
+    // If this exhausted a batch that is in active use, prefetch the next batch.
     if (this.#next >= this.#end && this.#takenCount > 0) this.#prefetch()
   }
 
@@ -103,7 +105,8 @@ export class BatchTsoProvider {
   }
 
   #prefetch(): void {
-    // After a failure, the next call retries. A caller that finds the batch empty receives the error.
+    // Errors are ignored here, because the next call retries. A caller that finds the batch empty receives the error
+    // from `refill`.
     if (this.#fetch === undefined) this.#startFetch().catch(() => {})
   }
 
@@ -112,7 +115,7 @@ export class BatchTsoProvider {
     const timeout = new Promise<never>((_, reject) => {
       timer = this.#deps.clock.after(requestTimeoutMs, () => reject(new ServerIsBusyError(unavailableMessage)))
     })
-    // A late response is ignored, because a later request may have completed by then.
+    // A response that arrives after the timeout is ignored, because a newer batch may have been fetched by then.
     this.#fetch = Promise.race([this.#request(), timeout])
       .then(({ count, last }) => {
         const first = last - BigInt(count) + 1n
@@ -132,7 +135,7 @@ export class BatchTsoProvider {
     for (let requestCount = 0; requestCount < maxFetchAttempts; requestCount++) {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
-        // Other components call PD more often and report its failures.
+        // The cause is dropped, because other components call PD more often and already report its failures.
         throw new ServerIsBusyError(unavailableMessage)
       })
       if (last >= this.#next) return { count, last }

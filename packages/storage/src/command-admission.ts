@@ -75,8 +75,8 @@ export class CommandAdmission {
   }
 
   /**
-   * Charges a write to flow control. If the write is not allowed, charges nothing and returns the error to fail the
-   * command with.
+   * Consumes flow control quota for a write. If the write is not allowed, consumes nothing and returns the error to
+   * fail the command with.
    */
   charge(
     command: AdmissionRequest,
@@ -89,7 +89,8 @@ export class CommandAdmission {
     const since = clock.now()
     return result.then((outcome) => {
       const waitMs = clock.now() - since
-      // Timers take at least 1 ms, so anything shorter was only a resolved promise, not throttling.
+      // A throttled write waits on a timer, which takes at least 1 ms. A shorter wait means that the write was not
+      // throttled.
       if (waitMs >= 1) this.#metrics.throttleSeconds.observe(waitMs / 1000)
       return this.#toError(command, outcome)
     })

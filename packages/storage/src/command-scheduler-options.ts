@@ -44,9 +44,10 @@ export interface CommandSchedulerOptions {
 
 export interface ExecuteOptions {
   /**
-   * The client's deadline. If the write has not been submitted to the Kv by then, the command fails with
-   * ServerIsBusyError. Otherwise it fails with WriteOutcomeUnknownError and holds its latches until the Kv responds.
-   * Default: no deadline, but the wait for admission times out after 24 hours, as in TiKV.
+   * The client's deadline. If it passes before the write is submitted to the Kv, the command fails with
+   * ServerIsBusyError. If it passes after that, the command fails with WriteOutcomeUnknownError but holds its latches
+   * until the Kv responds. Default: no deadline, but the wait for flow control quota times out after 24 hours, as in
+   * TiKV.
    */
   readonly deadline?: Instant | undefined
   /**

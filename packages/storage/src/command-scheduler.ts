@@ -47,8 +47,8 @@ const estimateMarginBytes = MiB(64)
 /** Heap usage of a running command per key, regardless of key length. Measured with rollbacks. */
 const heapBytesPerKey = 1024
 /**
- * Heap budget for all running commands of any priority: about 500,000 keys. Small commands are limited by count
- * instead.
+ * Heap budget for all running commands of any priority: about 500,000 keys. Commands up to `smallCommandHeapBytes` are
+ * never rejected by this budget; `maxPendingCommandCount` limits them instead.
  */
 const maxHeapBytes = MiB(512)
 const smallCommandHeapBytes = 64 * heapBytesPerKey
@@ -81,8 +81,8 @@ interface Task<R> {
   readonly resolve: (response: R) => void
   readonly reject: (error: unknown) => void
   /**
-   * The region to write to. After the snapshot, this includes its epoch and term, so that the write is rejected if they
-   * have changed.
+   * The region to write to. Once a snapshot is taken, this includes the snapshot's epoch and term, so that the write is
+   * rejected if they have changed.
    */
   target: KvContext
   latchKeys: readonly Uint8Array[]
@@ -139,10 +139,12 @@ export class CommandScheduler {
   #respondedCount = 0
   #writtenBytes = 0
   #submittedCount = 0
-  /** Callers of `awaitInFlight`. Each is called with the sequence number of every task that ends. */
+  /**
+   * One callback per pending `awaitInFlight` call. Each is called with the sequence number of every task that finishes.
+   */
   readonly #barriers = new Set<(sequence: number) => void>()
   #closed = false
-  /** Estimated heap of the commands in flight. */
+  /** Estimated heap usage of the commands in flight. */
   #heapBytes = 0
   readonly #onIdle: (() => void)[] = []
 
@@ -221,8 +223,8 @@ export class CommandScheduler {
    */
   close(): Promise<void> {
     this.#closed = true
-    // Iterate over the set itself, not a copy: when a waiting command fails, the next may acquire its latches, fail
-    // too and leave the set.
+    // Iterate over the set itself, not a copy: when a waiting command fails, the next one may acquire its latches,
+    // fail as well and be removed from the set. A copy would fail it a second time.
     for (const wait of this.#waits) wait.fail(new ClosedError('scheduler'))
     if (this.#isIdle) return Promise.resolve()
     return new Promise((resolve) => this.#onIdle.push(resolve))
@@ -243,8 +245,8 @@ export class CommandScheduler {
     this.#metrics.priorities.add(1, priority)
     if (this.#closed) return Promise.reject(new ClosedError('scheduler'))
     if (options.signal?.aborted) return Promise.reject(new CommandCancelledError(job.name))
-    // Every lock repeats the primary key, so a small request can describe gigabytes. `writeBytes` is only an estimate: the exact check follows
-    // when the changes are built.
+    // Every lock contains a copy of the primary key, so a small request can expand to gigabytes of writes.
+    // `writeBytes` is only an estimate: the exact size is checked after the changes are built.
     const { raftEntryMaxBytes } = this.#options
     if (job.writeBytes > raftEntryMaxBytes + estimateMarginBytes) {
       return Promise.reject(new RaftEntryTooLargeError(job.kv.regionId, job.writeBytes, raftEntryMaxBytes))
@@ -388,8 +390,8 @@ export class CommandScheduler {
     this.#countStage(task.job, 'process')
     // Leadership may move to another store and back while this command reads. The snapshot lacks the writes made in
     // between, so the write must be rejected if the term has changed (TiKV src/storage/txn/scheduler.rs sets the term
-    // in the same way). The epoch protects commands whose clients sent none. A Kv that never splits its region may
-    // omit the region from its snapshots.
+    // in the same way). The snapshot's epoch is set too, so that the write gets an epoch check even if the client sent
+    // no epoch. `snapshot.region` may be missing if the Kv never splits its region.
     task.target = { ...task.job.kv, epoch: snapshot.region?.epoch, term: snapshot.term }
     task.locks = snapshot.locks
     this.#awaitStep(
@@ -458,7 +460,7 @@ export class CommandScheduler {
     }
     this.#awaitStep(
       task,
-      // Measured by `timer`.
+      // No stage is passed, because `timer` measures this wait.
       undefined,
       () => {
         task.removal = beginLockRemoval(task.locks, result.changes)
@@ -476,7 +478,8 @@ export class CommandScheduler {
         task.waits.logMs += timer.end(thrown)
         deadlineTimer?.cancel()
         const error = thrown instanceof RegionError ? thrown : toOutcomeUnknownError(task, thrown)
-        // If the outcome is unknown, the engine may still store the write, so it stays charged. TiKV refunds it.
+        // If the outcome is unknown, the engine may still store the write, so its flow control quota is not refunded.
+        // TiKV does refund it.
         if (error instanceof RegionError) task.refundableBytes = chargedBytes
         else this.#writtenBytes += chargedBytes
         this.#endRemoval(task, error instanceof RegionError ? 'undo' : 'finish')
@@ -621,8 +624,8 @@ export class CommandScheduler {
   }
 
   /**
-   * Calls `attempt` and passes its result to `next`, synchronously or when the promise resolves. If `attempt` throws or
-   * rejects, calls `failed`. The time spent waiting is added to `task.waits[part]`, if `part` is set.
+   * Calls `operation` and passes its result to `onSuccess`, synchronously or when the promise resolves. If `operation`
+   * throws or rejects, calls `onError`. The time spent waiting is added to `task.waits[stage]`, if `stage` is set.
    */
   #awaitStep<R, T>(
     task: Task<R>,

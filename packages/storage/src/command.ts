@@ -108,6 +108,9 @@ export interface WriteCommand<R> {
    * returned or resolved. If it throws or rejects, the command fails with that error and this round writes nothing.
    */
   process(snapshot: KvSnapshot, env: CommandEnv): MaybePromise<WriteResult<R>>
-  /** The timestamp that PD must have reached before `Storage.execute` returns this response (commit wait); 0: none. */
+  /**
+   * Returns the timestamp that PD's TSO must reach before `Storage.execute` returns `response` (commit wait), or 0 if
+   * no wait is needed.
+   */
   commitWaitTs?(response: R): Timestamp
 }

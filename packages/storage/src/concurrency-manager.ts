@@ -6,7 +6,7 @@ import { MaxTs, type MaxTsDeps, maxTsDepsCheck } from './max-ts.ts'
 export interface KeyGuard {
   /** The encoded key. */
   readonly key: Uint8Array
-  /** Makes `lock` visible to readers, replacing any earlier one. `undefined` removes it. */
+  /** Makes `lock` visible to readers, replacing any earlier lock. Passing `undefined` removes the lock. */
   setLock(lock: Lock | undefined): void
   /** Removes the lock and releases the key. Idempotent. */
   release(): void
@@ -21,8 +21,8 @@ export type LockCheck = (lock: Lock, key: Uint8Array) => void
  *
  * A reader raises max_ts, then checks the locks, then takes its snapshot. A writer computes min_commit_ts above max_ts
  * and sets its lock in one synchronous step, and only then writes. So either the reader came first and the commit
- * timestamp is above its read timestamp, or it sees the lock. That step must not contain an await: every method here is
- * synchronous, so consecutive calls are atomic on the event loop.
+ * timestamp is above its read timestamp, or the reader sees the lock. The writer's step must not contain an `await`.
+ * Every method here is synchronous, so consecutive calls are atomic on the event loop.
  */
 export interface ConcurrencyManager {
   /**
@@ -31,17 +31,18 @@ export interface ConcurrencyManager {
    */
   readonly bound: Omit<MaxTs, 'value' | 'update'>
   maxTs(): Timestamp
-  /** Raises `max_ts` to `timestamp`. `maxTimestamp` means "read the newest" and is ignored. */
+  /** Raises `max_ts` to `timestamp`. `maxTimestamp` denotes a read of the latest version and is ignored. */
   updateMaxTs(timestamp: Timestamp): void
   /**
-   * False if a previous leader may have served reads of the region at timestamps above `max_ts`. No commit timestamp
-   * may be calculated then. Every region starts unsynced: see MaxTsSync.
+   * False if a previous leader may have served reads of the region at timestamps above `max_ts`. While it is false, no
+   * commit timestamp may be calculated for the region. Every region starts unsynced: see `MaxTsSync`.
    */
   isMaxTsSynced(regionId: RegionId): boolean
   setMaxTsSynced(regionId: RegionId, isSynced: boolean): void
   /**
-   * Acquires the key. Latches already serialize commands per key, so finding the key held is a bug in the caller.
-   * @param key encoded; owned by the table until released
+   * Locks the key in the memory lock table. Latches already serialize commands per key, so it is a bug in the caller if
+   * the key is already locked.
+   * @param key the encoded key; the table owns it until the guard is released
    */
   lockKey(key: Uint8Array): KeyGuard
   /** Calls `check` with the lock on `key`, if one is set. */
@@ -49,9 +50,11 @@ export interface ConcurrencyManager {
   /** Calls `check` with every lock in `[start, end)`, in key order. An empty end is unbounded. */
   checkRange(start: Uint8Array, end: Uint8Array, check: LockCheck): void
   /**
-   * Retains the locks of a write whose outcome is unknown, so that readers see them until the store closes: the write
-   * may turn out to be committed after a restart. From then on no region counts as synced, so new commands set no
-   * memory locks. That bounds the number of retained locks and ensures that no guard finds its key held.
+   * Retains the memory locks of a write whose outcome is unknown, so that readers see them until the store closes. This
+   * is necessary because the write may turn out to be committed after a restart.
+   *
+   * Once any lock is retained, `isMaxTsSynced` returns false for every region, so new commands set no memory locks.
+   * That bounds the number of retained locks and ensures that `lockKey` is never called for a retained key.
    */
   keepLocked(guards: readonly KeyGuard[]): void
   /** Number of keys currently held. */
@@ -74,8 +77,8 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
   const maxTs = new MaxTs(deps)
   const syncedRegions = new Set<RegionId>()
   let hasUnknownWrites = false
-  // Sorted by key. It holds only the keys of in-flight writes, whose size the scheduler bounds, so shifting a few
-  // thousand pointers per insert is cheaper than maintaining a tree.
+  // Sorted by key. The array holds only the keys of in-flight writes, and the scheduler limits the total size of those
+  // writes. Shifting a few thousand pointers per insert is therefore cheaper than maintaining a tree.
   const entries: Entry[] = []
 
   /** Index of the first entry >= `key`. */

@@ -38,7 +38,10 @@ export class InvalidKeyRangesError extends StrataError {
   }
 }
 
-/** UnsafeDestroyRange needs both a start and an end key. Otherwise one forgotten key could delete all data of the store. */
+/**
+ * UnsafeDestroyRange needs both a start and an end key. Otherwise a request that omits a key by mistake could delete
+ * all of the store's data.
+ */
 export class UnboundedDestroyRangeError extends StrataError {
   readonly code = 'STORAGE_UNBOUNDED_DESTROY_RANGE'
   constructor() {
@@ -59,8 +62,8 @@ export class TtlCountMismatchError extends StrataError {
 }
 
 /**
- * The result of a scan or batch get would exceed `maxResultBytes`. It is not truncated, because clients treat a short
- * result as the end of the range.
+ * The result of a scan or batch get would exceed `maxResultBytes`. The request fails instead of returning a truncated
+ * result, because clients treat a short result as the end of the range.
  */
 export class ResponseTooLargeError extends StrataError {
   readonly code = 'STORAGE_RESPONSE_TOO_LARGE'

@@ -10,7 +10,7 @@ export function deadlineOf({ maxExecutionDurationMs = 0 }: ExecutionLimits, cloc
   return maxExecutionDurationMs > 0 ? clock.now() + maxExecutionDurationMs : undefined
 }
 
-/** Converts the context of a write for the scheduler. The deadline is counted from now. */
+/** Converts the request context of a write into scheduler options. The deadline is counted from now. */
 export function executeOptions(context: Omit<RequestContext, 'kv'>, clock: Clock): ExecuteOptions {
   const { signal, isHighPriority = false } = context
   return { deadline: deadlineOf(context, clock), signal, isHighPriority }

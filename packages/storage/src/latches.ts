@@ -3,17 +3,21 @@ import { hashKey } from '@stratakv/mvcc'
 
 /** One command's request for the latches of its keys. */
 export interface LatchTicket {
-  /** True when all keys are held. */
+  /** True when the latches of all keys are held. */
   readonly held: boolean
-  /** Releases the held keys and stops waiting for the others. The next waiters are woken synchronously. Idempotent. */
+  /**
+   * Releases the latches acquired so far and stops waiting for the rest. The next waiters are woken synchronously.
+   * Idempotent.
+   */
   release(): void
 }
 
 /** Locks that serialize commands with overlapping keys. No method blocks: the latches only queue the waiters. */
 export interface Latches {
   /**
-   * Acquires all keys, in any order; duplicates are allowed. If they are free, the ticket is `held` on return.
-   * Otherwise `onHeld` is called once, by the `release` that frees the last of them. `onHeld` must not throw.
+   * Acquires the latches of all `keys`, which may be unsorted and contain duplicates. If all latches are free, the
+   * ticket is `held` on return. Otherwise `onAcquired` is called once, from the `release` call that frees the last
+   * required latch. `onAcquired` must not throw.
    */
   acquire(keys: readonly Uint8Array[], onHeld: () => void): LatchTicket
   /** Number of slots that are held. */
@@ -114,7 +118,8 @@ export function createLatches(slotCount: number): Latches {
       successors.push(successor)
     }
     for (const successor of successors) advance(successor)
-    // Select the tickets to wake before waking the first, which may finish synchronously and wake others.
+    // Determine which tickets to wake before calling any callback, because a woken command may finish synchronously
+    // and wake other tickets itself.
     const complete = successors.filter((successor) => successor.held)
     for (const successor of complete) if (!successor.released) successor.onHeld()
   }

@@ -24,8 +24,9 @@ const retryIntervalMs = 500
 
 /**
  * Raises `max_ts` above all earlier reads of a region when this store becomes its leader. Those reads were served by
- * another store, or by this one before a restart. They used older timestamps from PD, so a new timestamp is above them
- * all (TiKV `worker/pd.rs`, UpdateMaxTimestamp). Until it arrives, the region is not synced.
+ * another store, or by this one before a restart. Their timestamps were allocated by PD earlier, so a newly allocated
+ * timestamp is above them all (TiKV `worker/pd.rs`, UpdateMaxTimestamp). Until that timestamp arrives, the region is
+ * not synced.
  */
 export class MaxTsSync implements RegionObserver {
   readonly #deps: MaxTsSyncDeps
@@ -35,7 +36,7 @@ export class MaxTsSync implements RegionObserver {
   readonly #pending = new Map<RegionId, symbol>()
   /** Regions split from a synced region that this store leads, and that have not had a leader yet. */
   readonly #splitChildren = new Set<RegionId>()
-  /** The latest attempt, which covers all pending regions. */
+  /** The most recent attempt to fetch a timestamp. One attempt covers all pending regions. */
   #attempt: Promise<void> = Promise.resolve()
   #isAttemptScheduled = false
   #timer: Timer | undefined
@@ -55,7 +56,8 @@ export class MaxTsSync implements RegionObserver {
   onLoseLeadership({ id }: Region): void {
     this.#leaderTerms.delete(id)
     this.#pending.delete(id)
-    // This may also drop the split children of other regions, which are then synced normally.
+    // This also clears the split children of other regions. That is harmless: they then sync by fetching a timestamp
+    // from PD.
     this.#splitChildren.clear()
     this.#deps.concurrency.setMaxTsSynced(id, false)
   }
@@ -117,7 +119,8 @@ export class MaxTsSync implements RegionObserver {
       return
     }
     for (const [id, token] of requested) {
-      // This store may have lost the leadership, and even won it again, during the request. Then the timestamp is too old.
+      // This store may have lost the leadership, and even won it again, during the request. In that case the timestamp
+      // may be below reads that another leader served in between.
       if (this.#pending.get(id) !== token) continue
       this.#pending.delete(id)
       concurrency.setMaxTsSynced(id, true)

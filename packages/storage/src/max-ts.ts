@@ -26,12 +26,14 @@ const maxCommitWaitMs = 2000
  * Tracks `max_ts`, the highest timestamp at which this store has served a read, and validates it against PD in the
  * background.
  *
- * Async and one-phase commits get a timestamp above `max_ts`, so a read at a future timestamp would push them into the
- * future, where they are invisible to current readers. Such reads are neither rejected nor delayed, and no wall clock
- * is consulted. Instead, three rules make them harmless:
- * - A timestamp from PD is above all valid reads that arrived before it was requested, so it replaces them in `max_ts`.
- * - Until then, a transaction that would commit above {@link limit} falls back to two-phase commit.
- * - A commit below the limit is acknowledged only when PD has reached its timestamp: see {@link awaitIssued}.
+ * Async and one-phase commits get a commit timestamp above `max_ts`. A read at a future timestamp would therefore push
+ * their commit timestamps into the future, making the writes invisible to current readers. Such reads are neither
+ * rejected nor delayed, and no wall clock is consulted. Instead, three rules make them harmless:
+ * - A timestamp from PD is above the timestamps of all valid reads that arrived before it was requested. So when PD
+ *   responds, `max_ts` is recomputed from PD's timestamp and only the reads that arrived since the request.
+ * - Until PD responds, a transaction that would commit above {@link limit} falls back to two-phase commit.
+ * - A commit below the limit is acknowledged only after PD's TSO has reached the commit timestamp: see
+ *   {@link awaitIssued}.
  */
 export class MaxTs {
   readonly #deps: MaxTsDeps | undefined
@@ -41,8 +43,8 @@ export class MaxTs {
   #lastIssuedTs: Timestamp = 0n
   #limit: Timestamp
   /**
-   * A `max_ts` above this triggers a refresh. It is halfway to the limit, so four PD requests per second keep the limit
-   * ahead of valid reads.
+   * A `max_ts` above this triggers a refresh. The threshold is halfway between the last timestamp from PD and the
+   * limit, so four PD requests per second keep the limit ahead of valid reads.
    */
   #refreshThreshold: Timestamp = maxDrift / 2n
   #request: Promise<void> | undefined
@@ -61,12 +63,12 @@ export class MaxTs {
     return this.#value
   }
 
-  /** The highest timestamp to which a reader may push the commit of another transaction. */
+  /** The highest timestamp to which a reader may push the `min_commit_ts` of another transaction. */
   get limit(): Timestamp {
     return this.#limit
   }
 
-  /** Records a read. `maxTimestamp` means "read the newest" and is ignored. */
+  /** Records a read. `maxTimestamp` denotes a read of the latest version and is ignored. */
   update(timestamp: Timestamp): void {
     if (timestamp === maxTimestamp) return
     if (timestamp > this.#maxReadTsSinceRequest) this.#maxReadTsSinceRequest = timestamp
@@ -74,7 +76,7 @@ export class MaxTs {
     if (this.#value > this.#refreshThreshold) void this.refresh()
   }
 
-  /** Records a timestamp that this store has received from PD itself. */
+  /** Records a timestamp that this store has received directly from PD. */
   updateIssued(timestamp: Timestamp): void {
     if (timestamp > this.#value) this.#value = timestamp
     if (timestamp <= this.#lastIssuedTs || this.#deps === undefined) return
@@ -83,20 +85,24 @@ export class MaxTs {
     this.#refreshThreshold = timestamp + maxDrift / 2n
   }
 
-  /** True when PD is known to have reached `timestamp`. */
+  /** True when PD's TSO is known to have reached `timestamp`. */
   isIssued(timestamp: Timestamp): boolean {
     return this.#deps === undefined || timestamp <= this.#lastIssuedTs
   }
 
-  /** Resolves to true when PD has reached `timestamp`, and to false if that cannot be confirmed within about two seconds. */
+  /**
+   * Resolves to true when PD's TSO has reached `timestamp`, and to false if that cannot be confirmed within about two
+   * seconds.
+   */
   async awaitIssued(timestamp: Timestamp): Promise<boolean> {
     if (this.#deps === undefined) return true
     const { clock } = this.#deps
     const deadline = clock.now() + maxCommitWaitMs
     for (let attempt = 0; !this.isIssued(timestamp); attempt++) {
       if (this.#isClosed || clock.now() >= deadline) return false
-      // The first attempt may join a request that was sent before `timestamp` was allocated. The second confirms any
-      // valid timestamp, so back off only after that.
+      // The first attempt may join a request that was sent before `timestamp` was allocated. The second attempt uses a
+      // later request, which confirms any timestamp that PD really allocated. So back off only from the third attempt
+      // on.
       if (attempt >= 2) await sleep(clock, commitWaitPollMs)
       await this.refresh()
     }

@@ -80,8 +80,8 @@ function versionValue(cursor: EngineIterator, key: Uint8Array): Uint8Array | und
 }
 
 /**
- * Number of `next` calls over older versions before a cursor seeks. Stepping to an entry that the engine has already
- * read is nearly free, while a seek may have to read again.
+ * Maximum number of older versions that a cursor steps over before it seeks instead (like TiKV's `SEEK_BOUND`).
+ * Stepping to an entry that the engine has already read is nearly free, while a seek may require another read.
  */
 const stepsBeforeSeek = 32
 
@@ -89,10 +89,12 @@ const stepsBeforeSeek = 32
 type ValueReader = (versionKey: Uint8Array) => MaybePromise<Uint8Array | undefined>
 
 /**
- * Visits each key once. Bounds are those of the inner cursor, which must not separate the versions of a key.
+ * Visits each key once. The bounds are those of the inner cursor. A bound must not fall between two versions of the
+ * same key.
  *
  * Iterating forward, the inner cursor is on the newest version of the current key. Iterating backward, it must pass all
- * versions of a key to find the newest, so it is on the previous key and the current entry is cached here.
+ * versions of a key to find the newest, so the inner cursor ends up on the previous key and this cursor caches the
+ * current entry.
  */
 class NewestVersionsCursor implements EngineIterator {
   readonly #inner: EngineIterator
@@ -193,7 +195,10 @@ class NewestVersionsCursor implements EngineIterator {
     })
   }
 
-  /** Loads the key whose oldest version the inner cursor reached moving backward, and moves on to the previous key. */
+  /**
+   * Called when the inner cursor, moving backward, has reached the oldest version of a key. Loads the newest version of
+   * that key and leaves the inner cursor on the previous key.
+   */
   #loadBackward(moved: MaybePromise<boolean>): MaybePromise<boolean> {
     if (isPromise(moved)) return moved.then((found) => this.#loadBackward(found))
     this.#isBeforeCurrent = true

@@ -27,7 +27,7 @@ interface RaftMetricsDeps {
 interface RaftMetrics {
   readonly durationSeconds: Histogram
   readonly rejections: Counter
-  /** How long each stage of a write took, counted from the end of the stage before. */
+  /** How long each stage of a write took, counted from the end of the previous stage. */
   readonly stageSeconds: Readonly<Record<WriteStage, Histogram>>
 }
 

@@ -62,7 +62,7 @@ export class RangeDeletes {
     const order = compareBytes(start, end)
     if (order > 0) throw new InvalidRequestRangeError(start, end, emptyBytes, emptyBytes)
     if (order === 0) return
-    // Delete locks first, as in TiKV, so that a crash in between leaves no lock without its data.
+    // Delete locks first, as in TiKV, so that a crash between the deletions cannot leave a lock whose data is gone.
     for (const cf of ['lock', 'default', 'write'] as const) await this.#deps.destroyRange(cf, start, end)
   }
 }

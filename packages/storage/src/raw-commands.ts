@@ -16,7 +16,10 @@ export interface CompareAndSwapInput {
   decode(stored: Uint8Array): Uint8Array | undefined
 }
 
-/** Applies `change` if the current value equals `previousValue`. The latch excludes other atomic writes in between. */
+/**
+ * Applies `change` if the current value equals `previousValue`. The key's latch keeps other atomic writes from running
+ * between the read and the write.
+ */
 export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<RawCompareAndSwapResponse> {
   const { kv, change, writer } = input
   const { cf, key } = change

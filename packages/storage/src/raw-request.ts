@@ -1,7 +1,10 @@
 import { is, type KeyRange, keyRangeCheck, type StrataError } from '@stratakv/core'
 import { type RequestContext, requestContextCheck } from './request.ts'
 
-/** Fields of every raw request. Keys and values are as the client sent them. Do not modify them until the call has ended. */
+/**
+ * Fields of every raw request. Keys and values are as the client sent them. Do not modify them until the call has
+ * completed.
+ */
 export interface RawRequest {
   readonly context: RequestContext
   /** `''` (the default), `default`, `lock` or `write`. */
@@ -97,7 +100,7 @@ export interface RawChecksumResponse {
   /** XOR of the CRC-64s of all live pairs. The CRC of a pair covers its key, as the client sent it, followed by its value. */
   readonly checksum: bigint
   readonly totalKvCount: number
-  /** Size of these keys and values. */
+  /** Total size of the keys and values that the checksum covers. */
   readonly totalBytes: number
 }
 

@@ -1,6 +1,7 @@
 import type { RawStore } from './raw.ts'
 
 /**
- * The raw commands that clients can send. {@link RawStore} implements them; proxies may wrap it and forward requests.
+ * The handlers for the raw commands that clients can send. {@link RawStore} implements them; proxies may wrap it and
+ * forward requests.
  */
 export type RawRequests = Omit<{ readonly [Name in keyof RawStore]: RawStore[Name] }, 'batchGetCommand'>

@@ -31,7 +31,10 @@ export interface RawScan {
   readonly budget: ResponseBudget
 }
 
-/** Scans one range within the region: forward `[start, end)` ascending, reverse `[end, start)` descending. Expired values do not count. */
+/**
+ * Scans one range within the region: forward `[start, end)` ascending, reverse `[end, start)` descending. Expired
+ * values are skipped and do not count toward the limit.
+ */
 export function scanRawRange(
   snapshot: KvSnapshot,
   { start, end }: KeyRange,

@@ -15,7 +15,7 @@ export interface RawVersionWriterDeps {
   readonly kv: Kv
   readonly format: RawVersionFormat
   readonly inFlight: RawWriteTracker
-  /** Must call `inFlight.advanceTimestampFloor` before a region is marked as synced. */
+  /** Must be set up to call `inFlight.advanceMinTs` before it marks a region as synced. */
   readonly maxTsSync: MaxTsSync
 }
 
@@ -56,7 +56,8 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
       change.type === 'put' ? { ...change, key: format.versionKey(change.key, timestamp) } : change,
     )
     try {
-      // A command that has read data requires the term of its snapshot, which may be older.
+      // If the command has read data, `context.term` is the term of its snapshot, which may be older than `term`. Use
+      // the older term, so that the write is rejected if leadership has changed since the read.
       await kv.write({ ...context, term: Math.min(context.term || term, term) }, versions, (stage) => {
         if (stage === 'applied') inFlight.end(regionId, timestamp)
         onStage?.(stage)
@@ -76,9 +77,9 @@ export class RawVersionWriter implements Pick<Kv, 'write'> {
 }
 
 /**
- * True if the write can no longer take effect on this store. That is so after a region error, and after the replica was
- * destroyed, because a new replica starts from a snapshot. After a store failure it is false: the store is unusable, so
- * its writes may stay registered as in flight forever.
+ * True if the write can no longer take effect on this store. This holds after a region error. It also holds after the
+ * replica was destroyed, because a new replica starts from a snapshot. Returns false after a store failure: the store
+ * is then unusable, so it does not matter that its writes stay registered as in flight.
  */
 function isOutcomeFinal(error: unknown): boolean {
   return error instanceof RegionError || (error instanceof WriteOutcomeUnknownError && error.reason === 'replica-gone')

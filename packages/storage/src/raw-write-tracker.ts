@@ -4,7 +4,10 @@ import type { BatchTsoProvider } from './batch-tso-provider.ts'
 /** Assigns timestamps to raw writes and tracks the writes until they finish. */
 export class RawWriteTracker implements RawWritesInFlight {
   readonly #provider: BatchTsoProvider
-  /** Timestamps are allocated in ascending order, so the first one of a region is the lowest. */
+  /**
+   * Timestamps of the in-flight writes, by region. They are allocated in ascending order, so the first element of each
+   * set is the lowest.
+   */
   readonly #timestamps = new Map<RegionId, Set<Timestamp>>()
 
   constructor(provider: BatchTsoProvider) {

@@ -69,7 +69,7 @@ const pageKeyCount = 256
 export interface RawStoreDeps {
   readonly kv: Kv
   readonly scheduler: CommandScheduler
-  /** Writes the data of an API version with `rawVersions`: a `RawVersionWriter`. For other versions, the Kv itself. */
+  /** A `RawVersionWriter` if the API version has `rawVersions`; otherwise the Kv itself. */
   readonly writer: Pick<Kv, 'write'>
   readonly apiVersion: ApiVersion
   readonly clock: Clock
@@ -224,7 +224,10 @@ export class RawStore {
     )
   }
 
-  /** Returns pairs within the region. Fewer than the limit means that the range, or the region, ends there. @throws ResponseTooLargeError */
+  /**
+   * Returns pairs within the region. If fewer than `limit` pairs are returned, the scan reached the end of the range or
+   * of the region. @throws ResponseTooLargeError
+   */
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawScanRequestCheck)
     const { context, startKey: start, endKey: end, limit } = request
@@ -317,7 +320,7 @@ export class RawStore {
 
   /**
    * Returns the seconds until the value expires, 0 if it does not expire, and `undefined` if the key was not found.
-   * @throws TtlNotEnabledError (a TiKV 6.1 without ttl panics here)
+   * @throws TtlNotEnabledError (TiKV 6.1 panics instead if TTL is disabled)
    */
   getKeyTtl(request: RawGetRequest): MaybePromise<number | undefined> {
     checkArgument('request', request, rawGetRequestCheck)
@@ -337,7 +340,7 @@ export class RawStore {
     })
   }
 
-  /** Returns a checksum of the live data. Expired values do not count. */
+  /** Returns a checksum of the live data. Expired values are excluded. */
   checksum(request: RawChecksumRequest): MaybePromise<RawChecksumResponse> {
     checkArgument('request', request, rawChecksumRequestCheck)
     const { context, ranges } = request
@@ -468,7 +471,9 @@ export class RawStore {
     return hasTtl && rawVersions === undefined ? changes.map(({ key }) => key) : []
   }
 
-  /** Counts the call, checks its API version, and returns its column family. */
+  /**
+   * Increments the command counter, checks the keys against the API version, and returns the request's column family.
+   */
   #checkKeys(command: string, { context, cf = '' }: RawRequest, keys: readonly Uint8Array[]): ColumnFamily {
     this.#count(command)
     this.#deps.apiVersion.checkKeys(context.apiVersion ?? 0, 'raw', command, keys)

@@ -2,7 +2,9 @@ import { type Clock, checkArgument, is, sleep } from '@stratakv/core'
 
 /** Run time, excluding pauses, above which a read gets low priority. */
 const longReadThresholdMs = 50
-/** One in this many time slices is given to the oldest read regardless of its priority, to prevent starvation. */
+/**
+ * Every Nth time slice goes to the oldest read regardless of its priority, to prevent starvation. This constant is N.
+ */
 const oldestFirstInterval = 4
 
 /** A read that did not finish within its first time slice. */
@@ -25,8 +27,8 @@ export const readPoolCheck = is.implementing('ReadPool', 'enter')
  * Schedules reads that need more than one time slice. Only one runs at a time, and the event loop runs between slices,
  * so a short request waits for at most one slice regardless of how many clients scan.
  *
- * Reads with little run time go first, as in TiKV's read pool (yatp's multilevel queue). Long reads run to completion
- * one at a time, so that their partial results are not all in memory together.
+ * Reads that have used little run time so far go first, as in TiKV's read pool (yatp's multilevel queue). Long reads
+ * run to completion one at a time, so that their partial results are not all in memory together.
  */
 export class ReadPool {
   readonly #clock: Clock

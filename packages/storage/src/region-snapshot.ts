@@ -67,7 +67,7 @@ export function checkKeyInRegion(key: Uint8Array, region: Region): void {
   if (!keyInRange(key, region.startKey, region.endKey)) throw new KeyNotInRegionError(key, region)
 }
 
-/** Same as `checkKeyInRegion`, for the bound of a range, which may also be the region's end. */
+/** Like `checkKeyInRegion`, but for a range bound, which may also equal the region's end key. */
 export function checkBoundInRegion(bound: Uint8Array, region: Region): void {
   const { endKey } = region
   if (endKey.length !== 0 && compareBytes(bound, endKey) === 0) return

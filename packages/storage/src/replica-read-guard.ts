@@ -6,7 +6,8 @@ import type { ConcurrencyManager } from './concurrency-manager.ts'
  * Creates the leader's check for follower reads. As for a local read, it raises `max_ts` and then checks for
  * conflicting memory locks (TiKV `src/server/raftkv.rs`, ReplicaReadLockChecker).
  *
- * A rejection encodes the lock: the key length in 4 bytes, the encoded key, and the lock record in its on-disk format.
+ * If a lock conflicts, the check returns a rejection that encodes the lock: the key length in 4 bytes, the encoded key,
+ * and the lock record in its on-disk format.
  */
 export function replicaReadGuard(concurrency: ConcurrencyManager): ReplicaReadGuard {
   return {
@@ -30,7 +31,8 @@ export function replicaReadGuard(concurrency: ConcurrencyManager): ReplicaReadGu
         const keyEnd = 4 + new DataView(rejection.buffer, rejection.byteOffset, rejection.length).getUint32(0)
         return new KeyIsLockedError(lockInfo(rejection.subarray(4, keyEnd), decodeLock(rejection.subarray(keyEnd))))
       } catch (error) {
-        // The message was corrupted in transit. This must not throw, and the reader gets an error either way.
+        // The rejection was corrupted in transit. `toError` must not throw, so return the decoding error: the read
+        // fails either way.
         return error as Error
       }
     },

@@ -7,9 +7,9 @@ export interface RequestContext {
   /** kvrpcpb.APIVersion: 0 V1 (the default), 1 V1TTL, 2 V2. */
   readonly apiVersion?: number
   /**
-   * Time limit in milliseconds, counted from the call; 0 or omitted: none. After it, the request fails with
-   * ServerIsBusy, `deadline is exceeded`. If a write was submitted to the Kv by then, it fails with
-   * WriteOutcomeUnknownError.
+   * Time limit in milliseconds, counted from the call. 0 or omitted means no limit. When the limit expires, the request
+   * fails with ServerIsBusy (`deadline is exceeded`). A write that has already been submitted to the Kv fails with
+   * WriteOutcomeUnknownError instead.
    */
   readonly maxExecutionDurationMs?: number
   /**
@@ -18,7 +18,8 @@ export interface RequestContext {
    */
   readonly signal?: AbortSignal
   /**
-   * kvrpcpb.Context.priority is High: a write is admitted even when the store is busy. Reads ignore it. Default: false.
+   * True if kvrpcpb.Context.priority is High. Such a write is admitted even when the store is busy. Reads ignore this
+   * field. Default: false.
    */
   readonly isHighPriority?: boolean
   /** kvrpcpb.Context.request_source: the origin of the request. */
@@ -31,7 +32,10 @@ export interface ReadContext extends RequestContext {
   readonly isolation?: IsolationLevel
   /** Start timestamps of transactions that were rolled back, or commit after the read timestamp. Their locks are ignored. */
   readonly resolvedLocks?: readonly Timestamp[]
-  /** Start timestamps of transactions that committed at or below the read timestamp. A read returns the value of such a lock. */
+  /**
+   * Start timestamps of transactions that committed at or below the read timestamp. A read that encounters a lock of
+   * such a transaction returns the value written by that transaction.
+   */
   readonly committedLocks?: readonly Timestamp[]
 }
 
@@ -39,7 +43,7 @@ export interface ReadContext extends RequestContext {
 export interface GetRequest {
   readonly context: ReadContext
   readonly key: Uint8Array
-  /** The read timestamp; `maxTimestamp` reads the newest. */
+  /** The read timestamp; `maxTimestamp` reads the latest version. */
   readonly version: Timestamp
 }
 
@@ -90,7 +94,10 @@ export interface DeleteRangeRequest {
   readonly context: RequestContext
   readonly startKey: Uint8Array
   readonly endKey: Uint8Array
-  /** Only checks the region and deletes nothing. (TiKV notifies its observers; StrataKV has none for this yet.) */
+  /**
+   * If true, the request only checks the region and deletes nothing. (TiKV notifies its observers of the request;
+   * StrataKV has no such observers yet.)
+   */
   readonly notifyOnly?: boolean
 }
 

@@ -5,8 +5,8 @@ import { ResponseTooLargeError } from './errors.ts'
 /** Tracks the size of a result while it is being built. */
 export interface ResponseBudget {
   /**
-   * Adds one pair, and the lock that is reported with it. @throws ResponseTooLargeError, ServerIsBusyError when the memory
-   * quota for responses is exhausted
+   * Charges the size of one pair, and of the lock reported with it, to the budget. @throws ResponseTooLargeError,
+   * ServerIsBusyError when the memory quota for responses is exhausted
    */
   charge(key: Uint8Array, value: Uint8Array, lock?: LockInfo): void
 }
@@ -28,17 +28,23 @@ const pairOverheadBytes = 16
 const smallResponseBytes = KiB(64)
 
 /**
- * Maximum bytes of values or locks in the response of one write command. A request can list a key with a large value
- * many times.
+ * Maximum bytes of values or locks in the response of one write command. The limit is needed because even a small
+ * request can repeat a key that has a large value many times.
  */
 export const maxCommandResponseBytes = MiB(64)
 
-/** Estimated memory of a lock in a response. Each of its keys is a separate object. */
+/**
+ * Estimates the memory that a lock uses in a response. Each of the lock's keys is a separate object, which adds a fixed
+ * overhead per key.
+ */
 export function lockInfoBytes({ key, primary, secondaries }: LockInfo): number {
   return secondaries.reduce((sum, secondary) => sum + secondary.length + 64, key.length + primary.length + 256)
 }
 
-/** Runs a read that builds a list. Its quota is released when the list is returned or the read fails. */
+/**
+ * Runs `read` with a budget for its result. The bytes charged to the shared quota are released when `read` completes or
+ * fails.
+ */
 export function withResponseBudget<T>(
   { maxResultBytes, quota }: ResponseLimits,
   read: (budget: ResponseBudget) => MaybePromise<T>,

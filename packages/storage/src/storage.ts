@@ -85,7 +85,7 @@ export interface StorageDeps {
   /**
    * Memory quota for the results of scans and batch gets, at least `maxResultBytes`. While it is exhausted, reads with
    * large results are rejected with ServerIsBusy. The service that sends the results should charge the same quota until
-   * clients have read them. Default: 256 MiB for this storage alone.
+   * clients have read them. Default: a 256 MiB quota that is not shared with other components.
    */
   readonly responseQuota?: ByteQuota
   /** The lock waiter manager. If omitted, requests do not wait and fail immediately on a locked key. */
@@ -257,9 +257,9 @@ export class Storage {
   }
 
   /**
-   * Must be notified of the regions that the store leads. Until a region has been reported and PD has returned a
-   * timestamp for it, its async-commit and one-phase prewrites are rejected with MaxTimestampNotSyncedError, as are
-   * versioned raw writes. All other requests are served.
+   * The observer that must be notified of the regions that this store leads. Until a region has been reported and PD
+   * has returned a timestamp for it, its async-commit and one-phase prewrites are rejected with
+   * MaxTimestampNotSyncedError, as are versioned raw writes. All other requests are served.
    */
   get observer(): RegionObserver {
     return this.#maxTsSync
@@ -280,7 +280,8 @@ export class Storage {
   }
 
   /**
-   * Returns the values in the order of `keys`. Keys without a value are left out, and a locked key is an entry with an error.
+   * Returns the values in the order of `keys`. Keys without a value are left out, and a locked key is returned as an
+   * entry with an error.
    * @throws KeyIsLockedError for an in-memory lock, ResponseTooLargeError
    */
   batchGet(request: BatchGetRequest): MaybePromise<readonly KvPair[]> {
@@ -298,7 +299,7 @@ export class Storage {
   }
 
   /**
-   * Locks with a start timestamp up to `maxVersion`, in key order.
+   * Returns the locks with a start timestamp up to `maxVersion`, in key order.
    * @throws KeyIsLockedError when the write of such a lock is not applied yet, ResponseTooLargeError
    */
   scanLock(request: ScanLockRequest): MaybePromise<readonly LockInfo[]> {
@@ -350,7 +351,7 @@ export class Storage {
 
   /**
    * Locks keys for a pessimistic transaction: all or none. If another transaction holds a lock on one of them, waits
-   * for its release. The client must then retry, because the keys may have changed.
+   * for its release. The call then throws and the client must retry, because the keys may have changed in the meantime.
    *
    * @returns the state of the keys, in request order
    * @throws KeyIsLockedError if the wait timed out, WriteConflictError if the lock was released or a key has a newer
@@ -383,14 +384,14 @@ export class Storage {
     return this.#scheduler.pendingBytes()
   }
 
-  /** Bytes that write commands have written since the start, or may have written. */
+  /** Total bytes that write commands have written since startup, including writes whose outcome is unknown. */
   writtenBytes(): number {
     return this.#scheduler.writtenBytes()
   }
 
   /**
-   * Rejects further writes and resolves when every caller has a response. Close the `Kv` afterwards; it may still have
-   * writes whose deadline has passed. Idempotent.
+   * Rejects further writes and resolves when every caller has a response. Close the `Kv` afterwards; it may still be
+   * processing writes whose callers have timed out. Idempotent.
    */
   async close(): Promise<void> {
     this.#maxTsSync.close()

@@ -31,7 +31,7 @@ export interface TimeSliceDeps {
   readonly readPool?: ReadPool
 }
 
-/** @param sliceMs longest run without a pause */
+/** @param sliceMs maximum time to run without a pause */
 export function startTimeSlice(
   command: string,
   limits: ExecutionLimits,

@@ -65,7 +65,7 @@ export interface TxnReadsOptions extends ResponseLimits {
   readonly readSliceMs: number
 }
 
-/** Entries read between clock checks. A page takes well under a millisecond. */
+/** Number of entries read between clock checks. Reading one such page takes well under a millisecond. */
 const pageEntryCount = 128
 
 /**
@@ -157,7 +157,8 @@ export class TxnReads {
     commandCounter('scan_lock')
     const range = encodeScanBounds(startKey, endKey, false)
     concurrency.updateMaxTs(maxVersion)
-    // Every kind of lock counts here, while `checkMemoryLockConflict` ignores some.
+    // `checkMemoryLockConflict` is not used here, because it ignores some kinds of lock and a lock scan must report
+    // all kinds.
     concurrency.checkRange(range.start, range.end, (lock, key) => {
       if (lock.startTs <= maxVersion) throw new KeyIsLockedError(lockInfo(key, lock))
     })
@@ -284,8 +285,8 @@ interface Bounds {
 }
 
 /**
- * True if the read may be served by a follower, so that the leader must check its memory locks. Read committed ignores
- * locks.
+ * True if the read may be served by a follower, so that the leader must check its memory locks. False for the read
+ * committed isolation level, which ignores locks.
  */
 function needsReplicaReadCheck({ kv, isolation }: ReadContext): boolean {
   return kv.replicaRead === true && isolation !== 'rc'

@@ -7,12 +7,16 @@ const minKeyCount = 8
  * read.
  */
 const readaheadMargin = 1.1
-/** At this many versions per key, fetching only the newest values separately is cheaper than reading all values. */
+/**
+ * With at least this many versions per key, a key-only scan plus a separate get for each newest version is cheaper than
+ * reading the values of all versions.
+ */
 const highDensityThreshold = 3
 
 /**
- * Moving average of the number of versions per raw key in recent scans, used to size engine readahead. Readahead counts
- * versions, so a size based on the key count alone would be too small at first and then grow far too large.
+ * Moving average of the number of versions per raw key in recent scans, used to size engine readahead. Readahead is
+ * measured in versions. If it were sized by the key count alone, the first read would be too small, and the engine
+ * would then grow the readahead far beyond what the scan needs.
  */
 export class VersionDensity {
   #versionsPerKey = 1

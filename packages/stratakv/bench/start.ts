@@ -21,7 +21,7 @@ const directory = await mkdtemp(join(tmpdir(), 'stratakv-start-'))
 interface StartupResult {
   readonly readyMs: number
   readonly stoppedMs: number
-  /** Resident memory after the start. 0 on systems without /proc. */
+  /** Resident memory after startup. 0 on systems without /proc. */
   readonly residentMiB: number
 }
 

@@ -73,7 +73,7 @@ export function backupCommand(): Command {
     .option('--no-compress', 'do not compress the data')
     .option(
       '--gc-ttl <duration>',
-      'TTL of the GC safe point: how long an interrupted backup can be resumed (default: 1h)',
+      'TTL of the service GC safe point: how long an interrupted backup remains resumable (default: 1h)',
     )
     .option('--json', 'print the result as one JSON object')
     .action(runBackup)

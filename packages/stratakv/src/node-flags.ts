@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { type CheckedConfig, ConfigFileError, type ConfigKeyName, checkConfig, readToml } from '@stratakv/server'
 
-/** Values by configuration key. `undefined` counts as unset. */
+/** Configuration values, indexed by configuration key. A value of `undefined` is treated as unset. */
 export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
 
 export interface ConfigSources {
-  /** Command-specific defaults that override those of the configuration keys. */
+  /** Command-specific defaults, which override the built-in defaults of the configuration keys. */
   readonly defaults?: ConfigValues
   /** The path of a TOML file; `-` is standard input. */
   readonly file: string | undefined

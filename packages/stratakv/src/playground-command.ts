@@ -42,7 +42,7 @@ export function playgroundCommand(): Command {
     )
     .option('--stores <count>', 'number of stores; each region has a replica on up to three of them', '1')
     .option('--processes', 'run each store in a separate process, so that you can kill one')
-    .option('--dir <dir>', 'data directory to keep (default: a temporary directory, removed on exit)')
+    .option('--dir <dir>', 'data directory, kept after exit (default: a temporary directory, removed on exit)')
     .option('--memory', 'keep all data in memory')
     .option(
       '--base-port <port>',
@@ -91,7 +91,10 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
   })
 }
 
-/** Returns a function that runs a cluster. The directories of its stores are below the configured `storage.data-dir`. */
+/**
+ * Returns a function that runs a cluster. The data directories of its stores are subdirectories of the configured
+ * `storage.data-dir`.
+ */
 function createClusterRunner(flags: PlaygroundFlags, storeCount: number, faults: FaultSettings | undefined) {
   return (engine: ConfigValues, dataLocation: string): Promise<void> => {
     const checkedConfig = nodeConfig({

@@ -7,8 +7,8 @@ export interface ProgressOutput {
 }
 
 /**
- * Minimum time between updates, in milliseconds. Outside a terminal each update is a new line, so they are less
- * frequent.
+ * Minimum time between updates, in milliseconds. If the output is not a terminal, each update prints a new line, so
+ * updates are less frequent.
  */
 const intervalMs = { terminal: 200, lines: 10_000 } as const
 
@@ -33,7 +33,7 @@ export class ProgressLine {
     const now = this.#clock.now()
     const interval = isTerminal ? intervalMs.terminal : intervalMs.lines
     if (!isFinal && this.#shownAt !== undefined && now - this.#shownAt < interval) return
-    // Outside a terminal, skip the first update, which shows no progress yet.
+    // If the output is not a terminal, skip the first update, because it has no progress to report yet.
     const isFirstUpdate = this.#shownAt === undefined
     this.#shownAt = now
     if (isTerminal) {

@@ -12,7 +12,10 @@ import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys } from '.
 import { StoreProcess } from './store-process.ts'
 
 export interface RunClusterOptions {
-  /** Configuration shared by PD and all stores. Addresses and directories come from `stores`. */
+  /**
+   * Configuration shared by PD and all stores. Each store's addresses and data directory are taken from `stores`
+   * instead.
+   */
   readonly checkedConfig: CheckedConfig
   readonly stores: readonly ClusterStoreOptions[]
   /** PD's data directory. */
@@ -21,7 +24,7 @@ export interface RunClusterOptions {
   readonly dataLocation: string
   /** Runs each store in a separate process. */
   readonly useProcesses: boolean
-  /** Fault injection for all stores (not PD). If omitted, it is disabled. */
+  /** Fault injection settings for all stores (not PD). If undefined, fault injection is disabled. */
   readonly faults: FaultSettings | undefined
 }
 
@@ -55,7 +58,8 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   warnAboutUnknownKeys(unknownKeys, logger)
   const stop = waitForStopSignal()
   const progress = new ProgressLine(process.stderr, systemClock())
-  // An in-process store already profiles the whole process.
+  // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this
+  // whole process, including PD.
   const profiling = options.useProcesses
   await using pd = await PlacementDriverNode.open({ directory: options.pdDirectory, config, logger, profiling })
   const pdAddress = await pd.serve()

@@ -13,7 +13,7 @@ import type { FaultSettings } from './fault-flags.ts'
 
 export interface RunNodeOptions {
   readonly checkedConfig: CheckedConfig
-  /** The source file of the configuration. Online configuration changes are written back to it. */
+  /** The file that the configuration was loaded from. Online configuration changes are written back to this file. */
   readonly configFile?: string | undefined
   /** The data location shown in the startup banner, such as a directory or `in memory`. */
   readonly dataLocation: string
@@ -71,8 +71,8 @@ export async function runNode({ checkedConfig, configFile, dataLocation, faults 
 }
 
 /**
- * Resolves when the store has failed and the process should exit. Never resolves for a full disk, because the store can
- * still serve reads.
+ * Resolves with the shutdown reason when the store has failed and the process should exit. Never resolves if the
+ * failure is a full disk, because the store can still serve reads.
  */
 async function waitForFatalError(node: StorageNode): Promise<string> {
   const error = await node.failed
@@ -81,7 +81,7 @@ async function waitForFatalError(node: StorageNode): Promise<string> {
     // the threads that are blocked on that disk.
     process.stderr.write(`error: ${error.message}\n`)
     process.kill(process.pid, 'SIGKILL')
-    // PID 1 in a container cannot kill itself.
+    // Fallback for PID 1 in a container, where a SIGKILL that the process sends to itself is ignored.
     process.abort()
   }
   const isDiskFull = error instanceof NoSpaceError || error.cause instanceof NoSpaceError
@@ -142,7 +142,8 @@ export function waitForStopSignal(): Promise<string> {
         resolve(signal)
       })
     }
-    // The stores of `playground --processes` are child processes and exit with the playground.
+    // The stores of `playground --processes` are child processes. They must exit when the playground exits, which
+    // closes their IPC channel.
     process.once('disconnect', () => resolve('parent process exited'))
     // Do not let the IPC channel keep the process alive.
     process.channel?.unref()

@@ -40,7 +40,7 @@ const configKeyByFlag: Record<
 export function serverCommand(): Command {
   const command = new Command('server')
     .description('Run a store, with an embedded PD (placement driver) or as part of an existing cluster.')
-    .option('-C, --config <file>', "TiKV's TOML configuration file, - for standard input; `stratakv config` prints one")
+    .option('-C, --config <file>', "TiKV's TOML configuration file, - for standard input; `stratakv config` prints such a file")
     .option('-s, --data-dir <dir>', 'data directory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory; it is lost on exit')
     .option('-A, --addr <host:port>', 'store listen address (default: 127.0.0.1:20160)')
@@ -86,7 +86,8 @@ function runServer(flags: ServerFlags): Promise<void> {
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, ...pd },
     })
-    // Online configuration changes cannot be written back to standard input.
+    // Online configuration changes are written back to the configuration file, which is impossible if it was read from
+    // standard input.
     const configFile = flags.config === '-' ? undefined : flags.config
     const dataLocation = flags.memory ? 'in memory' : checkedConfig.config['storage.data-dir']
     await runNode({ checkedConfig, configFile, dataLocation, faults: parseFaultFlags(flags) })

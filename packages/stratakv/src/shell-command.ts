@@ -26,7 +26,7 @@ function runShell(flags: DataFlags): Promise<void> {
       { mode: flags.raw ? 'raw' : 'txn', isInteractive, historyFile: historyFile(process.env) },
     )
     const failureCount = await shell.run()
-    // Interactive users have seen the errors; scripts need the exit code.
+    // Only a script reports failed commands through the exit code. An interactive user has already seen the errors.
     if (!isInteractive && failureCount > 0) process.exitCode = 1
   })
 }

@@ -1,6 +1,9 @@
 import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/server'
 
-/** Formats the cluster status for the terminal. The layout stays stable as the values change. Ends in a newline. */
+/**
+ * Formats the cluster status as text for the terminal, ending in a newline. The layout stays stable as the values
+ * change.
+ */
 export function formatStatus({ placement_driver, stores, regions, schedulers, operators }: ClusterStatus): string {
   const { leader, member_count } = placement_driver
   const unhealthyCounts = [
@@ -36,7 +39,7 @@ function storeCells(store: StoreStatus): string[] {
     String(store.region_count),
     store.available,
     store.capacity,
-    // Fractional seconds would only make the column width jitter.
+    // Drop fractional seconds, because their varying length would change the column width.
     store.uptime.replace(/\.\d+s$/, 's'),
     Object.entries(store.labels)
       .map(([key, value]) => `${key}=${value}`)

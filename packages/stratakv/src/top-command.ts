@@ -106,7 +106,7 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
         before = after
         errorText = ''
       } catch (error) {
-        // A PD leader election may be in progress. Keep showing the last values.
+        // The error may be transient, for example during a PD leader election. Keep showing the last values.
         errorText = error instanceof Error ? error.message : String(error)
       }
       if (abortController.signal.aborted) break
@@ -126,5 +126,5 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
   }
 }
 
-/** A short first interval, so that data appears quickly. */
+/** Delay between the first two samples. It is short so that data appears soon after startup. */
 const firstIntervalMs = 500

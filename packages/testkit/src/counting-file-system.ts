@@ -15,14 +15,17 @@ export type FileEvent =
       readonly phase: 'start' | 'done' | 'failed'
       readonly operation: FileOperation
       readonly path: string
-      /** Bytes to read or write; for a read that is `done`, the bytes that were read. 0 for all other operations. */
+      /**
+       * Number of bytes to read or write. In the `done` event of a read, the number of bytes actually read. 0 for all
+       * other operations.
+       */
       readonly byteCount: number
     }
   | { readonly phase: 'note'; readonly text: string }
 
 /**
- * A wrapper that counts the calls of a file system and logs them. With {@link note} a test can add its own events to
- * the log, for example to check that data was synced before a response was sent.
+ * A wrapper that counts and logs the calls to a file system. With {@link note} a test can add its own events to the
+ * log, for example to check that data was synced before a response was sent.
  */
 export interface CountingFileSystem extends FileSystem {
   readonly inner: FileSystem

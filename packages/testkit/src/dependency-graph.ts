@@ -13,8 +13,9 @@ interface Edge {
 }
 
 /**
- * The dependency graph of transactions, inferred from their list reads alone. Snapshot isolation allows only cycles
- * with two consecutive anti-dependencies (Fekete et al., "Making snapshot isolation serializable", theorem 2.1).
+ * The dependency graph of transactions, inferred only from the lists that were read. Snapshot isolation allows a cycle
+ * only if it contains two consecutive anti-dependencies (Fekete et al., "Making snapshot isolation serializable",
+ * theorem 2.1).
  */
 export class DependencyGraph {
   readonly #edges = new Map<number, Edge[]>()
@@ -35,7 +36,10 @@ export class DependencyGraph {
     this.#dropEdgesOutsideCycles()
   }
 
-  /** Returns at most one forbidden cycle. Precedence: write cycle, circular information flow, read skew, long fork. */
+  /**
+   * Returns at most one cycle that snapshot isolation forbids. The anomalies are searched for in this order: write
+   * cycle, circular information flow, read skew, long fork.
+   */
   anomalies(): Anomaly[] {
     const kinds: readonly (readonly [AnomalyType, (kind: Dependency) => boolean])[] = [
       ['write-cycle', (kind) => kind === 'ww'],
@@ -57,7 +61,7 @@ export class DependencyGraph {
 
   /**
    * Removes the edges between different strongly connected components. In most histories few edges are part of a cycle,
-   * and following the rest would dominate the search time.
+   * and traversing the other edges would dominate the search time.
    */
   #dropEdgesOutsideCycles(): void {
     const successors = new Map([...this.#edges].map(([id, edges]) => [id, edges.map(({ to }) => to)]))
@@ -76,7 +80,7 @@ export class DependencyGraph {
     return undefined
   }
 
-  /** A cycle with at most `maxCount` anti-dependencies, of which none directly follows another. */
+  /** Finds a cycle with at most `maxCount` anti-dependencies, no two of which are consecutive. */
   #findCycleWithAntiDependencies(maxCount: number): number[] | undefined {
     for (const start of this.#edges.keys()) {
       const cycle = this.#findCycleThrough(start, () => true, maxCount)
@@ -88,7 +92,7 @@ export class DependencyGraph {
   /**
    * Searches breadth-first for a cycle through `start` with at most `maxAntiCount` anti-dependencies. A transaction may
    * be visited several times, because the search state also includes whether it was reached by an anti-dependency and
-   * how many have been used.
+   * how many anti-dependencies the path contains.
    */
   #findCycleThrough(
     start: number,

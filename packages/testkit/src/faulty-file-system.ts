@@ -32,8 +32,8 @@ export interface FaultyFileSystemOptions {
 export interface FaultyFileSystem extends FileSystem {
   readonly inner: FileSystem
   /**
-   * The active rules. Each call is matched against them in this order until one fires; the remaining rules do not count
-   * that call.
+   * The active rules. Each call is matched against the rules in this order until one fires. Later rules do not see that
+   * call, so their match counts do not increase.
    */
   readonly armed: readonly ArmedFileFault[]
   arm(rule: FileFaultRule): ArmedFileFault
@@ -92,7 +92,7 @@ class FaultyFileSystemImpl extends InterceptedFileSystem implements FaultyFileSy
         throw new FileIoError(call.path, call.operation, 'EIO')
       case 'short-read': {
         const readCount = Number(await run())
-        // At least one byte is missing, unless none was read.
+        // Report at least one byte fewer than was read, unless the read returned no bytes.
         return randomBelow(this.#random, Math.max(1, readCount)) as T
       }
       case 'flip-bit': {
@@ -105,12 +105,15 @@ class FaultyFileSystemImpl extends InterceptedFileSystem implements FaultyFileSy
         return result
       }
       case 'skip-sync':
-        // A rule allows this only for calls that return nothing.
+        // `skip-sync` is valid only for `sync` and `syncDirectory`, which return nothing.
         return undefined as T
     }
   }
 
-  /** Writes only the parts of a write that `choose` returns, as ranges `[start, end)` in its data. For other calls it does nothing. */
+  /**
+   * Performs part of a `write` or `append` call: writes only the ranges `[start, end)` of the data that `chooseRanges`
+   * returns. Does nothing for other operations.
+   */
   async #writePartially(
     call: FileCall,
     choose: (data: Uint8Array, offset: number) => [number, number][],

@@ -56,7 +56,10 @@ const faultyRpcOptionsCheck = is.object<FaultyRpcOptions>({
   breakStreamAfter: is.optional(is.function),
 })
 
-/** Wraps an {@link Rpc} to inject the faults that `options` choose. All other calls are forwarded. */
+/**
+ * Wraps an {@link Rpc} to inject the faults that the callbacks in `options` choose. Calls without a fault are forwarded
+ * unchanged.
+ */
 export function faultyRpc(inner: Rpc, deps: { readonly clock: Clock }, options: FaultyRpcOptions): FaultyRpc {
   checkArgument('inner', inner, is.rpc)
   checkArgument('deps', deps, depsCheck)
@@ -118,7 +121,7 @@ class FaultyRpcImpl implements FaultyRpc {
     return afterCount === undefined ? stream : new BreakingStream(stream, afterCount)
   }
 
-  /** Also drops the requests that have not been sent yet. */
+  /** Closes the wrapped `Rpc` and drops the `arrive-late` requests that have not been sent yet. */
   async close(): Promise<void> {
     for (const timer of this.#lateRequestTimers) timer.cancel()
     this.#lateRequestTimers.clear()
@@ -139,7 +142,10 @@ class FaultyRpcImpl implements FaultyRpc {
     this.#lateRequestTimers.add(timer)
   }
 
-  /** Delays a call. Its signal and its deadline also end the delay. */
+  /**
+   * Delays the request and the response of a call. The call fails early if its signal is aborted or its deadline passes
+   * during a delay.
+   */
   async #delay<Res>(
     fault: RpcFault & { type: 'delay' },
     options: RpcCallOptions,

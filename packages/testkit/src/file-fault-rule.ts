@@ -15,14 +15,14 @@ export type Fault =
   /** A `read` returns data with one bit flipped. */
   | { readonly type: 'flip-bit' }
   /**
-   * A `sync` or `syncDirectory` reports success without doing anything. Use it to verify that a durability test would
-   * notice.
+   * A `sync` or `syncDirectory` reports success without doing anything. Use it to verify that a durability test detects
+   * a missing sync.
    */
   | { readonly type: 'skip-sync' }
 
 /**
- * Specifies which calls fail, and how. `on` and `path` match calls, `nth` and `times` select a range of the matches,
- * and each selected call fails with `probability`.
+ * Specifies which calls fail, and how. `on` and `path` determine which calls match. `nth` and `times` select a
+ * consecutive range of the matching calls. Each selected call fails with `probability`.
  */
 export interface FileFaultRule {
   readonly on: FileOperation | readonly FileOperation[]
@@ -121,7 +121,10 @@ export class RuleState implements ArmedFileFault {
   }
 }
 
-/** Tests a pattern from the start of the path. Without the reset, a global or sticky pattern would continue after its last match. */
+/**
+ * Tests a path against a pattern. Resets `lastIndex` first, because a global or sticky pattern would otherwise resume
+ * after its previous match.
+ */
 function matches(pattern: RegExp, path: string): boolean {
   pattern.lastIndex = 0
   return pattern.test(path)

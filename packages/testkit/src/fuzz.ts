@@ -13,7 +13,7 @@ import { mutate } from './mutate.ts'
 
 /** A decoder to fuzz, and the behavior expected of it. */
 export interface FuzzTarget<T = unknown> {
-  /** Name in the form `package/what`. */
+  /** Name in the form `package/decoder`. */
   readonly name: string
   /** The seed corpus: at least one valid input, ideally one of each kind that the decoder supports. */
   seeds(random: SeededRandom): readonly Uint8Array[]
@@ -23,7 +23,7 @@ export interface FuzzTarget<T = unknown> {
   readonly expectedErrors: readonly (abstract new (
     ...args: never[]
   ) => Error)[]
-  /** Checks the result of an accepted input, e.g. that it round-trips. If this throws, that is a finding. */
+  /** Checks the result of an accepted input, e.g. that it round-trips. Any error that the check throws is a finding. */
   check?(decoded: T, input: Uint8Array): void
   /** Maximum input length. Default: 2 KiB. */
   readonly maxInputBytes?: number
@@ -45,7 +45,10 @@ export class FuzzFindingError extends StrataError {
 export interface FuzzReport {
   readonly runCount: number
   readonly acceptedCount: number
-  /** Number of distinct outcomes, accepted or rejected, up to 65,536. */
+  /**
+   * Number of distinct outcomes, up to 65,536. An outcome is the structure of a decoded value, or the normalized error
+   * for a rejected input.
+   */
   readonly outcomeCount: number
 }
 
@@ -57,20 +60,20 @@ export interface FuzzOptions {
 }
 
 /**
- * Maximum corpus size. Inputs with a new outcome join the corpus for further mutation; at the limit, each replaces a
- * random entry.
+ * Maximum corpus size. An input with a new outcome is added to the corpus for further mutation. Once the corpus is
+ * full, such an input replaces a random entry.
  */
 const maxCorpusSize = 4096
 const defaultMaxInputBytes = 2048
 /**
- * Maximum number of tracked outcomes. Without a limit there could be one per input, if decoded property names come from
- * the input.
+ * Maximum number of tracked outcomes. Without a limit, every input could add an outcome if the property names of the
+ * decoded value come from the input.
  */
 const maxOutcomeCount = 65_536
 const maxOutcomeChars = 400
 /**
- * Sampling interval for `check`, which takes ten times as long as decoding. It runs on every accepted input with a new
- * outcome, and on every 16th accepted input otherwise.
+ * Sampling interval for `check`, which takes ten times as long as decoding. `check` runs on every accepted input with a
+ * new outcome, and on every 16th accepted input otherwise.
  */
 const checkEvery = 16
 

@@ -47,19 +47,19 @@ export interface FileCall {
   readonly path: string
   /** For a rename or link, the new path. */
   readonly newPath?: string
-  /** For calls on an open file, the file of the wrapped file system. */
+  /** For calls on an open file, the underlying file that the wrapped file system opened. */
   readonly file?: File
-  /** Only for `read`. */
+  /** The destination buffer. Only for `read`. */
   readonly target?: Uint8Array
-  /** Only for `write` and `append`. */
+  /** The data to write. Only for `write` and `append`. */
   readonly chunks?: readonly Uint8Array[]
-  /** Only for `read` and `write`. */
+  /** The file offset. Only for `read` and `write`. */
   readonly offset?: number
 }
 
 /**
- * Handles a call. `run` forwards it to the wrapped file system, and the interceptor may act before, after or instead of
- * that.
+ * Handles a call. `run` forwards the call to the wrapped file system. The interceptor may act before or after calling
+ * `run`, or not call it at all.
  */
 export type Interceptor = <T>(call: FileCall, run: () => Promise<T>) => Promise<T>
 
@@ -130,8 +130,8 @@ class InterceptedFile implements File {
   readonly #inner: File
   readonly #intercept: Interceptor
   /**
-   * Number of in-flight writes with `sync`. Each makes two calls on the wrapped file, which must not be closed between
-   * them.
+   * Number of in-flight writes with `sync`. Each calls `writeAt` and then `sync` on the wrapped file, and the file must
+   * not be closed between these two calls.
    */
   #syncedWriteCount = 0
   #whenSynced: (() => void) | undefined
@@ -197,7 +197,10 @@ class InterceptedFile implements File {
     await this.#forward('close', {}, () => this.#inner.close())
   }
 
-  /** Forwards a call unless this file is closed. The wrapped file may still be open at that point. */
+  /**
+   * Forwards a call, or throws ClosedError if `close` has been called. The check is needed because the wrapped file
+   * stays open until the in-flight writes with `sync` finish.
+   */
   #forwardIfOpen<T>(
     operation: FileOperation,
     details: Pick<FileCall, 'target' | 'chunks' | 'offset'>,

@@ -31,7 +31,7 @@ import {
 } from '@stratakv/core'
 
 export interface LocalKvOptions {
-  /** The caller must close it. Keys are stored without the `z` data prefix. */
+  /** The engine that stores the data. The caller must close it. Keys are stored without the `z` data prefix. */
   readonly engine: KvEngine
   readonly storeId: StoreId
   /** The regions of this store. Each has one peer, which is on this store. */
@@ -59,9 +59,15 @@ export const localKvOptionsCheck = is.object<LocalKvOptions>({
  * the same region errors.
  */
 export class LocalKv implements Kv {
-  /** May be replaced at any time, e.g. to simulate a split. The data does not move. */
+  /**
+   * A test may replace the regions at any time, e.g. to simulate a split. Doing so does not affect the data in the
+   * engine.
+   */
   regions: readonly Region[]
-  /** Never changes, because there are no elections. TiKV's regions begin with the same term. */
+  /**
+   * The Raft term of every region. It never changes, because there are no elections. 5 is also the initial term of a
+   * region in TiKV.
+   */
   readonly term: Term = 5
   readonly #engine: KvEngine
   readonly #storeId: StoreId
@@ -91,8 +97,8 @@ export class LocalKv implements Kv {
     try {
       await this.#apply(changes)
     } catch (error) {
-      // A write with a range delete reaches the engine in several parts, so some may have been written before one was
-      // rejected.
+      // A write with a range delete is split into several engine writes, so some of them may have succeeded before one
+      // was rejected.
       const isOneBatch = changes.every(({ type }) => type !== 'delete-range')
       if (isOneBatch && error instanceof EnginePoisonedError) {
         throw new StoreStoppedError(this.#storeId, { cause: error })
@@ -120,7 +126,8 @@ export class LocalKv implements Kv {
       pending.push(this.#engine.deleteRange(change.cf, change.start, change.end, { sync: true }))
     }
     writeBatch()
-    // The engine preserves call order. A single promise is returned directly, to keep benchmarks fast.
+    // The engine applies writes in call order, so they need not be awaited one by one. If there is only one write,
+    // return its promise directly to avoid overhead in benchmarks.
     return pending.length === 1 ? pending[0]! : Promise.all(pending).then(() => {})
   }
 
@@ -131,7 +138,7 @@ export class LocalKv implements Kv {
     const localPeer = region.peers.find(({ storeId }) => storeId === this.#storeId)
     if (peer !== undefined && localPeer !== undefined && peer.id !== localPeer.id)
       throw new PeerMismatchError(peer.id, localPeer.id)
-    // One term behind is accepted, because the client may not know of the last election yet.
+    // A request that is one term behind is accepted, because the client may not know of the last election yet.
     if (term !== undefined && term !== 0 && this.term > term + 1) throw new StaleCommandError()
     if (epoch !== undefined && epoch.version !== region.epoch.version) {
       throw new EpochNotMatchError(region.id, epoch, [region])

@@ -36,12 +36,13 @@ interface LocalRegion {
 }
 
 /**
- * Regions without Raft that a test can split, merge, and transfer to another store and back. It notifies each
- * `RegionObserver` in the same order as a real store, so observers can be tested without one.
+ * Simulates regions without Raft. A test can split and merge them, and transfer their leadership to another store and
+ * back. Each `RegionObserver` is notified in the same order as on a real store, so observers can be tested without a
+ * real store.
  *
- * This store initially leads all regions. While another store leads a region, requests here fail with NotLeaderError,
- * and {@link otherStore} serves them. Both share the same engine. Writes and region changes are serialized in call
- * order.
+ * This store initially leads all regions. While the other store leads a region, requests to this store fail with
+ * NotLeaderError, and {@link otherStore} serves them. Both stores share the same engine. Writes and region changes are
+ * serialized in call order.
  */
 export class LocalRegions implements Kv {
   /** The other store, which serves the regions that this one does not lead. It has no in-memory locks. */
@@ -51,7 +52,7 @@ export class LocalRegions implements Kv {
   /** Regions with a leader transfer or merge in progress. */
   readonly #handingOver = new Set<RegionId>()
   #observers: readonly RegionObserver[] = []
-  /** Resolves once the most recently queued step has finished. */
+  /** Resolves once the most recently queued task has finished. */
   #queueTail: Promise<unknown> = Promise.resolve()
 
   constructor(options: LocalKvOptions) {
@@ -89,7 +90,7 @@ export class LocalRegions implements Kv {
     return this.#write(context, changes, onStage, 'local')
   }
 
-  /** Transfers the region's leadership to another store. Rejects if an observer rejects. */
+  /** Transfers the region's leadership to another store. Rejects if an observer's `beforeHandover` rejects. */
   transferAway(regionId: RegionId): Promise<void> {
     return this.#runHandover(regionId, () => this.#stepDown(regionId))
   }
@@ -99,12 +100,15 @@ export class LocalRegions implements Kv {
     return this.#runHandover(regionId, () => {})
   }
 
-  /** Elects another store without a leader transfer, so observers get no advance notice. */
+  /**
+   * Simulates another store winning an election. Unlike in a leader transfer, the observers' `beforeHandover` is not
+   * called.
+   */
   loseLeadership(regionId: RegionId): Promise<void> {
     return this.#enqueue(() => this.#stepDown(regionId))
   }
 
-  /** Elects this store in place of another. */
+  /** Simulates this store winning an election for a region that another store leads. */
   winLeadership(regionId: RegionId): Promise<void> {
     return this.#enqueue(() => {
       assert(this.#get(regionId).leaderLocation === 'remote', 'another store must lead the region')
@@ -159,7 +163,8 @@ export class LocalRegions implements Kv {
   }
 
   /**
-   * Simulates a Raft snapshot that contains `changes`, which the leader on another store wrote and this store missed.
+   * Simulates applying a Raft snapshot that contains `changes`. They stand for writes that the leader on another store
+   * committed and this store missed.
    */
   restore(regionId: RegionId, changes: readonly Modify[]): Promise<void> {
     return this.#enqueue(async () => {
@@ -197,12 +202,12 @@ export class LocalRegions implements Kv {
     const target = this.#regions.get(regionId)
     if (target === undefined) throw new RegionNotFoundError(regionId)
     if (target.leaderLocation !== location) throw new NotLeaderError(regionId, undefined)
-    // One term behind is accepted: see KvContext.
+    // A request that is one term behind is accepted: see `KvContext.term`.
     if (term !== undefined && term !== 0 && target.term > term + 1) throw new StaleCommandError()
     return target
   }
 
-  /** Runs `change` after all previously queued steps. */
+  /** Runs `task` after all previously queued tasks. */
   #enqueue(change: () => void | Promise<void>): Promise<void> {
     const done = this.#queueTail.then(change)
     this.#queueTail = done.catch(() => {})
@@ -213,13 +218,14 @@ export class LocalRegions implements Kv {
     const { region, term } = this.#checkLeader({ regionId }, 'local')
     assert(!this.#handingOver.has(regionId), 'only one handover per region may be in progress')
     this.#handingOver.add(regionId)
-    // Rejected if the region is re-elected before the write executes. A real leader would have appended it by then,
-    // ahead of the next leader's entries.
+    // Passing `term` makes the write fail if this store loses and regains leadership before the write executes. A real
+    // leader would already have appended the write to its log, so it could not be applied after the next leader's
+    // entries.
     const write = (changes: readonly Modify[]) => this.write({ regionId, term }, changes)
     try {
       await Promise.all(this.#observers.map(async (observer) => observer.beforeHandover?.(region, write)))
       await this.#enqueue(() => {
-        // The leadership may have been lost, and won again, while the observers prepared.
+        // This store may have lost and regained leadership while the `beforeHandover` calls were running.
         if (this.#checkLeader({ regionId }, 'local').term !== term) throw new NotLeaderError(regionId, undefined)
         complete()
       })
@@ -248,7 +254,7 @@ export class LocalRegions implements Kv {
     this.#notify((observer) => observer.onBecomeLeader?.(elected.region, elected.term, isFirstLeader))
   }
 
-  /** Simulates preparing or rolling back a merge of the region. */
+  /** Increments the region's epoch version, as preparing or rolling back a merge does. */
   #bumpVersion(regionId: RegionId): void {
     const bumped = this.#get(regionId)
     const { confVer, version } = bumped.region.epoch

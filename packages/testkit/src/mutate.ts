@@ -18,8 +18,9 @@ const interestingSequences: readonly Uint8Array[] = [
 ]
 
 /**
- * Returns a new, mutated copy of `input` with at most `maxBytes` bytes. It has one to eight mutations: a flipped bit, a
- * replaced byte, an extreme number, a slice that is removed, repeated or taken from `other`, or a truncation.
+ * Returns a mutated copy of `input` of at most `maxBytes` bytes. One to eight mutations are applied. Each flips a bit,
+ * replaces a byte, writes a boundary value, removes or duplicates a slice, copies in a slice of `other`, or truncates
+ * the input.
  */
 export function mutate(random: Random, input: Uint8Array, other: Uint8Array, maxBytes: number): Uint8Array {
   checkArgument('random', random, is.random)
@@ -27,7 +28,8 @@ export function mutate(random: Random, input: Uint8Array, other: Uint8Array, max
   checkBytes('other', other)
   checkArgument('maxBytes', maxBytes, is.anyNumber)
   let bytes: Uint8Array = input.slice(0, maxBytes)
-  // Usually one or two mutations, because a decoder stops at the first one that it rejects.
+  // Usually apply only one or two mutations, because a decoder stops at the first error and would not reach the
+  // others.
   const changeCount = 1 + (randomBelow(random, 4) === 0 ? randomBelow(random, 8) : randomBelow(random, 2))
   for (let change = 0; change < changeCount; change++) bytes = mutateOnce(random, bytes, other)
   return bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes
@@ -49,7 +51,7 @@ function mutateOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8
       bytes[at] = interestingBytes[randomBelow(random, interestingBytes.length)]!
       return bytes
     case 4:
-      // A length that is off by one.
+      // Add or subtract 1, which makes a length field off by one.
       bytes[at] = bytes[at]! + (randomBelow(random, 2) === 0 ? 1 : -1)
       return bytes
     case 5: {
@@ -73,7 +75,7 @@ function mutateOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8
   }
 }
 
-/** A copy of `bytes` with `[start, end)` replaced by `piece`. */
+/** Returns a copy of `bytes` with `[start, end)` replaced by `replacement`. */
 function splice(bytes: Uint8Array, start: number, end: number, piece: Uint8Array): Uint8Array {
   const tail = bytes.subarray(Math.min(end, bytes.length))
   const result = new Uint8Array(start + piece.length + tail.length)

@@ -9,13 +9,16 @@ import {
 } from '@stratakv/core'
 
 export interface PlainMemoryLocksOptions {
-  /** Maximum number of locks; further ones are rejected. Default: no limit. */
+  /** Maximum number of locks. An `acquire` that would exceed it is rejected. Default: no limit. */
   readonly maxLockCount?: number
 }
 
 const plainMemoryLocksOptionsCheck = is.options<PlainMemoryLocksOptions>({ maxLockCount: is.nonNegative })
 
-/** The simplest {@link MemoryLocks}, for tests of code that uses them. The region never changes. */
+/**
+ * Creates a minimal {@link MemoryLocks} for testing code that uses in-memory locks. It does not simulate region
+ * changes.
+ */
 export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryLocks {
   checkArgument('options', options, plainMemoryLocksOptionsCheck)
   const maxLockCount = options.maxLockCount ?? Number.POSITIVE_INFINITY

@@ -91,8 +91,9 @@ export interface ScenarioMismatch {
 }
 
 /**
- * Runs the commands in their order, and returns the first one whose output differs from the expected one. `run` returns a command's output;
- * if it throws, the output is the error's name and message. A missing line break at the end of the output is added.
+ * Runs the commands in order, and returns the first command whose output differs from its expected output. `run`
+ * returns a command's output; if `run` throws, the output is the error's name and message. A line break is appended to
+ * non-empty output that does not end with one.
  */
 export async function runScenario(
   commands: readonly ScenarioCommand[],

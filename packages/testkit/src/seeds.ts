@@ -17,7 +17,7 @@ export class SeedFailedError extends StrataError {
 
 /**
  * Runs `body` for the seeds 1 to `count`, one after another, and stops at the first that fails. The environment
- * variable `STRATA_SEED` overrides the seeds: `17` runs only that one, and `1000..1999` runs that inclusive range.
+ * variable `STRATA_SEED` overrides the seeds: `17` runs only seed 17, and `1000..1999` runs that inclusive range.
  * `STRATA_QUICK` divides `count`: with `10`, only the first tenth of the seeds runs.
  *
  * @throws SeedFailedError, which names the seed and the command that replays it

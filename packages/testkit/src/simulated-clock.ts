@@ -20,8 +20,8 @@ export interface PendingTimer {
  */
 export interface SimulatedClock extends Clock {
   /**
-   * Advances the clock by `ms` and fires the due timers by deadline, breaking ties by creation order. As in real time,
-   * all promises that can settle do so before the next timer fires. Calls must not run concurrently.
+   * Advances the clock by `ms` and fires the due timers in deadline order, breaking ties by creation order. As with a
+   * real clock, all promises that can settle do so before the next timer fires. Calls must not run concurrently.
    */
   advance(ms: number): Promise<void>
   /**
@@ -96,8 +96,8 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
   }
 
   /**
-   * Fires the timers that are due by `target`, one at a time, while `shouldContinue` returns true. Then moves the clock
-   * to `target`.
+   * Fires the timers that are due by `target`, one at a time, and then moves the clock to `target`. Stops early,
+   * without moving the clock further, as soon as `shouldContinue` returns false.
    */
   async function advanceTo(target: number, shouldContinue: () => boolean): Promise<void> {
     assert(!isAdvancing, 'a simulated clock must not be advanced concurrently')

@@ -13,7 +13,10 @@ export interface SimulatedLsmTreeOptions {
   readonly memtableBytes: number
   /** Disk write throughput available to flushes and compaction. */
   readonly bytesPerSecond: number
-  /** Total size of all distinct keys and their values, which caps each level. By default, every write has a new key. */
+  /**
+   * Total size of all distinct keys and their values. No level grows beyond this size. Default: no limit, as if every
+   * write had a new key.
+   */
   readonly dataBytes?: number
 }
 
@@ -45,7 +48,7 @@ const simulatedLsmTreeOptionsCheck = is.object<SimulatedLsmTreeOptions>({
 export class SimulatedLsmTree implements FlowSignals {
   readonly stallThresholds = stallThresholds
   rangeDeletionCount = 0
-  /** May be changed at any time. 0 stops flushes and compaction. */
+  /** Disk write throughput. It may be changed at any time; 0 stops flushes and compaction. */
   bytesPerSecond: number
   readonly #memtableBytes: number
   readonly #dataBytes: number
@@ -71,7 +74,7 @@ export class SimulatedLsmTree implements FlowSignals {
     return this.#flushRemainingBytes > 0 || this.#level0Files >= stallThresholds.level0Files.stop
   }
 
-  /** Accepts a write unless the tree {@link isStopped}, and returns whether it did. */
+  /** Accepts a write unless writes are stopped (see {@link isStopped}). Returns whether the write was accepted. */
   write(bytes: number): boolean {
     if (this.isStopped) return false
     if (this.#activeMemtableBytes >= this.#memtableBytes) {
@@ -122,14 +125,15 @@ export class SimulatedLsmTree implements FlowSignals {
     for (let at = 0; at < this.#levels.length - 1; at++) {
       const size = this.#levels[at]! + incomingBytes
       incomingBytes = Math.max(0, size - levelTargetBytes(at))
-      // Each byte moved down overlaps (next level / this level) bytes, and this level shrinks in the process, hence
+      // Compacting one byte rewrites (size of the next level) / (size of this level) bytes of the next level. This
+      // level shrinks from `size` to its target size in the process, and integrating the ratio over that range gives
       // the logarithm.
       if (incomingBytes > 0) pending += incomingBytes + this.#levels[at + 1]! * Math.log(size / levelTargetBytes(at))
     }
     return pending
   }
 
-  /** Bytes of the next level that have to be rewritten for each byte of the level at `at`. */
+  /** Bytes of the next level that must be rewritten for each byte compacted from `#levels[levelIndex]`. */
   #overlap(at: number): number {
     const size = this.#levels[at]!
     return size === 0 ? 0 : Math.min(fanOut + 2, this.#levels[at + 1]! / size)

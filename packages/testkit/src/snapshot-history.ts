@@ -17,21 +17,27 @@ export interface HistoryTxn {
   readonly outcome: 'committed' | 'aborted' | 'unknown'
   /** Commit timestamp of a committed transaction. Omitted if it was read-only. */
   readonly commitTs?: Timestamp
-  /** The lists that the transaction read, by key. Reads after its own writes to a key are omitted. */
+  /** The lists that the transaction read, by key. A read is omitted if the transaction had already written that key. */
   readonly reads: ReadonlyMap<string, readonly number[]>
   /** Number of times that the transaction appended its id, by key. */
   readonly appends: ReadonlyMap<string, number>
 }
 
-/** All transactions of a test, and the list of each key after all of them had ended. */
+/** All transactions of a test, and the final list of each key, read after all transactions ended. */
 export interface History {
   readonly txns: readonly HistoryTxn[]
   readonly finalLists: ReadonlyMap<string, readonly number[]>
 }
 
-/** The ways in which a history can break snapshot isolation. Names are from Adya, and from Cerone and Gotsman. */
+/**
+ * The ways in which a history can break snapshot isolation. The names come from the papers by Adya and by Cerone and
+ * Gotsman.
+ */
 export type AnomalyType =
-  /** A list has an id that no transaction wrote to it, or has an id more often than it was written. */
+  /**
+   * A list contains the id of a transaction that never appended to it, or contains an id more often than it was
+   * appended.
+   */
   | 'garbage-read'
   /** G1a: a write of an aborted transaction was read. */
   | 'aborted-read'
@@ -51,13 +57,19 @@ export type AnomalyType =
   | 'circular-information-flow'
   /** G-single: a cycle with one anti-dependency, that is, one transaction overwrote what another had read. */
   | 'read-skew'
-  /** A cycle with several anti-dependencies, none directly after another. Snapshot isolation forbids it, but allows write skew. */
+  /**
+   * A cycle with several anti-dependencies, no two of which are consecutive. Snapshot isolation forbids such a cycle,
+   * unlike write skew, whose anti-dependencies are consecutive.
+   */
   | 'long-fork'
   /** A transaction did not read exactly what had been committed up to its start timestamp. */
   | 'wrong-snapshot'
-  /** The order of ids in a list is not that of their commit timestamps. */
+  /** The ids in a list are not ordered by the commit timestamps of their transactions. */
   | 'wrong-commit-order'
-  /** A commit timestamp is not greater than the start timestamp, or two transactions that wrote the same key have the same one. */
+  /**
+   * A transaction's commit timestamp is not greater than its start timestamp, or two transactions that wrote the same
+   * key have the same commit timestamp.
+   */
   | 'wrong-timestamp'
 
 export interface Anomaly {

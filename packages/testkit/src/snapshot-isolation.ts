@@ -23,7 +23,8 @@ export function snapshotIsolationAnomalies(history: History): Anomaly[] {
     ...timestampAnomalies(analysis),
     ...wrongSnapshots(analysis),
   ]
-  // Dependencies, and so cycles, are defined only if the lists of each key agree.
+  // The dependency graph is well defined only if all lists of a key agree on one version order, so skip the cycle
+  // search otherwise.
   if (!anomalies.some(({ type }) => type === 'garbage-read' || type === 'incompatible-order')) {
     anomalies.push(...new DependencyGraph(analysis.effective, analysis.orders).anomalies())
   }
@@ -192,7 +193,10 @@ function* timestampAnomalies({ effective, byId, orders }: Analysis): Iterable<An
   }
 }
 
-/** A reader must see exactly the writes that were committed up to its start timestamp, as far as their commit timestamps are known. */
+/**
+ * Finds readers that did not see exactly the writes committed up to their start timestamp. Writes with an unknown
+ * commit timestamp are ignored.
+ */
 function* wrongSnapshots({ history, byId, orders }: Analysis): Iterable<Anomaly> {
   for (const reader of history.txns) {
     for (const [key, list] of reader.reads) {

@@ -3,7 +3,8 @@ import { checkArgument, is, type Timestamp } from '@stratakv/core'
 /** A completed TSO request, as seen by its caller. */
 export interface TimestampAllocation {
   /**
-   * When the request was sent and when its response arrived. All times in a history must be distinct and increasing.
+   * When the request was sent (`invokedAt`) and when its response arrived (`returnedAt`). All times in a history must
+   * come from one strictly increasing clock.
    */
   readonly invokedAt: number
   readonly returnedAt: number

@@ -8,7 +8,7 @@ export interface DetectionOptions {
 }
 
 /**
- * Mutation testing: plants each bug in turn, runs seeds until one fails, and prints a Markdown table.
+ * Mutation testing: injects each bug in turn, runs seeds until one fails, and prints a Markdown table.
  *
  * @returns the names of the bugs that were not caught
  */

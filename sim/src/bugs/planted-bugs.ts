@@ -10,14 +10,17 @@ export interface CodeChange {
 
 /**
  * A source mutation that is applied to the simulator's bundle of the production code, to verify that the simulator
- * detects the bug. The production code has no switch for it.
+ * detects the bug. The production code itself contains no flag or failpoint for the bug.
  */
 export interface PlantedBug extends CodeChange {
   readonly name: string
   readonly summary: string
   readonly file: string
   readonly extraChanges?: readonly CodeChange[]
-  /** Seed options that narrow the search of `--bugs`. If omitted, unconstrained random seeds must find the bug. */
+  /**
+   * Seed options that `--bugs` uses to trigger this bug in fewer seeds. If omitted, seeds with random features must
+   * find the bug.
+   */
   readonly seedOptions?: SeedOptions
 }
 
@@ -32,7 +35,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'changes-lose-key-after-merge',
-    summary: "a merged region keeps the target's resolved timestamp, which is above a lock of the source",
+    summary: "a merged region keeps the target's resolved timestamp, which is higher than the timestamp of a lock in the source region",
     file: 'change-feed/src/resolved-timestamps.ts',
     find: 'return this.#tracked.get(regionId)?.latest?.resolvedTs',
     replacement: 'return this.#tracked.has(regionId) ? this.published?.[regionId] : undefined',
@@ -61,7 +64,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'learner-store-never-starts',
-    summary: 'a starting store waits to lead every region with one voter, even where it has only a learner',
+    summary: 'a starting store waits to become leader of every single-voter region, even if its own peer is a learner',
     file: 'raftstore/src/store/raft-store.ts',
     find: 'if (isSoleVoter(replica.region, replica.meta)) await',
     replacement: "if (replica.region.peers.filter(({ role }) => role !== 'learner').length === 1) await",
@@ -111,7 +114,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'forget-epoch',
-    summary: 'a command is applied to a region whose range or members have changed since it was proposed',
+    summary: 'a command is applied to a region whose range or peers have changed since it was proposed',
     file: 'raftstore/src/apply/apply-entry.ts',
     find: 'const rejection = checkCommandEpoch(state.region, command)',
     replacement: 'const rejection = undefined',
@@ -147,7 +150,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'read-unapplied',
-    summary: 'a read does not wait for writes that were acknowledged and are not applied',
+    summary: 'a read does not wait for writes that were acknowledged but are not yet applied',
     file: 'raftstore/src/replica/replica-reads.ts',
     find: 'return this.#awaitApplied(Math.max(this.#proposer.ackedIndex, followerVisibleIndex))',
     replacement: 'return undefined',
@@ -179,7 +182,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'unsettled-proposals',
-    summary: 'the proposals of a deposed leader are never settled',
+    summary: 'the proposals of a deposed leader never get a response',
     file: 'raftstore/src/replica/proposals.ts',
     find: 'return proposal.index === index ? proposal.term !== term : proposal.index > index && proposal.term < term',
     replacement: 'return false',
@@ -212,7 +215,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'malformed-boundary',
-    summary: 'the client decodes the bounds of regions, which may be any bytes, as transactional keys',
+    summary: 'the client decodes region boundaries, which may be arbitrary bytes, as transactional keys',
     file: 'client/src/txn/region-boundary.ts',
     find: 'const key: number[] = []',
     replacement:
@@ -238,7 +241,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'stale-locks',
     summary:
-      'a store keeps the pessimistic locks of a region that it has lost, and uses them when it leads the region again',
+      'a store keeps the pessimistic locks of a region after losing leadership, and uses them when it becomes leader again',
     file: 'pessimistic-lock/src/lock-table.ts',
     find: 'state.entries.clear()',
     replacement: 'unclaimed.set(id, state.entries)',
@@ -256,7 +259,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'no-commit-wait',
     summary:
-      'a commit whose timestamp a read has pushed slightly ahead of the TSO is acknowledged before readers can see it',
+      'a read pushes a commit_ts slightly ahead of the TSO, and the commit is acknowledged before readers can see it',
     file: 'storage/src/storage.ts',
     find: 'command.commitWaitTs === undefined',
     replacement: 'true',
@@ -307,7 +310,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'lost-refund',
-    summary: 'a failed write stays charged, so flow control throttles clients for writes that never happened',
+    summary: 'flow control does not refund a failed write, so it throttles clients for writes that never happened',
     file: 'storage/src/command-scheduler.ts',
     find: 'this.#deps.admission.refund(task.refundableBytes)',
     replacement: '',

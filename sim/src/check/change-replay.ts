@@ -94,7 +94,7 @@ export class ChangeReplay {
         const [replayed, found] = [this.values.get(key), stored.get(key)].map(
           (value) => value?.slice(0, 20) ?? 'nothing',
         )
-        return `at ${this.#checkpoint} the changes of ${key} end with ${replayed}, but the store has ${found}`
+        return `at ${this.#checkpoint} replaying the changes of ${key} gives ${replayed}, but the store has ${found}`
       })
   }
 }

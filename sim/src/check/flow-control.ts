@@ -2,9 +2,9 @@ import { noLimits } from '@stratakv/flow-control'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 
 /**
- * Checks that throttling has ended once writes have stopped and all disks are fast, and that flow control has charged
- * exactly the bytes written (overcharging would throttle clients for writes that never happened). Returns the first
- * problem found.
+ * Checks that throttling has ended once writes have stopped and all disks are fast. Also checks that flow control has
+ * accounted for exactly the bytes written: counting more would throttle clients for writes that never happened. Returns
+ * the first problem found.
  */
 export async function findFlowControlProblem({ clock, machines }: SimulatedCluster): Promise<string | undefined> {
   await clock.advance(1000)

@@ -10,10 +10,10 @@ const maxStepMs = 20_000
 const roundCount = 2
 
 /**
- * Checks that in-memory pessimistic locks survive leader transfers, splits and merges. Losing them in a store failure
- * is allowed and only aborts the transaction, so no other check detects a loss. Here the cluster is healthy, so a
- * competing transaction must not acquire the locks and the commit must succeed. Returns a description of the loss, or
- * `undefined`.
+ * Checks that in-memory pessimistic locks survive leader transfers, splits and merges. A store failure may legitimately
+ * lose these locks, which only aborts the transaction, so the other checks do not treat a lost lock as a violation.
+ * This check runs on a healthy cluster, so a competing transaction must not acquire the locks and the holder's commit
+ * must succeed. Returns a description of the violation, or `undefined`.
  */
 export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClient, competitor: TikvClient) {
   const { clock } = cluster
@@ -85,9 +85,9 @@ interface RegionChange {
 }
 
 const changes: readonly RegionChange[] = [
-  { name: 'its region was transferred', run: transfer },
+  { name: 'the leader of its region was transferred', run: transfer },
   { name: 'its region was split', run: split },
-  { name: 'one of its regions was transferred', run: transfer },
+  { name: 'the leader of one of its regions was transferred', run: transfer },
   { name: 'its regions were merged', run: merge },
 ]
 
@@ -124,8 +124,8 @@ function regionsOf({ pd, apiVersion }: SimulatedCluster) {
 }
 
 /**
- * Waits until `condition` holds and PD has a region for both keys. PD's region tree has a hole between the heartbeats
- * of the two halves of a split.
+ * Waits until `condition` holds and PD has a region for both keys. After a split, PD's region tree has a hole until
+ * both resulting regions have sent a heartbeat.
  */
 async function waitUntil(cluster: SimulatedCluster, condition: () => boolean): Promise<void> {
   const isDone = () => regionsOf(cluster).every((region) => region !== undefined) && condition()

@@ -63,8 +63,8 @@ export function findLinearizabilityViolation(
   }
 
   /**
-   * Returns the index of the first operation from `start` that can be linearized next: it matches the register value,
-   * and was invoked before any remaining operation returned.
+   * Returns the index of the first operation at or after `start` that can be linearized next. Such an operation matches
+   * the register value, and was invoked before any other unlinearized operation returned.
    */
   function findCandidate(start: number): number | undefined {
     let earliestReturn = Number.POSITIVE_INFINITY

@@ -45,7 +45,7 @@ export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<st
   return undefined
 }
 
-/** Describes a replica or key that a store holds without being a member of its region. */
+/** Describes a replica or key that a store still holds although the store has no peer in the corresponding region. */
 async function findStaleData(
   storeId: StoreId,
   { node, engine }: StoreProcess,

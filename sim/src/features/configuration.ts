@@ -47,7 +47,8 @@ export const configurationFeatures: readonly Feature[] = [
     kind: 'setup',
     probability: 1,
     create(random) {
-      // Lower only some of the limits per seed, because one tiny limit can prevent another from ever being reached.
+      // Lower only some of the limits per seed, because one very low limit can prevent another limit from ever being
+      // reached.
       const draw = (name: string, values: readonly number[]) => {
         const forkedRandom = random.fork(name)
         return randomBelow(forkedRandom, 3) === 0 ? pick(forkedRandom, values) : undefined
@@ -66,7 +67,8 @@ export const configurationFeatures: readonly Feature[] = [
     },
   },
   {
-    // The record cache holds all keys of a seed, so almost no read reaches a slow disk unless the cache is disabled.
+    // The record cache is large enough for all keys that a run writes, so almost no read reaches a slow disk unless
+    // the cache is disabled.
     name: 'no-record-cache',
     kind: 'setup',
     probability: 0.3,

@@ -34,8 +34,8 @@ export const diskSpaceFeature: Feature = {
         fault('disk full', () => {
           pickLeaderStore(context).disk.behavior.availableBytes = randomBelow(random, reserveBytes)
         }),
-        // A store then rejects writes based on its own count of bytes written, and accepts them again after each disk
-        // usage update.
+        // With so little headroom, a store soon rejects writes because its own count of bytes written exceeds the
+        // headroom. It accepts writes again after each disk usage update.
         fault('disks nearly full', () => {
           for (const { disk } of context.cluster.machines)
             disk.behavior.availableBytes = reserveBytes + randomBelow(random, KiB(8))

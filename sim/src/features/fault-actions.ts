@@ -47,8 +47,9 @@ export function crashAndRestart({ cluster, random }: FeatureContext, machine: Ma
 }
 
 /**
- * Steps the machine's wall clock by a random amount proportional to `maxWallOffsetMs`. A feature that shortens a wait
- * which must cover the clock skew also lowers `maxWallOffsetMs`.
+ * Steps the machine's wall clock by a random amount proportional to `maxWallOffsetMs`. Some waits in the production
+ * code are safe only if they are longer than the clock skew, so a feature that shortens such a wait must also lower
+ * `maxWallOffsetMs`.
  */
 export function jumpWallClock({ cluster, random }: FeatureContext, machine: Machine): void {
   const maxMs = 2 * cluster.maxWallOffsetMs

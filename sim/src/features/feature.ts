@@ -32,7 +32,7 @@ export interface FeatureInstance {
   readonly splitKeys?: { readonly raw?: readonly string[]; readonly txn?: readonly string[] }
   /** Runs once when the cluster is up, before the workloads start. */
   prepare?(context: FeatureContext): void | Promise<void>
-  /** Returns the faults that can currently be injected. Each round injects one fault of one feature. */
+  /** Returns the faults that can currently be injected. Each round picks one feature and injects one of its faults. */
   faults?(context: FeatureContext): readonly Fault[]
   /** Runs a few times a second, with or without a fault. */
   tick?(context: FeatureContext): void
@@ -42,10 +42,13 @@ export interface FeatureInstance {
   check?(context: FeatureContext): Promise<readonly string[]>
 }
 
-/** A workload, a family of faults or a configuration. Each seed runs a random subset (Groce et al., "Swarm Testing", 2012). */
+/**
+ * A workload, a group of related faults, or a configuration. Each seed enables a random subset of the features (Groce
+ * et al., "Swarm Testing", 2012).
+ */
 export interface Feature {
   readonly name: string
-  /** Each seed has at least one workload and one family of faults. */
+  /** Each seed has at least one `workload` feature and one `faults` feature. */
   readonly kind: 'workload' | 'faults' | 'setup'
   /** Probability of being selected for a seed, from 0 to 1. */
   readonly probability: number

@@ -22,8 +22,8 @@ class HistoricalReadsWorkload implements Workload {
   #count!: FeatureContext['count']
 
   /**
-   * Like client-rust, the reader never learns the safe point, so only the stores can reject its reads below the safe
-   * point.
+   * Creates the reader client. Like client-rust, it never learns the GC safe point, so reads below the safe point are
+   * sent to the stores, which must reject them.
    */
   connect({ cluster, count }: FeatureContext): void {
     const { deps } = cluster.addClient()
@@ -69,14 +69,14 @@ class HistoricalReadsWorkload implements Workload {
 }
 
 /**
- * Runs built-in GC with a `gc.life-time` of one second. At the end, an application takes over the safe point, after
- * which built-in GC must not advance it.
+ * Runs built-in GC with a `gc.life-time` of one second. At the end, a client sets the safe point itself, as an
+ * application that manages GC would. From then on, built-in GC must not advance the safe point.
  */
 export const gcFeature: Feature = {
   name: 'gc',
   kind: 'workload',
   probability: 0.12,
-  // The checks of these workloads read the full MVCC history.
+  // The checks of the excluded workloads read the full MVCC history, which GC would remove.
   excludes: ['changes', 'raw-changes', 'abandoned-transactions'],
   create() {
     const workload = new HistoricalReadsWorkload()

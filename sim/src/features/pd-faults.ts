@@ -40,7 +40,7 @@ async function pauseDuringStartup({ cluster, random }: FeatureContext): Promise<
   for (const { clock } of cluster.pdMachines) clock.resume()
 }
 
-/** Usually targets the leader. */
+/** Returns the faults for a random PD member, which is usually the leader. */
 function memberFaults(context: FeatureContext): Fault[] {
   const { cluster, random } = context
   const victim = (randomBelow(random, 3) > 0 ? cluster.pdLeaderMachine : undefined) ?? pick(random, cluster.pdMachines)
@@ -48,8 +48,8 @@ function memberFaults(context: FeatureContext): Fault[] {
     fault('PD member isolated', () => isolate(context, [victim.host])),
     fault('PD member isolated with clients', () => isolateWithClients(context, victim)),
     fault('PD member cannot send', () => cluster.network.block([victim.host], hostsExcept(context, [victim.host]))),
-    // The pause is shorter than the TSO window: beyond the end of the window a member cannot allocate timestamps, even
-    // if it still considers itself the leader.
+    // The pause is kept shorter than the TSO window. After the window ends, a member cannot allocate timestamps even
+    // if it still considers itself the leader, so a longer pause would not test the lease check.
     fault('PD member paused and isolated with clients', () => isolateAndPause(context, victim, 1200)),
     fault('PD member power cut', () => crashAndRestart(context, victim)),
     fault('PD member slow disk', () => {

@@ -80,7 +80,10 @@ async function startForeignPd(context: FeatureContext): Promise<void> {
   cluster.replacePdMachine(victim, victim.host)
 }
 
-/** Replaces the leader last, so that no failed request makes a client refresh the member list before then. */
+/**
+ * Replaces all PD members, the leader last. Until then no client request fails, so clients can learn the new members
+ * only from their periodic refresh of the member list.
+ */
 async function replaceAllMembers(context: FeatureContext): Promise<void> {
   const { cluster } = context
   const leader = await waitForHealthyLeader(context)

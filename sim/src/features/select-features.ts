@@ -41,8 +41,8 @@ export function selectFeatures(all: readonly Feature[], random: SeededRandom, ch
     chosen.push(...withRequired(feature))
   }
   if (choice.only !== true) {
-    // Each feature has its own RNG, so adding a feature does not change the draws of the others. If two features
-    // conflict, the one with the lower draw wins.
+    // Each feature has its own RNG, so adding a feature does not change the random numbers of the others. If two
+    // features conflict, the feature with the lower `draw` is selected.
     const draws = all.map((feature) => ({
       feature,
       draw: randomFraction(random.fork(feature.name)) / feature.probability,

@@ -148,8 +148,8 @@ function injectReadLatency({ cluster, random }: FeatureContext): void {
 }
 
 /**
- * Repeatedly transfers the leader to another store and immediately back. A command that is reading during the transfers
- * finds its store leading again when it writes, although other writes were committed in between.
+ * Repeatedly transfers a region's leader to another store and immediately back. A command whose reads span both
+ * transfers then writes on a store that is the leader again, although other writes were committed in between.
  */
 async function transferLeaderAndBack(context: FeatureContext): Promise<void> {
   const { cluster, random } = context

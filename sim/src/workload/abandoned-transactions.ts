@@ -21,7 +21,7 @@ const lockTtl = 100
 
 interface Attempt {
   readonly startTs: Timestamp
-  /** The primary comes first. */
+  /** The primary key, followed by the secondary key. */
   readonly keys: readonly [string, string]
   readonly mode: 'optimistic' | 'pessimistic' | 'async-commit'
   outcome: 'uncommitted' | 'unknown' | 'committed'
@@ -34,10 +34,10 @@ interface Attempt {
 type Step = () => Promise<boolean>
 
 /**
- * Drives the commit protocol request by request, like an unreliable client: it stalls until its locks expire, resends
- * earlier requests, changes its primary, and stops halfway. Regular clients encounter the locks and resolve them. Each
- * transaction must end up either committed on all of its keys at one timestamp, or not committed on any. The keys are
- * in the range that the change stream workload watches.
+ * Sends the requests of the commit protocol one by one, acting as an unreliable client that stalls until its locks
+ * expire, resends earlier requests, changes its primary, and stops halfway. Regular clients encounter the leftover
+ * locks and resolve them. Each transaction must end up either committed on all of its keys at one timestamp, or not
+ * committed on any. The keys are in the range that the change stream workload watches.
  */
 export class AbandonedTransactionsWorkload implements Workload {
   readonly name = 'abandoned transactions'
@@ -77,7 +77,7 @@ export class AbandonedTransactionsWorkload implements Workload {
     }
     this.#attempts.push(attempt)
     const steps = this.#createSteps(attempt, orphan, client)
-    // Just before or just after the commit of the primary, where the outcome is decided.
+    // Always stall once just before or just after the commit of the primary key, which decides the outcome.
     const stallAt = steps.length - pick(random, [2, 3])
     for (const [at, step] of steps.entries()) {
       if (!(await step()) || randomBelow(random, 12) === 0) break
@@ -91,8 +91,9 @@ export class AbandonedTransactionsWorkload implements Workload {
   }
 
   /**
-   * Commits `key` with 1PC and the given `minCommitTs`. A calculated commit timestamp can equal the start timestamp of
-   * another transaction, whose rollback record then collides with the commit record.
+   * Commits `key` with 1PC and the given `minCommitTs`. With 1PC, the store calculates the commit timestamp instead of
+   * getting it from PD, so it can equal the start timestamp of another transaction. The rollback record of that
+   * transaction then has the same key in the write CF as this commit record.
    */
   async #commitAt(key: string, startVersion: Timestamp, minCommitTs: Timestamp): Promise<void> {
     const primaryLock = this.#requests.encodeKey(key)

@@ -14,8 +14,8 @@ const tidbRowPrefix = fromHex('7480000000000000055F72')
 const longValue = 'v'.repeat(300)
 
 /**
- * A raw key whose value only increases, and finally becomes `deleted`, so a delayed or duplicated request cannot revert
- * it.
+ * A raw key whose value only increases until the key is deleted, which is modeled as `deletedValue` (infinity). A
+ * delayed or duplicated request therefore cannot restore an earlier value.
  */
 interface Counter {
   readonly key: Uint8Array
@@ -44,8 +44,8 @@ export class ApiMigrationWorkload implements Workload {
   readonly #committedKeys: Uint8Array[] = []
   readonly #violations: string[] = []
   /**
-   * If true, transactions on keys that cannot be migrated race with the start of the migration. Otherwise they run only
-   * after it has started, and the migration must succeed.
+   * If true, transactions on keys that cannot be migrated race with the start of the migration. Otherwise those
+   * transactions run only after the migration has started, and the migration must succeed.
    */
   readonly #racesWithStart: boolean
   #rollbacksLeft: number
@@ -63,7 +63,8 @@ export class ApiMigrationWorkload implements Workload {
     const { clock, placementDriver } = cluster.addClient().deps
     this.#migration = new ApiMigration({
       ...{ clock, placementDriver, records: placementDriver.records, onProgress() {} },
-      // The simulator has no HTTP. Opening the keyspace makes PD add the same label rule.
+      // The real implementation adds a region label rule through PD's HTTP API, which the simulator lacks. Loading the
+      // keyspace makes PD add the same rule.
       enforceBoundaries: async () => void (await placementDriver.keyspace(simulatedKeyspace.name)),
     })
   }

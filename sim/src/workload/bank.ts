@@ -58,8 +58,9 @@ export class BankWorkload implements Workload {
   }
 
   /**
-   * Every second check scans from the start of the key space, so it crosses region boundaries that are raw keys. Every
-   * third check uses follower reads.
+   * Checks the total balance in one snapshot. Every second check scans from the start of the key space, so that the
+   * scan crosses regions whose boundary keys are raw (not memcomparable-encoded). Every third check uses follower
+   * reads.
    */
   async #checkSnapshot(client: TikvClient): Promise<void> {
     const readFrom = ++this.#checkCount % 3 === 0 ? 'follower' : 'leader'
@@ -98,5 +99,5 @@ function transfer(
   txn.put(to!, `${balanceOf(target) + amount}`)
 }
 
-/** A missing account counts as 0, which shows up in the sum. */
+/** A missing account counts as 0, so that the check of the total balance detects it. */
 const balanceOf = (value: Uint8Array | undefined): number => (value === undefined ? 0 : Number(decodeUtf8(value)))

@@ -6,31 +6,33 @@ import { isOutcomeUnknown } from './failure.ts'
 import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 export const feedPrefix = 't/feed/'
-/** The first character of each key after the prefix. It spreads the keys over several regions. */
+/** The first character of each key after the prefix. Varying this character spreads the keys over several regions. */
 export const feedLetters = [...'abcdefghijklmnop']
 const consumerCount = 3
 /** Average number of batches after which a consumer restarts from its checkpoint. */
 const batchesPerRestart = 60
 /**
- * Average number of batches between snapshot comparisons. They are rare, because a snapshot read resolves locks that
- * the change feed would otherwise have to wait for.
+ * Average number of batches between snapshot comparisons. Comparisons are rare, because a snapshot read resolves locks
+ * that the change feed would otherwise have to wait for.
  */
 const batchesPerSnapshot = 40
 
 /**
  * Writers run transactions while consumers with different buffer sizes subscribe to `changes()`. Each consumer must
- * receive exactly the committed versions, in order, and replaying them must match a snapshot at its checkpoint.
+ * receive exactly the committed versions, in order, and the state that results from replaying them must match a
+ * snapshot at the consumer's checkpoint.
  */
 export class ChangeStreamWorkload implements Workload {
   readonly name = 'change stream'
-  /** The consumers come first, then the writers. */
+  /** The first `consumerCount` clients are consumers; the rest are writers. */
   readonly clientCount = consumerCount + 2
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #violations: string[] = []
   readonly #written = new Set<string>()
   readonly #bufferSizes: readonly (number | undefined)[]
   /**
-   * Maximum pause between writes. Long pauses leave some regions idle, so that a later change cannot mask a lost one.
+   * Maximum pause between writes. Long pauses leave some regions idle, so that a missed change is not masked by a later
+   * change in the same region.
    */
   readonly #maxPauseMs: number
   #replays: ChangeReplay[] = []
@@ -105,7 +107,8 @@ export class ChangeStreamWorkload implements Workload {
   async catchUp(client: TikvClient): Promise<boolean> {
     this.#finalTs ??= await client.timestamp()
     for (const replay of this.#replays) {
-      // Only a delivered change counts as progress: a checkpoint could creep forward forever.
+      // Only a delivered change counts as progress. Otherwise a checkpoint that advances too slowly to reach
+      // `#finalTs` would keep resetting the deadline.
       while (replay.checkpoint < this.#finalTs) if ((await replay.next(client)) > 0) return true
     }
     return false

@@ -7,7 +7,7 @@ const keyCount = 3
 
 /**
  * Increments counters in transactions. Each final value must be at least the number of acknowledged increments, and at
- * most that plus the number of increments with an unknown outcome. A counter must never decrease.
+ * most that number plus the number of increments with an unknown outcome. A counter must never decrease.
  */
 export class CounterWorkload implements Workload {
   readonly name = 'counter'

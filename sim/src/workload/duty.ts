@@ -8,7 +8,7 @@ const pairCount = 2
 /**
  * The on-call doctors write skew test: at least one row of each pair must be on duty. To go off duty, a transaction
  * locks both rows, reads the other row, and writes only its own. If the lock on the unwritten row were ineffective,
- * both could go off duty concurrently. Rows are locked one at a time in random order, to provoke deadlocks.
+ * both doctors could go off duty concurrently. Rows are locked one at a time in random order, to provoke deadlocks.
  */
 export class DutyWorkload implements Workload {
   readonly name = 'duty'

@@ -5,7 +5,7 @@ import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 /**
  * Writes each key once with a raw put. At the end, every acknowledged key must exist with its value, and no other key
  * may exist unless its write had an unknown outcome. The keys are interleaved with transactional keys, so that regions
- * hold both kinds and are split at both kinds.
+ * hold both raw and transactional keys, and either kind can become a split key.
  */
 export class LedgerWorkload implements Workload {
   readonly name = 'ledger'
@@ -18,7 +18,7 @@ export class LedgerWorkload implements Workload {
   async prepare(): Promise<void> {}
 
   async step({ id, client, random }: WorkloadClient): Promise<void> {
-    // Start with a random letter, so that the keys spread over regions that are split at letters.
+    // Include a random letter in the key, so that the keys spread over regions whose split keys differ in that letter.
     const letter = String.fromCharCode(0x61 + (random.uint32() % 16))
     const key = `t/ledger/${letter}/${id}/${++this.#keyCount}`
     const value = `${key}:${'x'.repeat(random.uint32() % 200)}`

@@ -14,7 +14,7 @@ const maxPrefetchLagMs = 60_000
 /** Average number of batches after which the consumer restarts from its checkpoint. */
 const batchesPerRestart = 40
 
-/** An acknowledged write. `timestamp` was allocated after the acknowledgement. */
+/** An acknowledged write. `timestamp` was fetched from PD after the acknowledgement. */
 interface AcknowledgedWrite {
   readonly key: string
   /** Sequence number of the write. A deletion is always the key's last write, and has the number Infinity. */
@@ -25,7 +25,7 @@ interface AcknowledgedWrite {
 /**
  * Raw writes in API V2, and one client that consumes their change stream. Raw keys cannot be read at a past timestamp,
  * so each key has a single writer that numbers its writes. At each checkpoint, the stream must have delivered every
- * write acknowledged before the checkpoint, and the sequence numbers must never decrease.
+ * write acknowledged before the checkpoint, and each key's sequence numbers must never decrease.
  */
 export class RawChangeStreamWorkload implements Workload {
   readonly name = 'raw change stream'
@@ -35,13 +35,13 @@ export class RawChangeStreamWorkload implements Workload {
   readonly #violations: string[] = []
   /** The sequence number of the last write that the stream delivered for each key. */
   readonly #seen = new Map<string, number>()
-  /** Writes that no checkpoint has reached yet, in timestamp order for each writer. */
+  /** Acknowledged writes whose timestamp is still above the checkpoint, in timestamp order for each writer. */
   #acknowledged: AcknowledgedWrite[] = []
   #replay!: ChangeReplay
   #writeCount = 0
   /**
-   * Counter for generating new keys. A write with an unknown outcome may still take effect later, so its key is
-   * replaced by a new key.
+   * Counter for generating new keys. A write with an unknown outcome may still take effect later, so the writer stops
+   * using that key and generates a new one.
    */
   #keyCount = 0
   readonly #keys = new Map<string, string>()
@@ -102,7 +102,7 @@ export class RawChangeStreamWorkload implements Workload {
       const deleteFlag = this.#deleted.has(key) && !values.has(key)
       const seen = deleteFlag ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
       if (seen < sequence)
-        this.#violations.push(`at ${checkpoint} the changes of ${key} end with write ${seen}, not ${sequence}`)
+        this.#violations.push(`at ${checkpoint} the last delivered write of ${key} is ${seen}, expected ${sequence}`)
     }
     this.#acknowledged = this.#acknowledged.filter((write) => !isReached(write))
   }

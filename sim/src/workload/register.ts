@@ -16,8 +16,8 @@ export class RegisterWorkload implements Workload {
   /** A stale read is observable only if several clients read each other's writes. */
   readonly clientCount = 4
   /**
-   * One loop per key, so that a client that is isolated together with one leader keeps reading from that leader instead
-   * of blocking on unreachable leaders.
+   * One loop per key. If a network partition isolates a client together with the leader of one region, the loop for
+   * that region's key keeps reading from that leader while the other loops are blocked on unreachable leaders.
    */
   readonly concurrency = keyCount
   readonly counts = { done: 0, failed: 0, unknown: 0 }

@@ -5,7 +5,10 @@ import { decodeUtf8, maxLockWaitMs, type Workload, type WorkloadClient } from '.
 
 const seriesCount = 2
 
-/** One attempt to take a ticket. Attempts that are not recorded definitely had no effect. */
+/**
+ * One attempt to allocate a ticket. Only attempts that were acknowledged or had an unknown outcome are recorded; all
+ * others definitely had no effect.
+ */
 interface Attempt {
   readonly ticket: string
   readonly isAcknowledged: boolean
@@ -63,12 +66,12 @@ export class TicketWorkload implements Workload {
       if (attempt === undefined)
         violations.push(`${ticket} belongs to transaction ${startTs}, which was reported as failed`)
       else if (attempt.ticket !== ticket)
-        violations.push(`transaction ${startTs} took ${attempt.ticket}, but has ${ticket} too`)
+        violations.push(`transaction ${startTs} allocated ${attempt.ticket}, but also owns ${ticket}`)
     }
     for (const [startTs, { ticket, isAcknowledged }] of this.#attempts) {
       const owner = found.get(ticket)
       if (isAcknowledged && owner !== `${startTs}`)
-        violations.push(`${ticket} of transaction ${startTs} is lost: ${owner ?? 'no transaction'} has it`)
+        violations.push(`${ticket} of transaction ${startTs} is lost: ${owner ?? 'no transaction'} owns it`)
     }
     let ticketCount = 0
     for (let series = 0; series < seriesCount; series++) {

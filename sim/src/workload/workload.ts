@@ -34,10 +34,10 @@ export interface Workload {
   step(actor: WorkloadClient): Promise<void>
   /**
    * Consumes part of a finite backlog before `check`, and resolves to false once the backlog is empty. Each call has
-   * its own deadline, so a stall fails the seed but a long backlog does not.
+   * its own deadline, so a stall fails the simulation run but a long backlog does not.
    */
   catchUp?(client: TikvClient): Promise<boolean>
-  /** Runs when the cluster is healed and idle. Returns descriptions of the violations. */
+  /** Runs after all faults have been removed and the cluster is idle. Returns descriptions of the violations. */
   check(client: TikvClient): Promise<string[]>
 }
 

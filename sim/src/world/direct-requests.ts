@@ -7,7 +7,7 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 
 const timeoutMs = 2000
 
-/** Sends individual transactional requests to region leaders, without the client's retries and lock cleanup. */
+/** Sends individual transactional requests to region leaders, without the client's retries and lock resolution. */
 export class DirectRequests {
   readonly #cluster: SimulatedCluster
   readonly #rpc: Rpc

@@ -53,8 +53,8 @@ export function decodeRecord(
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   const start = offset + recordHeaderBytes
   const end = start + view.getUint32(offset)
-  // If an append is lost but a later append survives, the hole reads as zeros, which is an empty record with a valid
-  // checksum. Real records are never empty.
+  // If an append is lost but a later append survives, the hole reads as zeros, which would decode as an empty record
+  // with a valid checksum. Real records are never empty.
   if (end === start || end > bytes.length || checksum.crc32c(bytes.subarray(start, end)) !== view.getUint32(offset + 4))
     return undefined
   const batch: KeyChange[] = []

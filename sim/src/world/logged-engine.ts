@@ -161,7 +161,7 @@ class LoggedEngine implements KvEngine {
 
   async #log(record: EngineRecord, sync: boolean): Promise<void> {
     this.#checkOpen()
-    // Encode immediately, because the caller may reuse its buffers if this fails.
+    // Encode immediately, because the caller may reuse its buffers as soon as the write fails.
     const bytes = encodeRecord(record, this.#checksum)
     const appended = this.#tail.then(async () => {
       if (record.type === 'write') await this.flowSignals?.admit(record.batch)
@@ -189,7 +189,11 @@ class LoggedEngine implements KvEngine {
     }
   }
 
-  /** @throws ClosedError */
+  /**
+   * Reads an arbitrary key, because the memory engine throws if it is closed.
+   *
+   * @throws ClosedError
+   */
   #checkOpen(): void {
     this.#memory.get('default', anyKey)
   }

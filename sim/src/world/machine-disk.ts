@@ -67,8 +67,8 @@ export class MachineDisk {
   }
 
   /**
-   * Returns the file system for the process that owns `clock`. Calls in flight when the process is killed never return,
-   * but may have been executed.
+   * Returns the file system for the process that owns `clock`. Calls that are in flight when the process is killed
+   * never return, but may have been executed.
    */
   createFileSystem(clock: ProcessClock): FileSystem {
     const disk = this.#disk
@@ -93,7 +93,7 @@ export class MachineDisk {
     })
   }
 
-  /** The delay of one engine read; `undefined` if there is none. */
+  /** Returns a promise that resolves after the latency of one engine read, or `undefined` if reads are not delayed. */
   readDelay(clock: ProcessClock): Promise<void> | undefined {
     if (this.behavior.readMs === 0) return undefined
     return sleep(clock, this.behavior.readMs * 2 * randomFraction(this.#random))

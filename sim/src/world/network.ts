@@ -7,7 +7,7 @@ export type Host = string
 export interface NetworkBehavior {
   /** Mean one-way latency. */
   latencyMs: number
-  /** Probabilities, from 0 to 1. */
+  /** Probability that a message is dropped, from 0 to 1. */
   dropRate: number
   duplicateRate: number
   /** Probability that a message takes a hundred times as long, so that later ones overtake it. */
@@ -18,7 +18,7 @@ export interface NetworkBehavior {
 export interface RpcFaults {
   /** Extra delay of a response on a stream. */
   streamDelayMs?: ((path: string, from: Host, to: Host) => number) | undefined
-  /** Extra delay of a unary request, whose caller keeps waiting. */
+  /** Extra delay of a unary request before it reaches the server. The caller keeps waiting for the response. */
   requestDelayMs?: ((path: string) => number) | undefined
   /**
    * If this returns delays, the caller sees a connection reset, but the server still receives a copy of the request

@@ -45,7 +45,7 @@ export class PdMachine {
   #startCount = 0
   #wipeCount = 0
   #isDecommissioned = false
-  /** The join list for the next start, or `undefined` to start standalone. */
+  /** The hosts of the PD members to join on the next start, or `undefined` to start standalone. */
   group: readonly Host[] | undefined
   /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []

@@ -20,7 +20,7 @@ export function regionKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: 
 
 /**
  * Encodes a user key as a split key. In API V1, raw and transactional keys share regions, so the split key is always a
- * raw key, which is not a valid memcomparable encoding.
+ * raw key, regardless of `mode`. Such a key is not memcomparable-encoded.
  */
 export function boundaryKey(apiVersion: ApiVersionName, mode: KeyspaceMode, text: string): Uint8Array {
   return regionKey(apiVersion, apiVersion === 'V2' ? mode : 'raw', text)

@@ -36,7 +36,7 @@ export interface SimulatedClusterOptions extends StoreTuning {
   /** Maximum offset of a machine's wall clock. Default: 5 s. */
   readonly maxWallOffsetMs?: number
   readonly logger: Logger
-  /** Limits apply to the whole thread, so only one cluster may run at a time. */
+  /** Internal limits to set with `setLimits`. They are global to the thread, so only one cluster may run at a time. */
   readonly limits: LimitValues
 }
 
@@ -126,7 +126,7 @@ export class SimulatedCluster {
     void machine.start()
   }
 
-  /** The PD leader, or the last leader while there is none. PD is always started first. */
+  /** The current PD leader, or the most recent leader while there is none. Must not be used before PD has started. */
   get pd(): EmbeddedPlacementDriver {
     this.#lastPd = this.pdLeaderMachine?.current ?? this.#lastPd
     return this.#lastPd!

@@ -8,8 +8,8 @@ const memtableBytes = KiB(16)
 const stallPollIntervalMs = 5
 
 /**
- * The compaction backlog of a simulated engine. It compacts as fast as the machine's disk allows, and stalls writes
- * when it is too far behind.
+ * The compaction backlog of a simulated engine. Compaction runs as fast as the machine's disk allows, and writes stall
+ * when the backlog is too large.
  */
 export class SimulatedCompaction implements FlowSignals {
   readonly #disk: MachineDisk

@@ -134,7 +134,7 @@ class SimulatedRpc implements Rpc {
     const duplicateDelaysMs = network.rpcFaults.duplicateDelaysMs?.(method.path)
     if (duplicateDelaysMs !== undefined) {
       for (const lateMs of duplicateDelaysMs) {
-        // The caller may reuse the request for its retry.
+        // Copy the request, because the caller may reuse the object for its retry.
         const copy = structuredClone(request)
         void sleep(network.clock, lateMs)
           .then(() => inner.unary(address, method, copy))
@@ -184,7 +184,10 @@ class SimulatedRpc implements Rpc {
   }
 }
 
-/** As with TCP, each direction is ordered, and a lost message breaks the stream. */
+/**
+ * A stream on the simulated network. As with TCP, messages in each direction arrive in order, and a lost message breaks
+ * the stream. `near` denotes the client side, and `far` the server side.
+ */
 class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
   readonly #near: SimulatedRpcDeps

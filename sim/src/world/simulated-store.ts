@@ -31,7 +31,7 @@ import type { StoreLinks } from './store-link.ts'
 
 /** Possible delays between the failure of a store and the exit of its process. */
 const exitDelaysMs = [50, 3000]
-/** Delay between the exit and the restart by its supervisor. */
+/** Delay between the exit of a store's process and its restart by the supervisor. */
 const restartDelayMs = 3000
 
 /**
@@ -126,7 +126,7 @@ export class StoreMachine {
       this.#cleanups.push(() => connection.client.close())
       await connection.withStartupRetries(() => this.#compose(clock, random, rpc, connection.client))
     } catch (error) {
-      // Omit the cause, so that this does not count as an injected fault.
+      // Omit `cause`: an error that was caused by an injected fault is tolerated, but this timeout must be reported.
       throw error instanceof PdUnavailableError ? new Error(`a store timed out waiting for PD: ${error}`) : error
     }
   }
@@ -235,7 +235,8 @@ export class StoreMachine {
   async #checkShutdownDeadline(clock: ProcessClock): Promise<void> {
     const timeoutMs = this.#deps.config['server.graceful-shutdown-timeout']
     let waitedMs = 0
-    // Wait in steps: a paused process must not count as slow, and the disk can become slow at any time.
+    // Wait in short steps, so that time spent paused is not counted, and so that the deadline is recomputed if the
+    // disk becomes slow.
     while (waitedMs < timeoutMs + shutdownSlackMs + shutdownSyncCount * this.disk.behavior.syncMs) {
       await sleep(clock, 100)
       waitedMs += 100

@@ -1,11 +1,12 @@
 import type { ColumnFamily, EngineIterator, EngineSnapshot, IterateOptions, MaybePromise } from '@stratakv/core'
 
-/** Returns the delay of one read; `undefined` if there is none. */
+/** Returns a promise that resolves after the latency of one read, or `undefined` if the read is not delayed. */
 export type ReadDelay = () => Promise<void> | undefined
 
 /**
  * A snapshot whose reads are delayed. On a memory engine, no simulated time passes between a command's reads and its
- * writes. On a busy disk they are milliseconds apart, and the leader can be transferred away and back in between.
+ * writes. On a busy real disk, the reads and the writes are milliseconds apart, and leadership can be transferred away
+ * and back in between. The delay reproduces that window.
  */
 export class SlowSnapshot implements EngineSnapshot {
   readonly #inner: EngineSnapshot

@@ -75,7 +75,7 @@ class StoreLink implements Transport {
   }
 
   start(receiver: TransportReceiver): void {
-    assert(this.#receiver === undefined, 'a transport is started once')
+    assert(this.#receiver === undefined, 'a transport must be started only once')
     this.#receiver = receiver
     this.#deps.peers.set(this.storeId, this)
   }

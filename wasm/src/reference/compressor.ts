@@ -118,7 +118,10 @@ function writeLength(target: Uint8Array, offset: number, rest: number): number {
   return to
 }
 
-/** Writes the literals that follow a token, after the part of their length that does not fit into the token. */
+/**
+ * Writes the extra length bytes, if `count` does not fit into the token, and then the literals. Returns the offset
+ * after the literals.
+ */
 function writeLiterals(data: Uint8Array, from: number, count: number, target: Uint8Array, offset: number): number {
   const to = count >= lz4LengthMask ? writeLength(target, offset, count - lz4LengthMask) : offset
   if (count > 64) target.set(data.subarray(from, from + count), to)

@@ -2,7 +2,7 @@ import { checkArgument, checkBytes, compareBytes, is, type KeyRange, keyRangeChe
 
 /** A set of keys, represented as ranges. An empty end is unbounded. */
 export class KeyRangeSet {
-  /** Sorted, and neither overlapping nor adjacent. */
+  /** The ranges in ascending order. No two of them overlap or are adjacent. */
   #ranges: readonly KeyRange[] = []
 
   constructor(ranges: Iterable<KeyRange> = []) {
@@ -84,7 +84,7 @@ export function subtract(range: KeyRange, removed: KeyRange): readonly KeyRange[
   return removed.end.length === 0 || isEmpty(after) ? parts : [...parts, after]
 }
 
-/** True if `range` ends strictly before `key`, so that the two are not adjacent. */
+/** True if `range` ends strictly before `key`, so that it neither overlaps nor adjoins a range that starts at `key`. */
 function endsBefore({ end }: KeyRange, key: Uint8Array): boolean {
   return end.length > 0 && compareBytes(end, key) < 0
 }

@@ -6,11 +6,11 @@ import { checkArgument, is, StrataError } from '@stratakv/core'
  * - `none`: no migration has started, or the last one was rolled back.
  * - `preparing`: the stores reject writes that cannot be migrated, check the existing keys, and split regions around
  *   the target range.
- * - `copying`: V1 and V2 clients work on the same keys, and the stores keep the copies up to date.
+ * - `copying`: V1 and V2 clients work on the same keys, and the stores keep the V2 copies up to date.
  * - `stopping`: raw requests are blocked while the last changes are copied.
  * - `committed`: the V2 data is authoritative. V1 clients are rejected, and the remaining V1 data is deleted.
  * - `finished`: all V1 data has been deleted.
- * - `returning`: the migration is rolling back. V2 clients are rejected, and the copies are deleted.
+ * - `returning`: the migration is being rolled back. V2 clients are rejected, and the copies are deleted.
  */
 export type MigrationPhase = 'none' | 'preparing' | 'copying' | 'stopping' | 'committed' | 'finished' | 'returning'
 
@@ -27,21 +27,24 @@ const phases: readonly string[] = [
 /** The migration state, which all stores of a cluster follow. Stored as JSON in PD. */
 export interface MigrationState {
   readonly phase: MigrationPhase
-  /** Incremented on each phase change. A store ignores a state whose step is lower than the highest it has seen. */
+  /**
+   * The version of this state, incremented on each phase change. A store ignores a state whose step is lower than the
+   * highest step that the store has seen.
+   */
   readonly step: number
   /**
-   * Sequence number of the migration (the field name is part of the stored format). Requests that a store created for
-   * an earlier migration are rejected.
+   * Sequence number of the migration, incremented each time a migration starts. Requests that a store created for an
+   * earlier migration are rejected. The field name is part of the stored format.
    */
   readonly move: number
-  /** Why the last commit, or the migration itself, was aborted. */
+  /** The reason why the migration, or the last attempt to commit it, was aborted. */
   readonly note?: string
 }
 
 /** The state of a cluster that has never been migrated. */
 export const initialMigrationState: MigrationState = { phase: 'none', step: 0, move: 0 }
 
-/** A client that has sent API V1 raw requests. */
+/** The activity of a client that has sent API V1 raw requests. */
 export interface V1Caller {
   /** `host:port`, or `in-process` for calls within the process of the store. */
   readonly address: string
@@ -52,14 +55,14 @@ export interface V1Caller {
 /** One store's migration progress. Stored as JSON in PD. */
 export interface StoreReport {
   /**
-   * The step that the store has applied. All requests and background work that it started in earlier steps have
-   * finished.
+   * The latest `MigrationState.step` that the store has applied. All requests and background work that the store
+   * started in earlier steps have finished.
    */
   readonly step: number
   /**
-   * Hex-encoded start and end keys of the ranges that are complete for this step. They stay complete for the rest of
-   * the step, even if the regions change leaders. Only in the `copying` phase can they become pending again, because
-   * clients keep writing.
+   * Hex-encoded start and end keys of the ranges for which the store has completed the work of this step. A completed
+   * range stays complete for the rest of the step, even if its regions change leaders. The exception is the `copying`
+   * phase, in which client writes can make a range pending again.
    */
   readonly done: readonly (readonly [start: string, end: string])[]
   /** The most recent API V1 raw clients, latest first. */
@@ -72,7 +75,7 @@ export interface StoreReport {
   readonly copiedCount: number
   /** Number of recently written keys that must be copied again. */
   readonly waitingCount: number
-  /** Blockers: a hex-encoded sample of the keys that cannot be migrated. */
+  /** A hex-encoded sample of the keys that block the migration because they cannot be migrated. */
   readonly obstacles: readonly string[]
 }
 

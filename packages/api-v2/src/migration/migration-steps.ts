@@ -11,7 +11,7 @@ import {
 /** The migration state together with the reports of all stores. */
 export interface MigrationView {
   readonly state: MigrationState
-  /** All stores that may serve requests, read after `state`. */
+  /** All stores that may serve requests. This list must be fetched after `state`. */
   readonly storeIds: readonly StoreId[]
   readonly reports: ReadonlyMap<StoreId, StoreReport>
 }
@@ -55,7 +55,8 @@ export function nextState(view: MigrationView): MigrationState | undefined {
     const keys = [...view.reports.values()].flatMap(({ step, obstacles }) =>
       step === view.state.step ? obstacles : [],
     )
-    // Skip `returning`: there are no copies yet, and any keys in the target range belong to a client.
+    // Abort straight to `none`, without the `returning` phase, which deletes the V2 copies. No copies exist yet, so
+    // any keys in the target range are client data.
     if (keys.length > 0) return enterPhase(view.state, 'none', `cannot migrate key ${keys.join(', ')} to API V2`)
   }
   const phase = successors[view.state.phase]

@@ -17,8 +17,9 @@ import { v2 } from '../v2.ts'
  * - `tidb`: a versioned TiDB key, which is left unchanged.
  * - `reserved`: a key in the range that API V2 uses for its own keys.
  *
- * Values of non-TiDB transactions are classified as `raw`. A migration does not start while any exist, which it detects
- * from their records in `write`.
+ * The keys under which non-TiDB transactions store their values are also classified as `raw`. This is harmless, because
+ * a migration does not start while such data exists. The migration detects that data by its records in the `write`
+ * column family.
  */
 export type V1KeyKind = 'raw' | 'tidb' | 'reserved'
 
@@ -35,8 +36,9 @@ export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
 }
 
 /**
- * True when a transactional key, not encoded, has TiDB's layout: `t` and a table id, or `m`, a memcomparable name and a type of 8 bytes. The
- * first byte alone would also match an application's `task/1`.
+ * True if an unencoded transactional key has one of TiDB's layouts: `t` followed by a table ID, or `m` followed by a
+ * memcomparable-encoded name and an 8-byte type. Checking only the first byte would also match application keys such as
+ * `task/1`.
  */
 export function isTidbKey(key: Uint8Array): boolean {
   checkBytes('key', key)

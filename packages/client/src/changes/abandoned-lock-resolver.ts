@@ -3,14 +3,18 @@ import { BackoffExhaustedError } from '../errors.ts'
 import type { Span } from './span.ts'
 
 /**
- * How long the resolved timestamp may stall before locks are resolved, in milliseconds. Most transactions commit much
- * sooner, and the locks of a crashed client expire after 3 seconds at the earliest.
+ * How long the resolved timestamp may stall before locks are resolved, in milliseconds. Resolving sooner would rarely
+ * help: most transactions commit on their own well within this time, and the locks of a crashed client take at least 3
+ * seconds to expire.
  */
 export const maxStalledMs = 5000
 /** Maximum number of spans whose locks are resolved per round. The remaining spans are handled in later rounds. */
 const maxSpanCount = 16
 
-/** Resolves the locks of finished or expired transactions that started at or before `upTo`, in a range of user keys. */
+/**
+ * Resolves the locks of finished or expired transactions that started at or before `maxStartTs`, in a range of user
+ * keys.
+ */
 export type ResolveLocks = (upTo: Timestamp, range: KeyRange, signal: AbortSignal) => Promise<unknown>
 
 export interface AbandonedLockResolverDeps {
@@ -24,10 +28,11 @@ export interface AbandonedLockResolverDeps {
 }
 
 /**
- * Resolves the locks of clients that crashed during a commit. Such a lock blocks the region's resolved timestamp,
- * because the transaction might still commit, so it would stall all changes until some client reads its key.
+ * Resolves the locks of clients that crashed during a commit. A region's resolved timestamp cannot advance past such a
+ * lock, because the transaction might still commit. Without this resolver, the whole feed would stall until some client
+ * reads the locked key.
  *
- * This is needed for TiKV stores. StrataKV stores resolve such locks themselves, including those outside the subscribed
+ * Only TiKV stores need this. StrataKV stores resolve such locks themselves, including those outside the subscribed
  * range.
  */
 export class AbandonedLockResolver {
@@ -57,7 +62,8 @@ export class AbandonedLockResolver {
     this.#lastResolvedTs = lastResolvedTs
     try {
       for (const span of isStalled ? spans.slice(0, maxSpanCount) : []) {
-        // A region's resolved timestamp equals the start timestamp of its oldest lock, or is one less.
+        // A blocked region's resolved timestamp is the `start_ts` of its oldest lock, or `start_ts - 1`. Add 1 to
+        // cover both cases.
         await resolveLocks(lastResolvedTs! + 1n, span.source.userRange(span.keys), signal)
       }
     } catch (error) {

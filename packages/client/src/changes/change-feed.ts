@@ -35,7 +35,7 @@ export interface ChangeFeedDeps {
   readonly scopes: CallScopes
   readonly stores: StoreCache
   readonly safePoints: SafePointCache
-  /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
+  /** Takes bytes from an RPC message and returns an array that the caller may keep and modify, copying if necessary. */
   readonly toOwned: (bytes: Uint8Array) => Uint8Array
   readonly resolveLocks: ResolveLocks
 }
@@ -55,23 +55,26 @@ const maxBatchSize = 1024
 const maxRouteCount = 128
 
 /**
- * A change feed: subscribes to all regions in a key range, for one iteration over `Changes`. When a subscription ends,
- * its keys are resubscribed from their resolved timestamp.
+ * Subscribes to all regions in a key range. Each iteration over `Changes` has its own feed. When a region subscription
+ * ends, the feed resubscribes to its spans, starting from their resolved timestamp.
  */
 export class ChangeFeed implements SubscriptionHost {
   readonly merged: MergedChanges
   readonly rows: RowReaderDeps
   readonly #deps: ChangeFeedDeps
   readonly #options: ChangeFeedOptions
-  /** Aborts all waits of this feed. */
+  /** Aborted on close, to cancel the feed's pending backoffs and requests. */
   readonly #abort = new AbortController()
-  /** Keyed by key kind and store address, because a stream allows only one subscription per region. */
+  /**
+   * Keyed by key kind (raw or transactional) and store address. Each kind needs its own stream, because one region can
+   * hold both kinds and a stream allows only one subscription per region.
+   */
   readonly #streams = new Map<string, EventStream>()
   /** Keyed by key kind and region ID. */
   readonly #subscriptions = new Map<string, RegionSubscription>()
   /**
-   * Spans left unsubscribed because they reached the ceiling (see {@link MergedChanges}). They are resubscribed once
-   * the ceiling is removed.
+   * Spans left unsubscribed because their resolved timestamp reached the cutoff timestamp (see {@link ChangeMerger}).
+   * They are resubscribed once the cutoff is cleared.
    */
   #parked: Span[] = []
   #requestCount = 0
@@ -83,7 +86,7 @@ export class ChangeFeed implements SubscriptionHost {
   #lastBatchAt = Number.NEGATIVE_INFINITY
   /** Checkpoint of the last batch. */
   #lastCheckpoint: Timestamp | undefined
-  /** Timestamp of the blocked change for which newer resolved timestamps were last requested. */
+  /** The value of `ChangeMerger.blockedTs` when the feed last asked stores for newer resolved timestamps. */
   #resolvedTsRequestedFor: Timestamp | undefined
   #safePoint: ConsumerSafePoint | undefined
   readonly #lockResolver: AbandonedLockResolver
@@ -161,8 +164,8 @@ export class ChangeFeed implements SubscriptionHost {
     try {
       const { route, stream } = subscription
       this.#resubscribe(subscription, classifyFeedError(error, route, pickTargetPeer(route).storeId))
-      // The store still has an earlier subscription to the region, because it does not support deregistration (e.g.
-      // TiKV 6.1).
+      // A duplicate request means that the store still has an earlier subscription to the region, because it does not
+      // support deregistration (e.g. TiKV 6.1). Only closing the stream removes that subscription.
       if (error.duplicateRequest !== undefined) stream?.restart()
     } catch (fatalError) {
       this.close(fatalError)
@@ -234,7 +237,7 @@ export class ChangeFeed implements SubscriptionHost {
         span.scope ??= this.#openScope()
         await span.scope.backoff(retry.backoff, retry.cause, retry.retryAfterMs)
       }
-      // Changes above the ceiling are dropped, so subscribing now would be useless.
+      // Changes above the cutoff timestamp are dropped, so subscribing now would be useless.
       if (span.resolved >= this.merged.ceiling) {
         this.#parked.push(span)
         return
@@ -264,13 +267,14 @@ export class ChangeFeed implements SubscriptionHost {
     const others = rest === undefined ? [] : [{ ...span, keys: rest }]
     this.merged.replace([span], [...spans, ...others])
     for (const [index, { route }] of parts.entries()) this.#subscribeToRegion(spans[index]!, route)
-    // If some regions were found, the remainder is just the next page. Otherwise the region is temporarily unknown.
+    // If PD returned some regions, fetch the next page of regions immediately. Otherwise PD does not know the region
+    // yet, so back off first.
     for (const other of others) void this.#locateAndSubscribe(other, parts.length > 0 ? undefined : regionMissRetry())
   }
 
   /**
-   * Subscribes to `span` in one region. After a merge, the region may already have a subscription for its previous
-   * range; it is replaced by one subscription that covers both.
+   * Subscribes to `span` in one region. After a region merge, the feed may already have a subscription to the region's
+   * pre-merge range. That subscription is replaced by one that covers both its spans and `span`.
    */
   #subscribeToRegion(span: Span, route: RegionWithLeader): void {
     const earlier = this.#subscriptions.get(subscriptionKey(span, route))
@@ -342,9 +346,9 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   /**
-   * If a change is waiting for lagging stores, asks them for newer resolved timestamps, once per blocked change. The
-   * store that just sent a message is skipped, because it advances its resolved timestamp promptly after a change
-   * anyway.
+   * If a change cannot be emitted because some stores' resolved timestamps are behind it, asks those stores for newer
+   * resolved timestamps, once per blocked change. `sender`, the stream that just delivered a message, is skipped,
+   * because a store advances its resolved timestamp promptly after sending a change anyway.
    */
   #requestResolvedTsFromOthers(from: EventStream): void {
     const { blockedTs } = this.merged
@@ -383,7 +387,7 @@ export class ChangeFeed implements SubscriptionHost {
     for (const subscription of this.#subscriptions.values()) subscription.dropPrewrites()
   }
 
-  /** Resubscribes all spans that were parked at the ceiling. */
+  /** Resubscribes to all spans whose changes were discarded above the cutoff timestamp. */
   #unpark(): void {
     for (const subscription of [...this.#subscriptions.values()])
       if (subscription.hasDroppedChanges) this.onCeilingReached(subscription)

@@ -59,7 +59,7 @@ export function iterateChanges(batches: AsyncIterableIterator<ChangeBatch, void>
   return {
     next: () => generator.next(),
     async return() {
-      // Ending the batches also ends a pending `next`, if any.
+      // Closing the batch iterator also settles a pending `next`, if any.
       await batches.return?.()
       return generator.return()
     },

@@ -14,12 +14,12 @@ export interface ChangeSource {
   readonly boundaries: KeyRange
   /** Converts a row's key to the user key. Returns `undefined` if it is outside the range. */
   userKey(key: Uint8Array): Uint8Array | undefined
-  /** Converts an encoded range within `boundaries` to user keys. */
+  /** Converts an encoded subrange of this source's range to user keys. */
   userRange(boundaries: KeyRange): KeyRange
 }
 
 /**
- * Returns the source for `kind`, or for every kind of keys that supports CDC.
+ * Returns the source for `kind`. If `kind` is undefined, returns one source per supported key kind.
  *
  * @param keyspaceId undefined for API V1
  * @throws InvalidArgumentError if `kind` does not support CDC
@@ -61,7 +61,7 @@ function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: Ke
       const last = firstKeyFrom(boundaries.end)
       return {
         start: firstKeyFrom(boundaries.start).subarray(keyspacePrefixBytes),
-        // In user keys, the end of the keyspace is an unbounded end.
+        // A range that extends to the end of the keyspace has an empty (unbounded) end in user keys.
         end:
           compareBytes(last, keyspaceRange(kind, keyspaceId).end) < 0 ? last.subarray(keyspacePrefixBytes) : emptyBytes,
       }

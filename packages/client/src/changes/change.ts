@@ -45,9 +45,9 @@ export interface ChangeOptions {
   /**
    * Delivers the changes after this timestamp, such as a saved checkpoint or the timestamp of a snapshot. Default: now.
    *
-   * Stores take the timestamps of raw writes from a prefetched TSO batch, so a raw write can get a lower timestamp than
-   * a timestamp that PD allocated before the write. To avoid missing raw writes, omit `from` and read the existing keys
-   * after the first batch has arrived.
+   * Stores take the timestamps of raw writes from a prefetched TSO batch. A raw write made after `from` was allocated
+   * can therefore get a timestamp below `from`, in which case it is not delivered. To avoid missing raw writes, omit
+   * `from` and read the existing keys after the first batch has arrived.
    */
   readonly from?: Timestamp | undefined
   /** Restricts the feed to raw or transactional keys. Default: both in API V2, and transactional keys in API V1. */

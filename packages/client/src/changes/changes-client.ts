@@ -30,7 +30,8 @@ export interface ChangesClientDeps {
   readonly clock: Clock
   readonly scopes: CallScopes
   /**
-   * True if the stores are in this process and their messages reference their own buffers, so results must be copied.
+   * True if the stores run in this process. Their responses then point into the stores' own buffers, so results must be
+   * copied.
    */
   readonly sharesMessages: boolean
   /** Undefined for API V1. */

@@ -6,7 +6,10 @@ import { ChangesExpiredError } from './errors.ts'
 
 /** Number of times the safe point is renewed per TTL period. */
 const renewalsPerTtl = 3
-/** Maximum renewal interval. An up-to-date consumer holds back GC by about this long, regardless of its TTL. */
+/**
+ * Maximum renewal interval. PD learns of a consumer's progress only at renewals, so even an up-to-date consumer delays
+ * GC by up to this long, regardless of its TTL.
+ */
 const maxRenewalSeconds = 60
 /** Prefix of the service IDs, so that consumer names cannot collide with the IDs of other services. */
 const namePrefix = 'changes/'
@@ -65,8 +68,9 @@ export class ConsumerSafePoint {
     const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
     const from = this.#from
     const renewalSeconds = Math.min(seconds / renewalsPerTtl, maxRenewalSeconds)
-    // Extend the TTL by one renewal interval, because the consumer may stop just before the next renewal, and by one
-    // second, because PD rounds its clock down to whole seconds.
+    // Changes must stay protected for the full retention time after the consumer stops. Add one renewal interval to
+    // the TTL, because the consumer may stop just before the next renewal. Add one more second, because PD rounds its
+    // clock down to whole seconds.
     const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1
     const update = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, from, ttlSeconds)
     const lowest = await retryPdRequest(scope, update, wrapError)

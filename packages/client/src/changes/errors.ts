@@ -21,7 +21,7 @@ export class ChangesExpiredError extends ClientError {
   }
 }
 
-/** The cluster does not support change feeds, or not for this kind of keys. */
+/** The cluster does not support change feeds, or not for the requested key kind (raw or transactional). */
 export class ChangesUnavailableError extends ClientError {
   readonly code = 'CLIENT_CHANGES_UNAVAILABLE'
 }

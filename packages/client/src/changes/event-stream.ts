@@ -20,7 +20,7 @@ export interface EventStreamDeps {
   readonly address: string
   /** Called after each message from the store, once its rows and timestamps have been dispatched. */
   readonly onMessageEnd: () => void
-  /** Called once, before the subscriptions are notified. */
+  /** Called once when the stream ends, before the subscriptions are notified of the disconnect. */
   readonly onEnd: () => void
 }
 
@@ -61,8 +61,8 @@ export class EventStream {
   /**
    * Asks the store for newer resolved timestamps, which an idle store sends only periodically.
    *
-   * The protocol has no such request, so this deregisters a subscription that does not exist. TiKV ignores that, except
-   * for TiKV 6.1, which responds with an error.
+   * The CDC protocol has no such request, so it is encoded as a deregistration of a subscription that does not exist.
+   * TiKV ignores this request, except for TiKV 6.1, which responds with an error.
    */
   requestResolvedTs(): void {
     if (this.#isEnded || this.#isResolvedTsRequestUnsupported) return

@@ -23,7 +23,7 @@ export function isFatal({ status }: RpcStatusError): boolean {
   return status === rpcStatus.dataLoss || nonRetryableStatuses.has(status)
 }
 
-/** Returns a {@link Retry} that backs off and then reloads the routes from PD. */
+/** Returns a {@link RetryPlan} that backs off and then reloads the routes from PD. */
 export function regionMissRetry(): Retry {
   const cause = new RouteUnknownError('region of the subscribed range')
   return { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] }

@@ -2,10 +2,11 @@ import { maxTimestamp, type Timestamp } from '@stratakv/core'
 import type { Change, ChangeBatch } from './change.ts'
 import { ChangeSorter } from './change-sorter.ts'
 
-/** The resolved timestamp of one part (span) of the subscribed range. */
+/** The resolved timestamp of one span of the subscribed range. */
 export interface Progress {
   /**
-   * All changes up to this timestamp have arrived. Once the part is registered, only {@link MergedChanges} updates it.
+   * All changes up to this timestamp have arrived. Once the span is registered with a {@link ChangeMerger}, only the
+   * merger updates this field.
    */
   resolved: Timestamp
 }
@@ -20,8 +21,8 @@ export interface MergedChangesOptions {
  * Merges the changes of all regions into commit order. A change is emitted once no region can deliver an earlier one.
  *
  * A lagging region or a slow consumer delays all changes. Memory still stays within `maxBytes`: the newest changes are
- * dropped, and `ceiling` records the timestamp above which changes must be fetched again. Changes above the ceiling are
- * discarded until the consumer has caught up to it.
+ * dropped, and `cutoffTs` records the timestamp above which changes must be fetched again. Incoming changes above
+ * `cutoffTs` are discarded until the consumer has caught up to `cutoffTs`.
  */
 export class MergedChanges {
   readonly #options: MergedChangesOptions
@@ -40,7 +41,7 @@ export class MergedChanges {
     this.#checkpoint = options.from
   }
 
-  /** Changes above this timestamp are discarded. `maxTimestamp` if there is no ceiling. */
+  /** Changes above this timestamp are discarded. `maxTimestamp` if there is no cutoff. */
   get ceiling(): Timestamp {
     return this.#ceiling
   }
@@ -75,21 +76,21 @@ export class MergedChanges {
     return this.#sorter.bytes > this.#options.maxBytes / 2 && this.#sorter.firstTimestamp <= this.frontier
   }
 
-  /** Replaces the parts in `old` with `parts`, which cover the same keys. */
+  /** Replaces `oldSpans` with `newSpans`, which cover the same keys. */
   replace(old: readonly Progress[], parts: readonly Progress[]): void {
     for (const part of old) this.#parts.delete(part)
     for (const part of parts) this.#parts.add(part)
     this.#frontier = undefined
   }
 
-  /** Advances the part's resolved timestamp. An older timestamp is ignored. */
+  /** Advances the span's resolved timestamp. An older timestamp is ignored. */
   advance(part: Progress, timestamp: Timestamp): void {
     if (timestamp <= part.resolved) return
     if (part.resolved === this.#frontier) this.#frontier = undefined
     part.resolved = timestamp
   }
 
-  /** Returns false if the change is above the ceiling and was discarded. */
+  /** Returns false if the change is above `cutoffTs` and was discarded. */
   add(change: Change): boolean {
     if (change.timestamp > this.#ceiling) return false
     // A resubscribed region may repeat changes that the consumer already has.
@@ -99,7 +100,7 @@ export class MergedChanges {
 
   /**
    * Drops the newest changes if memory is over the limit, and returns whether it did. The resolved timestamps of all
-   * parts are then capped at the new ceiling.
+   * spans are then capped at the new `cutoffTs`.
    */
   shrink(): boolean {
     const { maxBytes } = this.#options
@@ -112,7 +113,7 @@ export class MergedChanges {
     return true
   }
 
-  /** Removes the ceiling if the consumer has caught up to it, and returns whether it did. */
+  /** Clears the cutoff if the consumer has caught up to `cutoffTs`, and returns whether it did. */
   liftCeiling(): boolean {
     if (this.#checkpoint < this.#ceiling) return false
     this.#ceiling = maxTimestamp

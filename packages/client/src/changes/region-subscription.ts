@@ -7,7 +7,8 @@ import { RowReader, type RowReaderDeps } from './row-reader.ts'
 import type { Span } from './span.ts'
 
 /**
- * The TiCDC version sent to stores. From 4.0.8 on, they batch the resolved timestamps of many regions into one message.
+ * The TiCDC version sent to stores. If it is 4.0.8 or later, stores batch the resolved timestamps of many regions into
+ * one message.
  */
 const protocolVersion = '6.1.0'
 
@@ -23,7 +24,8 @@ export interface SubscriptionHost {
   /** A commit arrived for a prewrite whose value was dropped to save memory. */
   onValueMissing(subscription: RegionSubscription): void
   /**
-   * The subscription has reached the ceiling (see {@link MergedChanges}), so its further changes would be discarded.
+   * The subscription's resolved timestamp has reached the cutoff timestamp (see {@link ChangeMerger}), so its further
+   * changes would be discarded.
    */
   onCeilingReached(subscription: RegionSubscription): void
   /** A non-retryable error occurred. */
@@ -52,11 +54,11 @@ export class RegionSubscription implements Subscription {
   /** The latest resolved timestamp received from the store. */
   #resolvedTs: Timestamp = 0n
   /**
-   * Highest timestamp of the changes delivered so far, including by earlier subscriptions to these spans. The store
-   * does not resend them on this subscription.
+   * Highest timestamp of the changes received so far. It starts at the spans' resolved timestamp, because the store
+   * does not resend the changes up to that timestamp on this subscription.
    */
   #maxDeliveredTs: Timestamp
-  /** True if changes above the ceiling arrived and were discarded. */
+  /** True if changes above the cutoff timestamp arrived and were discarded. */
   #hasDroppedChanges = false
 
   constructor(host: SubscriptionHost, { requestId, clusterId, route, spans }: SubscriptionOptions) {
@@ -94,7 +96,7 @@ export class RegionSubscription implements Subscription {
   }
 
   /**
-   * Marks the subscription as ended, so that further events are ignored. Call it once the host has taken over the
+   * Marks the subscription as ended, so that further events are ignored. Call it once the owner has taken over the
    * spans.
    */
   end(): void {

@@ -10,7 +10,7 @@ export interface PrewriteMemory {
 
 export interface RowReaderDeps {
   readonly memory: PrewriteMemory
-  /** Returns a message's bytes in a form that the caller may keep and modify, copying them if necessary. */
+  /** Takes bytes from an RPC message and returns an array that the caller may keep and modify, copying if necessary. */
   readonly toOwned: (bytes: Uint8Array) => Uint8Array
 }
 
@@ -18,13 +18,13 @@ export interface RowReaderDeps {
 const prewriteOverheadBytes = 500
 
 /**
- * Converts the rows of one subscription to changes. The value arrives with the prewrite and the timestamp with the
- * commit, so values are buffered in between.
+ * Converts the rows of one subscription to changes. A change's value arrives in the prewrite row and its `commit_ts` in
+ * the commit row, so each prewrite is buffered until its commit arrives.
  */
 export class RowReader {
   /**
-   * True once the region's incremental scan has finished. From then on, the rows are complete up to each resolved
-   * timestamp.
+   * True once the region's incremental scan has finished. From then on, a resolved timestamp guarantees that all rows
+   * up to that timestamp have arrived.
    */
   isInitialized = false
   readonly #source: ChangeSource
@@ -33,8 +33,8 @@ export class RowReader {
   readonly #toOwned: RowReaderDeps['toOwned']
   #prewriteBytes = 0
   /**
-   * Commits and rollbacks that arrived before their prewrite. During the incremental scan, live rows may overtake
-   * scanned ones.
+   * Commits and rollbacks that arrived before their prewrite. During the incremental scan, a real-time commit or
+   * rollback may arrive before the scan has sent the matching prewrite.
    */
   #unmatchedRows: Event_Row[] = []
 

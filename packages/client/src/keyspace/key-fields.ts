@@ -5,7 +5,10 @@ import { InvalidArgumentError } from '../errors.ts'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
 import { stripKeyError, stripLock, stripPair } from './response-keys.ts'
 
-/** Translates the keys of one command. Messages are never modified in place, because their senders may reuse them. */
+/**
+ * Adds and strips the keyspace prefix in the request and response of one command. Messages are never modified in place,
+ * because their senders may reuse them.
+ */
 export interface KeyFields<Req, Res> {
   /** Adds the keyspace prefix to the request's keys. */
   readonly request: (request: Req, keys: KeyspaceKeys) => Req
@@ -15,7 +18,7 @@ export interface KeyFields<Req, Res> {
   readonly response?: (response: Res, keys: KeyspaceKeys) => Res
 }
 
-/** Returns the key translation for a command, or `undefined` if this client never sends it in a keyspace. */
+/** Returns the codec for a command, or `undefined` if this client never sends the command in a keyspace. */
 export function keyFieldsOf<Req, Res>(method: MethodDefinition<Req, Res>): KeyFields<Req, Res> | undefined {
   return keyFieldsByMethod.get(method as Method) as KeyFields<Req, Res> | undefined
 }
@@ -109,7 +112,7 @@ const keyFieldsByMethod = new Map<Method, KeyFields<unknown, unknown>>([
       return { ...response, info: { ...info, lock: { ...info.lock, primary: keys.stripPrefix(info.lock.primary) } } }
     },
   }),
-  // Without keys, the request covers all of the transaction's locks in the region.
+  // A ResolveLock request with no keys resolves all of the transaction's locks in the region.
   entry(tikvMethods.kvResolveLock, { request: prefixKeys, response: stripError }),
 ])
 

@@ -8,9 +8,9 @@ import { firstKeyFrom } from '../txn/region-boundary.ts'
  * Translates between user keys and API V2 keys, which start with a four-byte prefix that holds the key mode (raw or
  * transactional) and the keyspace ID.
  *
- * **Region boundaries.** Callers work as in API V1: they compare raw keys with region boundaries directly, and
- * transactional keys in memcomparable encoding. In API V2, all region boundaries are memcomparable-encoded and include
- * the prefix. `toBoundary` and `clipRegion` translate between the two forms.
+ * **Region boundaries.** Callers expect region boundaries in API V1 form: unprefixed, and memcomparable-encoded only
+ * for transactional keys. In API V2, all region boundaries include the prefix and are memcomparable-encoded.
+ * `toBoundary` converts to the API V2 form, and `clipRegion` converts back.
  */
 export class KeyspaceKeys {
   readonly #mode: KeyspaceMode
@@ -27,7 +27,7 @@ export class KeyspaceKeys {
   /** Prefixes a user key. Returns a new array. */
   addPrefix(key: Uint8Array): Uint8Array {
     const full = new Uint8Array(keyspacePrefixBytes + key.length)
-    // Copy byte by byte: for short arrays, the call overhead of TypedArray.prototype.set exceeds the copy.
+    // Copy byte by byte: for short arrays, the call overhead of TypedArray.prototype.set exceeds the cost of copying.
     for (let at = 0; at < keyspacePrefixBytes; at++) full[at] = this.#prefix[at]!
     for (let at = 0; at < key.length; at++) full[at + keyspacePrefixBytes] = key[at]!
     return full

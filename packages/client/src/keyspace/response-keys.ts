@@ -1,7 +1,7 @@
 import type * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { KeyspaceKeys } from './keyspace-keys.ts'
 
-/** Strips the keyspace prefix from a pair. The value may still reference the store's message. */
+/** Strips the keyspace prefix from a pair. The value is not copied, so it may still point into the store's response. */
 export function stripPair({ key, value, commitTs, error }: kvrpcpb.KvPair, keys: KeyspaceKeys): kvrpcpb.KvPair {
   return { key: keys.stripPrefix(key), value, commitTs, error: error && stripKeyError(error, keys) }
 }

@@ -1,10 +1,7 @@
 import type { Clock } from '@stratakv/core'
 
 export interface BackgroundTasksOptions {
-  /**
-   * Maximum number of concurrent background tasks. At the limit, callers do the work inline before they return.
-   * Default: 256.
-   */
+  /** Maximum number of concurrent background tasks. At the limit, callers run the task inline instead. Default: 256. */
   readonly maxTasks: number
   /** How long `close` waits for running tasks before it aborts them, in milliseconds. Default: 5000. */
   readonly closeTimeoutMs: number
@@ -14,8 +11,8 @@ export const defaultBackgroundTasksOptions: BackgroundTasksOptions = { maxTasks:
 
 /**
  * Runs work that no caller waits for: committing secondary keys, rolling back failed transactions, and resolving locks
- * that readers have bypassed. Correctness does not depend on it, because any client that encounters a lock can resolve
- * it.
+ * that readers have bypassed. Correctness does not depend on this work, because any client that encounters a lock can
+ * resolve it.
  */
 export class BackgroundTasks {
   readonly #clock: Clock
@@ -33,8 +30,8 @@ export class BackgroundTasks {
   }
 
   /**
-   * Starts the task. Returns false instead if `maxTasks` is reached or `close` has completed. Errors from the task are
-   * ignored.
+   * Starts the task and returns true. Returns false without starting it if `maxTasks` tasks are running or `close` has
+   * completed. Errors from the task are ignored.
    */
   start(task: (signal: AbortSignal) => Promise<void>): boolean {
     if (this.#isClosed || this.#running.size >= this.#options.maxTasks) return false

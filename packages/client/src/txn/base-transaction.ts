@@ -24,8 +24,8 @@ export interface TransactionOptions extends CommitOptions, Partial<MemBufferLimi
 }
 
 /**
- * Only an `active` transaction accepts calls. `committing` is followed by one of the other three states, which are
- * final.
+ * Only an `active` transaction accepts calls. `committing` is followed by `committed`, `undetermined` or `rolled-back`,
+ * which are final.
  */
 export type TransactionState = 'active' | 'committing' | 'committed' | 'undetermined' | 'rolled-back'
 
@@ -95,8 +95,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   /**
-   * Iterates over the pairs in `range` in ascending key order, including the transaction's own writes as of the start
-   * of the loop. Pages are fetched lazily, and leaving the loop ends the scan.
+   * Iterates over the pairs in `range` in ascending key order, including the writes that the transaction has made by
+   * the time iteration starts. Pages are fetched lazily, and stopping the iteration ends the scan.
    */
   scan(
     range: KeyRangeInput = {},
@@ -229,7 +229,10 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 }
 
-/** Not marked as a write, because commit errors already state whether the commit took effect. */
+/**
+ * `isWrite` would mark a failed call as undetermined if any attempt got no response. It is false here because the
+ * errors of a commit already state whether the commit took effect.
+ */
 const commitKind = { name: 'txn_commit', isWrite: false }
 
 function limitsOf({ maxEntries, maxEntryBytes, maxTransactionBytes }: TransactionOptions): Partial<MemBufferLimits> {

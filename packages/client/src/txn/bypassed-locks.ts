@@ -1,8 +1,8 @@
 import type { Timestamp } from '@stratakv/core'
 
 /**
- * Maximum number of transactions cached per snapshot. The oldest are evicted, and looked up again when one of their
- * locks is encountered.
+ * Maximum number of transactions cached per snapshot. The oldest entry is evicted first. The status of an evicted
+ * transaction is looked up again when one of its locks is encountered.
  */
 const maxTransactionCount = 1024
 

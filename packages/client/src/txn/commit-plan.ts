@@ -5,20 +5,23 @@ import type { Mutation } from './mem-buffer.ts'
  * still included (client-go's txnCommitBatchSize).
  */
 export const maxBatchBytes = 16 * 1024
-/** Limits for async commit (client-go's defaults). The primary's lock lists all other keys, so they must be few and short. */
+/**
+ * Limits for async commit (client-go's defaults). The primary's lock lists all other keys, so the number and total size
+ * of the keys are limited.
+ */
 const maxAsyncCommitKeyCount = 256
 const maxAsyncCommitKeyBytes = 4096
 
 /** Minimum lock TTL. A small transaction commits well within it. */
 export const minLockTtlMs = 3000
 /**
- * A heartbeat sets the lock TTL to the transaction's age plus this value, which is also the upper limit of the
- * size-based TTL (client-go's ManagedLockTTL).
+ * A heartbeat sets the lock TTL to the transaction's age plus this value. This value also caps the TTL that is derived
+ * from the transaction's size (client-go's ManagedLockTTL).
  */
 export const managedLockTtlMs = 20_000
 /** Heartbeats stop at this transaction age, so that a hung client cannot block others forever. */
 export const maxTransactionAgeMs = 3_600_000
-/** Lock TTL for a 1 MiB transaction. It grows with the square root of the size. */
+/** Lock TTL for a 1 MiB transaction. The TTL grows with the square root of the transaction's size. */
 const lockTtlMsPerRootMiB = 6000
 
 export interface CommitPlan {

@@ -28,9 +28,9 @@ export interface CommitOptions {
 const maxRequestsInFlight = 16
 
 /**
- * Percolator-style two-phase commit of one transaction. All keys are prewritten, then committing the primary key
- * commits the transaction, and the secondary keys are committed in the background. A crash at any point is safe,
- * because clients that encounter a lock check the primary.
+ * Percolator-style two-phase commit of one transaction. First, all keys are prewritten. Then the primary key is
+ * committed, which commits the transaction. Finally, the secondary keys are committed in the background. A crash at any
+ * point is safe, because clients that encounter a lock check the primary for the transaction's status.
  */
 export class Committer {
   readonly #env: TxnEnv
@@ -73,8 +73,8 @@ export class Committer {
       await this.#commitInBackground(scope, commitTs, rest)
       if (!prewritten.mayHaveOnePhaseCommitted) return commitTs
       return await this.#fetchCommitTs(scope).catch((error) => {
-        // The transaction is committed, but its timestamp is unknown. Any other error would imply that it had no
-        // effect.
+        // The transaction is committed, but its commit timestamp is unknown. Throw UndeterminedCommitError, because
+        // any other error would tell the caller that the transaction had no effect.
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       })
     } catch (error) {
@@ -193,8 +193,8 @@ export class Committer {
   }
 
   /**
-   * Reads the actual commit timestamp from the primary. A 1PC request that got no response may have committed
-   * everything, leaving the second phase with nothing to do.
+   * Reads the actual commit timestamp from the primary. This is needed after a 1PC request that got no response: that
+   * request may have committed the transaction at a different timestamp, which makes the second phase a no-op.
    */
   async #fetchCommitTs(scope: CallScope): Promise<Timestamp> {
     const response = await this.#env.regions.callKey(

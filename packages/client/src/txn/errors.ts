@@ -41,13 +41,13 @@ export class DeadlockError extends ClientError {
   /** The key that this transaction waited for. */
   readonly key: Uint8Array
   /**
-   * The wait-for cycle, in order: each entry waits for the transaction of the next entry, and the last entry waits for
-   * the first. Empty if the store does not report it.
+   * The wait-for cycle, in order: the transaction of each entry waits for that of the next entry, and the last
+   * transaction waits for the first. Empty if the store does not report it.
    */
   readonly waitChain: readonly LockWaitEdge[]
   constructor(startTs: Timestamp, key: Uint8Array, lockStartTs: Timestamp, waitChain: readonly LockWaitEdge[]) {
     super(
-      `deadlock: transaction ${startTs} was rolled back because key ${toHex(key)} is locked by transaction ${lockStartTs}, which is waiting for it`,
+      `deadlock: transaction ${startTs} was rolled back because key ${toHex(key)} is locked by transaction ${lockStartTs}, which is waiting for this transaction`,
     )
     this.startTs = startTs
     this.key = key
@@ -188,7 +188,7 @@ export class ProtocolViolationError extends ClientError {
   readonly code = 'CLIENT_PROTOCOL_VIOLATION'
 }
 
-/** A timestamp or safe point could not be fetched from PD, which caused a backoff. `cause` is PD's error. */
+/** A timestamp or safe point could not be fetched from PD, so the client backed off. `cause` is PD's error. */
 export class TimestampUnavailableError extends ClientError {
   readonly code = 'CLIENT_TIMESTAMP_UNAVAILABLE'
   constructor(what: 'timestamp' | 'safe point', cause: unknown) {

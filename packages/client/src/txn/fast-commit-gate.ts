@@ -5,8 +5,8 @@ const pauseMs = 60_000
 
 /**
  * Decides whether to attempt async commit and one-phase commit (1PC), in which the stores choose the commit timestamp.
- * An attempt needs an extra timestamp, which is wasted if the store falls back to 2PC, so attempts are paused for a
- * while after a fallback.
+ * An attempt needs an extra timestamp from PD, which is wasted if the store falls back to 2PC, so attempts are paused
+ * for a while after a fallback.
  */
 export class FastCommitGate {
   readonly #clock: Clock

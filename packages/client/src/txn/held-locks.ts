@@ -69,8 +69,8 @@ export class HeldLocks {
   }
 
   /**
-   * Locks the keys that were written without a lock. Does nothing if the transaction holds no locks at all, because an
-   * optimistic commit performs the same check.
+   * Locks the keys that were written without a lock. Does nothing if the transaction holds no locks at all: it then
+   * commits optimistically, and the prewrite checks these keys for write conflicts.
    * @throws the errors of LockAcquisition
    */
   lockWritten(scope: CallScope, waitMs: number): Promise<void> {
@@ -82,8 +82,8 @@ export class HeldLocks {
   }
 
   /**
-   * Transfers ownership of the locks to a commit, which keeps them alive and removes them. Returns `undefined` if there
-   * are none; otherwise all buffered keys must be locked.
+   * Transfers ownership of the locks to the committer, which takes over the heartbeats and removes the locks. Returns
+   * `undefined` if no locks are held. If any lock is held, all buffered keys must have been locked before this call.
    */
   transferToCommit(): { readonly txn: CommittingTxn; readonly mutations: readonly Mutation[] } | undefined {
     if (this.#held.size === 0) return undefined
@@ -97,7 +97,7 @@ export class HeldLocks {
   }
 
   /**
-   * Releases all locks once the running calls have finished. Resolves when they are removed, or after
+   * Releases all locks once the running calls have finished. Resolves when the locks are removed, or after
    * {@link maxReleaseWaitMs}. Never rejects.
    */
   async release(): Promise<void> {
@@ -212,7 +212,7 @@ export class HeldLocks {
   }
 }
 
-/** Drops the existence check from a mutation, because it was already done when the key was locked. */
+/** Drops the existence check from a mutation, because the check was already performed when the key was locked. */
 function withoutExistenceCheck({ kind, key, value }: Mutation): Mutation {
   if (kind === 'insert') return { kind: 'put', key, value }
   return { kind: kind === 'check-not-exists' ? 'lock' : kind, key, value }

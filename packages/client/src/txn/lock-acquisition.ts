@@ -24,8 +24,8 @@ export interface LockAcquisitionOptions {
 
 const maxRequestsInFlight = 16
 /**
- * Maximum server-side wait per request. TiKV's own limit is 1 s by default. Between waits, the client checks the status
- * of the lock holder.
+ * Maximum time that one request waits for a lock in the store. TiKV's own limit is 1 s by default. Between waits, the
+ * client checks the status of the lock holder.
  */
 const maxStoreWaitMs = 10_000
 /** If a store responds faster than this, it did not wait for the lock, so the client backs off before retrying. */
@@ -38,11 +38,11 @@ interface Batch {
 }
 
 /**
- * Acquires the pessimistic locks of one call. After a failure, some of them may be held.
+ * Acquires the pessimistic locks of one call. After a failure, some of the locks may still be held.
  *
- * A key that the transaction has not written (`lock`) is locked at its latest version, and its value is returned. A key
- * that it has already written must not have changed since the transaction started, because the written value may depend
- * on an earlier read.
+ * A key that the transaction has not written (mutation kind `lock`) is locked at its latest version, and its value is
+ * returned. A key that the transaction has already written must not have changed since the transaction started, because
+ * the written value may depend on an earlier read.
  */
 export class LockAcquisition {
   readonly #env: TxnEnv
@@ -84,8 +84,8 @@ export class LockAcquisition {
   }
 
   /**
-   * True if `keys` will be the transaction's first locks. That is the batch with the primary, which is sent first and
-   * locks all its keys or none.
+   * True if `keys` will be the transaction's first locks, i.e. it holds no locks yet and `keys` include the primary.
+   * That batch is sent before the others, and locks either all of its keys or none.
    */
   #isFirstLock(keys: readonly Mutation[]): boolean {
     const { holdsNoLocks, primary } = this.#options

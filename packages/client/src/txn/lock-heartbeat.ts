@@ -18,8 +18,8 @@ export class LockHeartbeat {
   readonly #txn: CommittingTxn
   readonly #primary: Uint8Array
   /**
-   * Created lazily by the first heartbeat, which most transactions never send. Aborting a controller costs more CPU
-   * than all the other work of a small transaction.
+   * Created lazily by the first heartbeat, which most transactions never send. This matters because aborting an
+   * AbortController costs more CPU than all the other work of a small transaction.
    */
   #abortController: AbortController | undefined
   #timer: Timer | undefined

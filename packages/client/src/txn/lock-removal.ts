@@ -8,7 +8,10 @@ import { extractKeyError } from './key-error.ts'
 import { inParallel } from './parallel.ts'
 import type { FinalTxnStatus } from './txn-status.ts'
 
-/** If a transaction has this many keys in a region, one request removes all its locks there (client-go's bigTxnThreshold). */
+/**
+ * If a transaction has at least this many keys in a region, one request removes all its locks there (client-go's
+ * bigTxnThreshold).
+ */
 const minWholeRegionKeyCount = 16n
 const maxRequestsInFlight = 16
 

@@ -26,8 +26,8 @@ export interface LockResolverDeps {
 
 export interface LockResolverOptions {
   /**
-   * Number of finished transactions whose status is cached. The oldest are evicted first, and looked up again when one
-   * of their locks is encountered. Default: 2048.
+   * Number of finished transactions whose status is cached. The oldest entry is evicted first. The status of an evicted
+   * transaction is looked up again when one of its locks is encountered. Default: 2048.
    */
   readonly resolvedCacheSize: number
 }
@@ -35,7 +35,7 @@ export interface LockResolverOptions {
 /** The cache size is client-go's ResolvedCacheSize. */
 export const defaultLockResolverOptions: LockResolverOptions = { resolvedCacheSize: 2048 }
 
-/** Maximum number of concurrent requests per lookup. */
+/** Maximum number of concurrent requests per transaction status lookup. */
 const maxRequestsInFlight = 16
 
 /** How a reader may proceed past the locks it encountered. */
@@ -120,8 +120,8 @@ export class LockResolver {
       let shared: TxnStatus | undefined
       for (const lock of txnLocks) {
         const isPessimistic = lock.lockType === kvrpcpb.Op.PessimisticLock
-        // All prewrite locks of a transaction share its status. A pessimistic lock may be stale while the transaction
-        // is still running.
+        // All prewrite locks of a transaction have the same status, so it is looked up once. Each pessimistic lock is
+        // checked separately, because it may be stale while the transaction is still running.
         const status: TxnStatus =
           (isPessimistic ? undefined : shared) ?? (await this.getTxnStatusFromLock(scope, lock, 0n))
         if (!isPessimistic) shared = status
@@ -144,7 +144,7 @@ export class LockResolver {
 
   /**
    * Checks the status of the lock's transaction at its primary key. A reader passes its timestamp as `callerStartTs`,
-   * which pushes the transaction's min_commit_ts past it. A writer passes 0.
+   * which pushes the transaction's min_commit_ts past that timestamp. A writer passes 0.
    */
   async getTxnStatusFromLock(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
     const known = this.#resolvedCache.get(lock.lockVersion)
@@ -155,8 +155,8 @@ export class LockResolver {
     let rollbackIfNotExist = false
     // Each iteration either returns or sets one of the two flags, which are never reset, so the loop terminates.
     for (;;) {
-      // A store reports a TTL of 0 to make a pessimistic transaction resolve the lock without waiting. The maximum
-      // timestamp makes the lock count as expired.
+      // A store reports a TTL of 0 to make a pessimistic transaction resolve the lock without waiting. Passing the
+      // maximum timestamp as `currentTs` makes the lock count as expired.
       const currentTs = lock.lockTtl === 0 ? maxTimestamp : await fetchTimestamp(this.#deps, scope)
       const response = await this.#deps.regions.callKey(
         scope,
@@ -176,7 +176,8 @@ export class LockResolver {
       // A failed lock request has left this lock behind, and the transaction has picked another primary since.
       if (response.error?.primaryMismatch !== undefined && resolvingPessimisticLock) return { type: 'stale-lock' }
       if (response.error?.txnNotFound !== undefined) {
-        // Keys are prewritten in any order, so the primary lock may still arrive until this lock expires.
+        // Keys are prewritten in any order, so the prewrite of the primary may still be in flight. Treat the
+        // transaction as alive until this lock expires.
         const remainingMs = ttlLeftMs(lock.lockVersion, lock.lockTtl, currentTs)
         if (remainingMs >= 0) return { type: 'alive', ttlLeftMs: remainingMs, isMinCommitTsPushed: false }
         rollbackIfNotExist = true

@@ -96,7 +96,8 @@ export class MemBuffer {
     const name = keyToString(key)
     const before = this.#entries.get(name)
     if (before !== undefined && visibleValue(before) instanceof Uint8Array) throw new KeyExistsError(key)
-    // This transaction has deleted the key, so it can be inserted regardless of the stored value.
+    // If this transaction has deleted the key, it can be inserted regardless of the stored value, so a plain put is
+    // enough.
     this.#set(name, { kind: before?.kind === 'delete' ? 'put' : 'insert', key, value })
   }
 
@@ -109,8 +110,8 @@ export class MemBuffer {
   }
 
   /**
-   * Makes the commit fail when another transaction writes one of `keys` meanwhile. Keys that this transaction writes are locked anyway.
-   * Adds all keys or none.
+   * Makes the commit fail if another transaction has written one of `keys` since this one started. Keys that are
+   * already in the buffer are skipped, because the commit checks them anyway. Adds all keys or none.
    *
    * @throws EntryTooLargeError, TransactionTooLargeError
    */
@@ -202,7 +203,7 @@ export class MemBuffer {
   }
 }
 
-/** True when the commit fails if the store has the key. */
+/** True if the mutation makes the commit fail when its key already exists in the store. */
 export function mustNotExist({ kind }: Mutation): boolean {
   return kind === 'insert' || kind === 'check-not-exists'
 }

@@ -25,7 +25,7 @@ const validLockOptions = is.options<LockOptions>({ signal: is.abortSignal, lockW
  * keys until this one finishes.
  *
  * Keys written without a lock are locked at commit. As in an optimistic transaction, the commit then fails with
- * WriteConflictError if another transaction has committed one of them since this one started.
+ * WriteConflictError if another transaction has committed a write to one of them since this one started.
  */
 export class PessimisticTransaction extends BaseTransaction {
   readonly #locks: HeldLocks
@@ -49,7 +49,7 @@ export class PessimisticTransaction extends BaseTransaction {
 
   /**
    * Locks keys, whether or not they exist. Returns their latest values in the order of `keys`, with `undefined` for
-   * missing keys. Use these rather than values read earlier, which may be stale. Calls are serialized.
+   * missing keys. Use these values rather than values read earlier, which may be stale. Calls are serialized.
    *
    * @throws KeyLockedError if the wait times out, KeyExistsError if the transaction has inserted a key that exists,
    * BackoffExhaustedError, CallAbortedError, KeyRejectedError, TransactionTooLargeError. The transaction stays active

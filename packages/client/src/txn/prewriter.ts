@@ -58,7 +58,10 @@ export class Prewriter {
   #onePhase: boolean
   #minCommitTs: Timestamp
   #onePhaseCommitTs: Timestamp = 0n
-  /** True if a 1PC request got no response and its region route then became stale. */
+  /**
+   * True if a 1PC request got no response and its region route then became stale, so the request may have committed the
+   * transaction.
+   */
   #mayHaveOnePhaseCommitted = false
   #didFallBack = false
   #lockedCount = 0
@@ -95,7 +98,8 @@ export class Prewriter {
     } catch (error) {
       const canBeCommitted = this.#asyncCommit || this.#onePhase || this.#mayHaveOnePhaseCommitted
       const uncertainCount = this.#uncertain.size
-      // Other clients can consider the transaction committed only if every key may be locked.
+      // With async commit or 1PC, the prewrite alone can commit the transaction, but only if it succeeded for every
+      // key. So the outcome is undetermined only if each key is either locked or possibly locked.
       if (canBeCommitted && uncertainCount > 0 && this.#lockedCount + uncertainCount === mutations.length) {
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       }
@@ -198,7 +202,8 @@ export class Prewriter {
       if (error.locked === undefined) throw extractKeyError(error, startTs)
       return error.locked
     })
-    // Waiting for younger transactions could deadlock, so the older one aborts and retries with a newer timestamp.
+    // Waiting for a younger transaction could deadlock, so this transaction aborts instead and can be retried with a
+    // newer start timestamp.
     const younger = locks.find(({ lockVersion }) => lockVersion > startTs)
     if (younger !== undefined) throw new WriteConflictError(startTs, younger.key, younger.lockVersion, 0n)
     const blocking = await this.#env.locks.resolveForWrite(scope, locks)

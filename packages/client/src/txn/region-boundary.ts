@@ -16,12 +16,12 @@ export function boundaryRange({ start, end }: KeyRange): KeyRange {
 }
 
 /**
- * Returns the unencoded range of transactional keys that both `range` and the region cover, or `undefined` if there are
- * none.
+ * Returns the intersection of `range` and the region as a range of unencoded transactional keys, or `undefined` if it
+ * contains no such key.
  *
- * Region boundaries are never decoded: they can be arbitrary bytes, because regions are also split at raw keys. The
- * result starts at the smallest transactional key whose encoding is at or above the start boundary. Its end is empty if
- * an explicit end would extend beyond the region.
+ * Region boundaries are never decoded: they can be arbitrary bytes, because regions are also split at raw keys.
+ * Instead, each bound of the intersection is rounded up to the smallest transactional key whose encoding is at or above
+ * it. If the rounded end would lie beyond the region, the result has an empty (unbounded) end.
  *
  * @param range an encoded range
  */
@@ -50,7 +50,7 @@ export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
       key.push(...group)
       continue
     }
-    // Zeros at the end of a group may be padding. The shortest key with these bytes is the smallest.
+    // Trailing zeros of a group may be padding. Drop them, because the shortest key with these bytes is the smallest.
     let length = group.length
     while (length > 0 && group[length - 1] === 0) length--
     if (marker !== undefined) {
@@ -59,7 +59,8 @@ export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
       const hasSameMarker = marker === fullMarker - groupBytes + length
       const hasMore = at + groupBytes + 1 < boundary.length
       key.push(...group.subarray(0, length))
-      // The encoding of this key is a prefix of the boundary, and therefore below it. The next key is this one with a zero appended.
+      // In this case the key's encoding is a proper prefix of the boundary, and therefore below it. Use the key's
+      // successor, which is the key with a zero byte appended.
       if (hasSameMarker && hasMore) key.push(0)
     } else key.push(...group.subarray(0, length))
     break

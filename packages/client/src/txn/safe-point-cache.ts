@@ -46,9 +46,9 @@ export class SafePointCache {
   async #refresh(): Promise<void> {
     const { placementDriver, clock } = this.#deps
     const requestedAt = clock.now()
-    // Advancing to 0 only reads the transaction safe point. Clients must obey it, because it advances ahead of the GC
-    // safe point that stores act on. The GC safe point is read as well, because older GC implementations advance only
-    // that.
+    // Advancing the transaction safe point to 0 changes nothing and returns its current value. Clients must respect
+    // that safe point, because it advances ahead of the GC safe point that stores use. The GC safe point is read as
+    // well, because older GC implementations do not advance the transaction safe point.
     const safePoints = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
     for (const safePoint of safePoints) if (safePoint > this.#safePoint) this.#safePoint = safePoint
     this.#freshUntil = requestedAt + maxSafePointAgeMs

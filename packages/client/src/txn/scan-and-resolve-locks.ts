@@ -18,11 +18,11 @@ export const defaultLockPageSize = 1024
 
 export interface ResolveLocksResult {
   readonly removedCount: number
-  /** Locks of transactions that are kept alive by their clients. */
+  /** Number of locks that were not resolved because their transactions are still alive. */
   readonly aliveCount: number
   /**
-   * Start timestamp of the oldest of these transactions. To preserve their snapshots, the GC safe point must stay below
-   * it.
+   * Start timestamp of the oldest transaction that is still alive. The GC safe point must stay below it, so that the
+   * snapshots of the live transactions are preserved.
    */
   readonly oldestAliveStartTs: Timestamp | undefined
 }
@@ -52,7 +52,7 @@ export class ScanAndResolveLocks {
     let from: Uint8Array | undefined = start
     while (from !== undefined && (end.length === 0 || compareBytes(from, end) < 0)) {
       const at: Uint8Array = from
-      // Each page is a separate call with its own budget.
+      // Each page is a separate call with its own backoff budget.
       from = await this.#env.call(resolveLocksKind, this.#options.signal, (scope) => this.#resolvePage(scope, at, end))
     }
     return {
@@ -78,7 +78,8 @@ export class ScanAndResolveLocks {
     const response = await regions.callRegion(scope, txnCommands.scanLock, region, request)
     if (response === 'stale-route') return from
     if (response.error !== undefined) {
-      // The lock is still in memory. It will be persisted shortly, and then appear in the scan.
+      // A `locked` error refers to a lock that is still only in memory. That lock will be persisted shortly and then
+      // appear in the scan, so back off and retry the page.
       if (response.error.locked === undefined) throw extractKeyError(response.error, this.#maxTs)
       await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
       return from

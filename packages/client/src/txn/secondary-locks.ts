@@ -8,10 +8,10 @@ export type AsyncCommitStatus = FinalTxnStatus | { readonly type: 'not-async' }
 
 /**
  * Determines the status of an async commit transaction from its secondary keys. Responses may arrive in any order.
- * - If every key is locked, it is committed at the maximum min_commit_ts.
- * - If a key is committed, it is committed at that key's timestamp.
- * - If a key is neither locked nor committed, it is rolled back. The check itself prevents the key from being locked
- *   later.
+ * - If every key is locked, the transaction is committed at the maximum min_commit_ts of the locks.
+ * - If a key is committed, the transaction is committed at that key's commit timestamp.
+ * - If a key is neither locked nor committed, the transaction is rolled back. CheckSecondaryLocks itself prevents the
+ *   key from being locked later.
  */
 export class SecondaryLocks {
   readonly #startTs: Timestamp
@@ -40,9 +40,10 @@ export class SecondaryLocks {
     }
     const before = this.#status
     if (before !== undefined && before.type !== 'not-async' && !isSameStatus(before, status)) {
-      throw new ProtocolViolationError(`transaction ${this.#startTs}: keys disagree whether and when it was committed`)
+      throw new ProtocolViolationError(`transaction ${this.#startTs}: its keys have conflicting commit statuses`)
     }
-    // A committed or rolled-back key takes precedence over a regular lock, because the primary would report the same.
+    // A committed or rolled-back key takes precedence over a regular 2PC lock (`not-async`), because the primary would
+    // report the same final status.
     this.#status = status
   }
 
@@ -53,7 +54,7 @@ export class SecondaryLocks {
   #addLock(lock: LockInfo): void {
     if (lock.lockVersion !== this.#startTs) {
       throw new ProtocolViolationError(
-        `requested the locks of transaction ${this.#startTs}, but got one of ${lock.lockVersion}`,
+        `requested the locks of transaction ${this.#startTs}, but got a lock of transaction ${lock.lockVersion}`,
       )
     }
     if (!lock.useAsyncCommit) this.#status ??= { type: 'not-async' }

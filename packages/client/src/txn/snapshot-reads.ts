@@ -88,16 +88,17 @@ export class SnapshotReads {
   }
 
   /**
-   * Handles the locks that a read encountered before it is retried: records the locks that the retry can bypass, and
-   * backs off if a lock still blocks the read.
+   * Prepares the retry of a read that encountered locks: records the locks that the retry can bypass, and backs off if
+   * a lock still blocks the read.
    */
   async resolveReadLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
     const { locks: resolver, background } = this.#env
     const outcome = await resolver.resolveForRead(scope, this.timestamp, locks)
     const isNew = this.#bypassed.add(outcome.ignorable, outcome.accessible)
     if (outcome.removable.size > 0) {
-      // The store bypasses the locks listed in a request. If a listed lock still blocked the read, the store does not
-      // support that field, so the lock must be removed first.
+      // The store should bypass the locks listed in a request's `resolved_locks` and `committed_locks`. If a lock that
+      // was already listed still blocked the read, the store does not support that field, so the lock must be removed
+      // before the retry rather than in the background.
       const remove = (signal: AbortSignal) => resolver.remove(this.#env.openScope(signal), outcome.removable)
       if (!isNew || !background.start(remove)) await resolver.remove(scope, outcome.removable)
     }

@@ -7,8 +7,8 @@ import { scanPairs, type TxnScanOptions, validScanOptions } from './snapshot-sca
 import { type TxnCallOptions, type TxnEnv, validCallOptions } from './txn-env.ts'
 
 /**
- * A read-only view of all keys at one timestamp. Reads wait for transactions that may still commit before it, and
- * resolve locks left by crashed clients. Calls may run concurrently.
+ * A read-only view of all keys at one timestamp. Reads wait for transactions that may still commit at or below that
+ * timestamp, and resolve locks left by crashed clients. Calls may run concurrently.
  *
  * Strings are encoded as UTF-8. Arguments are copied before the call returns, and the caller owns the results.
  *
@@ -61,8 +61,8 @@ export class Snapshot {
   }
 
   /**
-   * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and leaving the loop ends the
-   * scan. Each page has its own backoff budget.
+   * Iterates over the pairs in `range` in ascending key order. Pages are fetched lazily, and stopping the iteration
+   * ends the scan. Each page has its own backoff budget.
    */
   scan(
     range: KeyRangeInput = {},

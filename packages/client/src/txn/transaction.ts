@@ -6,7 +6,7 @@ import { Committer } from './committer.ts'
 
 /**
  * An optimistic transaction, which acquires no locks until it commits. The commit fails with WriteConflictError if
- * another transaction has committed one of the written keys since this one started.
+ * another transaction has committed a write to one of its written keys since this one started.
  */
 export class Transaction extends BaseTransaction {
   /**

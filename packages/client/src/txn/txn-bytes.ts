@@ -1,15 +1,23 @@
 import { ByteSlab } from '../bytes.ts'
 
-/** Copies bytes between callers, who may modify their buffers at any time, and messages, which are immutable. */
+/**
+ * Copies bytes that pass between callers and RPC messages. Callers may modify their buffers at any time, but messages
+ * must not change.
+ */
 export class TxnBytes {
-  /** For bytes that are needed during one call. */
+  /** Holds copies of arguments that are needed only during one call. */
   readonly call = new ByteSlab()
-  /** For written bytes. They are kept until the commit, and longer by a store in this process. */
+  /**
+   * Holds copies of written keys and values. They are retained until the commit, or longer if an in-process store keeps
+   * references to them.
+   */
   readonly written = new ByteSlab()
   readonly #results = new ByteSlab()
   readonly #sharesMessages: boolean
 
-  /** `sharesMessages` is true if the stores are in this process and their responses reference their own buffers. */
+  /**
+   * `sharesMessages` is true if the stores run in this process, so that responses reference the stores' own buffers.
+   */
   constructor({ sharesMessages }: { readonly sharesMessages: boolean }) {
     this.#sharesMessages = sharesMessages
   }

@@ -36,7 +36,8 @@ export interface TxnClientDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
   /**
-   * True if the stores are in this process and their messages reference their own buffers, so results must be copied.
+   * True if the stores run in this process. Responses then reference the stores' own buffers, so results must be
+   * copied.
    */
   readonly sharesMessages: boolean
 }
@@ -65,7 +66,7 @@ export interface SnapshotAtOptions extends SnapshotOptions, TxnCallOptions {
   readonly at?: Timestamp
   /**
    * Makes a stale read, as of this many milliseconds ago. Unless `readFrom` is `leader`, followers serve the reads
-   * without contacting the leader, even if they have lost contact with it. If a follower's safe timestamp, which by
+   * without contacting the leader, even if they are partitioned from it. If a follower's safe timestamp, which by
    * default lags by 5 to 10 seconds, has not reached the read timestamp, the read falls back to the leader. Cannot be
    * combined with `at`.
    */
@@ -126,8 +127,8 @@ export class TxnClient {
   }
 
   /**
-   * See `TikvClient.snapshot`. An `at` below the safe point does not fail here, only in the reads. @throws the errors
-   * of `timestamp`
+   * See `TikvClient.snapshot`. If `at` is below the safe point, this call succeeds but the snapshot's reads fail.
+   * @throws the errors of `timestamp`
    */
   async snapshot({ at, ageMs, signal, ...options }: SnapshotAtOptions = {}): Promise<Snapshot> {
     if (at !== undefined && ageMs !== undefined) {
@@ -195,7 +196,10 @@ export class TxnClient {
     return new ScanAndResolveLocks(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.call, range))
   }
 
-  /** New calls fail with ClosedError. Waits for background tasks, within their time limit. Idempotent. */
+  /**
+   * Closes the client, so that new calls fail with ClosedError. Waits for background tasks for at most their
+   * `closeTimeoutMs`. Idempotent.
+   */
   async close(): Promise<void> {
     this.#calls.close()
     await this.#env.background.close()

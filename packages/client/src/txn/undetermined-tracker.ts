@@ -1,8 +1,8 @@
 import type { CallScope } from '../call-scope.ts'
 
 /**
- * Tracks whether a request in one step of a commit may have been executed without a later response confirming its
- * outcome.
+ * Tracks whether one step of a commit has an undetermined outcome: an attempt got no response but may have been
+ * executed, and no later response has confirmed the result.
  */
 export class UndeterminedTracker {
   readonly #scope: CallScope
@@ -13,7 +13,9 @@ export class UndeterminedTracker {
     this.#settledCount = scope.undeterminedCount
   }
 
-  /** Call this when the store responds. The response also settles earlier attempts of the same request. */
+  /**
+   * Call this when the store responds. The response also settles the outcome of earlier attempts of the same request.
+   */
   onResponse(): void {
     this.#settledCount = this.#scope.undeterminedCount
   }

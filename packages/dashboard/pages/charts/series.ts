@@ -127,8 +127,8 @@ export function findPeak({ times, series }: SeriesSet): Peak | undefined {
 }
 
 /**
- * Returns the store with the highest value at `timeMs` among the metrics whose names start with `metric`. Charts link a
- * peak to that store's profile.
+ * Returns the store with the highest value at `timeMs` among the metrics whose names start with `metricPrefix`. Charts
+ * use this to link from a peak to that store's profile.
  */
 export function findPeakStore(histories: readonly StoreHistory[], metric: string, timeMs: number): number | undefined {
   let found: { readonly storeId: number; readonly value: number } | undefined
@@ -145,7 +145,10 @@ export function findPeakStore(histories: readonly StoreHistory[], metric: string
   return found?.storeId
 }
 
-/** Downsamples the series to at most `maxRowCount` table rows, keeping the maximum of each. */
+/**
+ * Downsamples the series to at most `maxRowCount` table rows, keeping each series' maximum within each row's time
+ * interval.
+ */
 export function tableRows({ times, series }: SeriesSet, maxRowCount: number) {
   const length = Math.max(1, Math.ceil(times.length / maxRowCount))
   return Array.from({ length: Math.ceil(times.length / length) }, (_, row) => ({

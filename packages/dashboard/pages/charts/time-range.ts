@@ -13,7 +13,7 @@ export type SpanName = keyof typeof spans
 
 /** The time range that the charts show. */
 export interface TimeRangeSelection {
-  /** A span that ends now. Used unless `fixed` is set. */
+  /** A relative time range that ends now. Used unless `fixed` is set. */
   readonly span: SpanName
   readonly fixed: { readonly fromMs: number; readonly toMs: number } | undefined
 }

@@ -10,7 +10,10 @@ interface TimeSeriesChartProps {
   readonly seriesSet: SeriesSet
   /** Formats a value with its unit. */
   readonly format: (value: number) => string
-  /** Returns the store whose profile to link for a point in time. If omitted, there are no profile links. */
+  /**
+   * Given a point in time, returns the ID of the store whose profile the chart should link to. If omitted, there are no
+   * profile links.
+   */
   readonly getProfileStore?: (timeMs: number) => number | undefined
   /** Shown when there are no series. */
   readonly emptyText: string
@@ -153,7 +156,8 @@ function toPlotOptions(element: HTMLElement, seriesCount: number, events: PlotEv
     legend: { show: false },
     cursor: {
       y: false,
-      // All charts share the cursor position. Drags are not synchronized, or every chart would update the URL.
+      // All charts share the cursor position. Drags are not synchronized, because every chart would then update the
+      // URL.
       sync: { key: 'charts', filters: { pub: (type) => type === 'mousemove' || type === 'mouseleave' } },
       drag: { x: true, y: false, setScale: false },
     },
@@ -212,7 +216,7 @@ function formatValue(value: number | null | undefined, format: (value: number) =
   return value === null || value === undefined ? '–' : format(value)
 }
 
-/** Formats a tick as a time, or as a date at midnight. @param seconds the tick spacing */
+/** Formats a tick as a time of day, or as a date if it falls on midnight or the ticks are at least a day apart. */
 function formatTick(unixMs: number, seconds: number): string {
   const date = new Date(unixMs)
   const isMidnight = date.getHours() === 0 && date.getMinutes() === 0

@@ -1,6 +1,6 @@
 /**
  * Fetches a path under `/dashboard/api/`. If the node requires authentication, redirects to the sign-in form, which
- * returns to the same view.
+ * returns the user to the current view after signing in.
  *
  * @param init the method and body of a mutating request
  * @throws an error with the response body if the request fails

@@ -22,8 +22,8 @@ export function usePolled<T>(path: string | undefined, pollIntervalMs = 5000): P
 }
 
 /**
- * Like {@link usePolled}, for any request. `name` identifies the request: when it changes, the old result is discarded.
- * Does nothing if `name` is undefined.
+ * Like {@link usePolled}, but for any request. `requestKey` identifies the request: when the key changes, the old
+ * result is discarded. Does nothing if `requestKey` is undefined.
  */
 export function usePolling<T>(
   name: string | undefined,

@@ -18,7 +18,7 @@ const intervalMs = 10_000
 /**
  * Polls the metrics history of stores. An unreachable store does not affect the others.
  *
- * @param lookbackMs how far back to read; ignored if `time` is given
+ * @param lookbackMs how far back to read; ignored if `fixedRange` is given
  */
 export function useStoreHistories(
   storeIds: readonly number[],

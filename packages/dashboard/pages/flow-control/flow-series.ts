@@ -66,7 +66,10 @@ export function totalPendingBytes(backlogs: readonly FlowBacklog[]): number {
   return backlogs.reduce((sum, { pending_compaction_bytes }) => sum + pending_compaction_bytes, 0)
 }
 
-/** Returns the maximum, because the engine stalls writes when any one LSM tree has too many L0 files. */
+/**
+ * Returns the highest L0 file count of any LSM tree. The maximum matters rather than the sum, because the engine stalls
+ * writes when any one LSM tree has too many L0 files.
+ */
 export function maxLevel0FileCount(backlogs: readonly FlowBacklog[]): number {
   return Math.max(0, ...backlogs.map(({ level0_files }) => level0_files))
 }

@@ -15,12 +15,12 @@ interface StepChartProps {
 
 const heightPx = 150
 const axisWidthPx = 76
-/** Width of a date and time label. */
+/** Minimum spacing between ticks on the time axis: the width of a date and time label. */
 const timeSpacePx = 150
 /** Tick increments that give round byte sizes. */
 const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
-/** A chart whose values hold until the next one. All step charts on a page share the cursor. */
+/** A step chart: each value holds until the next data point. All step charts on a page share the cursor. */
 export function StepChart({ title, summary, times, values, formatValue }: StepChartProps) {
   const container = useRef<HTMLDivElement>(null)
   const plot = useRef<UPlot>()

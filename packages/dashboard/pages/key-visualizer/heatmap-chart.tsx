@@ -22,7 +22,7 @@ interface HeatmapChartProps {
   readonly view: HeatmapView
 }
 
-/** A drag shorter than this many pixels counts as a click. */
+/** A drag of at most this many pixels counts as a click. */
 const maxClickPixels = 4
 
 const arrows: Readonly<Record<string, readonly [right: number, down: number]>> = {
@@ -154,7 +154,7 @@ function useCanvas(model: HeatmapModel, { palette, brightness }: HeatmapView) {
   }, [])
   const scale = Math.min(devicePixelRatio, 2)
   const [width, height] = [Math.round(size.width * scale), Math.round(size.height * scale)]
-  // A color change does not need to recompute the levels.
+  // The levels do not depend on the palette or brightness, so changing those does not recompute them.
   const levels = useMemo(() => pixelLevels(model, { width, height }), [model, width, height])
   useLayoutEffect(() => {
     if (levels.length === 0) return

@@ -1,7 +1,7 @@
 import { bucketAt, type HeatmapModel } from './heatmap-model.ts'
 
 /**
- * RGB color stops from no traffic to peak traffic. Lightness increases monotonically, so they are distinguishable
+ * RGB color stops from no traffic to peak traffic. Lightness increases monotonically, so the colors are distinguishable
  * without color vision.
  */
 export const palettes = {
@@ -62,13 +62,14 @@ export function levelOf(rate: number, maxRate: number): number {
 }
 
 /**
- * Returns the color index of a level. Monotonic in traffic.
- * @param brightness at 0, only the peak gets the lightest color; each step halves that threshold
+ * Returns the color index of a level. The index never decreases as traffic increases.
+ * @param brightness at 0, only the peak rate gets the lightest color; each increment halves the rate needed to get that
+ * color
  */
 export function colorIndex(level: number, brightness: number): number {
   if (level <= noTrafficLevel) return level === noDataLevel ? 0 : 1
   const position = 1 + (level + brightness) / logScaleRange
-  // Any nonzero traffic is distinguishable from none.
+  // Clamp to at least color 2, so that any nonzero traffic is distinguishable from no traffic.
   return Math.max(2, Math.min(maxColorIndex, Math.round(1 + position * (maxColorIndex - 1))))
 }
 
@@ -134,7 +135,10 @@ function columnLevels(
   return lines
 }
 
-/** Returns the first and last column of an interval of the time axis. `from` and `to` are fractions from 0 to 1. */
+/**
+ * Returns the first and last columns that overlap an interval of the time axis. `from` and `to` are fractions from 0 to
+ * 1.
+ */
 function columnsAt(times: readonly number[], from: number, to: number): readonly [number, number] {
   const [start, end] = [times[0]!, times.at(-1)!]
   const first = bucketAt(times, start + from * (end - start))

@@ -53,7 +53,10 @@ export function toHeatmapModel({ timeAxis, keyAxis, data, gaps = [] }: HeatmapRe
   return { times, keys: keyAxis.map(({ key }) => key), columns, maxRate, rowSums, columnSums }
 }
 
-/** Returns the column or row that contains `value`, clamped to the first or last one. @param boundaries ascending */
+/**
+ * Returns the index of the column or row that contains `value`. An out-of-range value maps to the first or last index.
+ * @param boundaries the column or row boundaries, in ascending order
+ */
 export function bucketAt<T extends number | string>(boundaries: readonly T[], value: T): number {
   let low = 0
   let high = boundaries.length - 2

@@ -49,7 +49,10 @@ export function rangeOf({ times, keys }: Axes, selection: HeatmapSelection) {
   return { fromMs: times[firstColumn]!, toMs: times[endColumn]!, startKey: keys[firstRow]!, endKey: keys[endRow]! }
 }
 
-/** Returns a quarter of each axis around a cell, for zooming without a selection. */
+/**
+ * Returns a selection centered on a cell that spans about a quarter of each axis. Used to zoom in when the user has not
+ * selected an area.
+ */
 export function selectionAround({ times, keys }: Axes, { column, row }: HeatmapCell): HeatmapSelection {
   const [columnCount, rowCount] = [times.length - 1, keys.length - 1]
   const offsetIndex = (index: number, count: number, sign: number) =>

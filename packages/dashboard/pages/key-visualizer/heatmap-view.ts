@@ -25,7 +25,7 @@ export const maxBrightness = 10
 
 /** The state of the page, stored entirely in the URL. */
 export interface HeatmapView {
-  /** A span that ends now. Used unless `time` is set. */
+  /** A relative time range that ends now. Used unless `time` is set. */
   readonly span: SpanName
   /** A fixed time range in Unix milliseconds. */
   readonly time: { readonly fromMs: number; readonly toMs: number } | undefined

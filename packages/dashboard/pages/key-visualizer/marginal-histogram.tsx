@@ -1,6 +1,6 @@
 import { bucketAt, type HeatmapModel } from './heatmap-model.ts'
 
-/** Maximum number of histogram points, which is about the pixel resolution. */
+/** Maximum number of histogram points, which gives roughly one point per pixel. */
 const maxPointCount = 400
 
 /** Returns the row totals from top to bottom. A point that covers several rows takes their maximum. */

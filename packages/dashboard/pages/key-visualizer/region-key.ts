@@ -19,8 +19,8 @@ export function decodeRegionKey(hex: string): RegionKey {
   const stored = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
   const decoded = decodeGroups(stored)
   const key = decoded ?? stored
-  // An API V1 user key may also start with `r` or `x`. To tell them apart, also require the zero high byte of a
-  // keyspace ID below 65,536.
+  // An API V1 user key may also start with `r` or `x`. To avoid mistaking it for an API V2 key, also require the next
+  // byte to be zero. That byte is the high byte of the keyspace ID, which is zero for IDs below 65,536.
   const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
   if (!isV2) return { keyspace: undefined, mode: undefined, text: formatKey(key) }
   return { keyspace: (key[2]! << 8) | key[3]!, mode: key[0] === 0x72 ? 'raw' : 'txn', text: formatKey(key.subarray(4)) }
@@ -71,7 +71,7 @@ export interface KeyGroup {
 
 /**
  * Groups rows by the key segment before a separator, such as `users` in `users/17`. If all rows share that segment, the
- * next one is included, and so on.
+ * prefix is extended by the next segment, and so on.
  * @param texts the start key of each row
  */
 export function keyGroups(texts: readonly string[], separator: string): KeyGroup[] {
@@ -85,7 +85,7 @@ export function keyGroups(texts: readonly string[], separator: string): KeyGroup
       if (last?.label === label) groups[groups.length - 1] = { ...last, endRow: row + 1 }
       else groups.push({ label, startRow: row, endRow: row + 1 })
     })
-    // The first row starts at the empty key, so its group does not count.
+    // Stop once the prefix yields at least two groups besides that of the first row, which starts at the empty key.
     if (groups.length > 2 || depth >= maxDepth) return groups
   }
 }

@@ -12,7 +12,7 @@ interface RegionList {
   readonly regions?: readonly { readonly id: number; readonly leader?: { readonly store_id?: number } }[] | null
 }
 
-/** Looks up the regions of keys in PD. Keys that PD cannot locate are omitted. @param keys hex */
+/** Looks up the regions of keys in PD. Keys that PD cannot locate are omitted. @param keys hex-encoded keys */
 export function useRegionLocations(keys: readonly string[]): ReadonlyMap<string, RegionLocation> {
   const [locations, setLocations] = useState<ReadonlyMap<string, RegionLocation>>(new Map())
   const joined = keys.join()

@@ -79,7 +79,7 @@ export function SelectedCell({ model, view }: SelectedCellProps) {
   )
 }
 
-/** Returns the mean rate of each of `types` over the view's time and key range, or `undefined` while loading. */
+/** Returns the mean rate of each of `detailTypes` over the view's time and key range, or `undefined` while loading. */
 function useRates(view: HeatmapView): readonly number[] | undefined {
   const [rates, setRates] = useState<readonly number[]>()
   const path = heatmapPath(view, 0)

@@ -27,7 +27,7 @@ export interface KeyDetails {
 
 interface KeyDetailsPanelProps {
   readonly view: KeysView
-  /** The key, with escapes. */
+  /** The key as an escaped string, as the user types it. */
   readonly toLatin1: string
 }
 

@@ -21,7 +21,7 @@ export interface HealthFinding {
   readonly link?: { readonly to: string; readonly title: string }
 }
 
-/** Maximum tolerated clock skew between stores. More makes logs hard to correlate and distorts key expiry. */
+/** Maximum tolerated clock skew between stores. A larger skew makes logs hard to correlate and distorts key expiry. */
 const maxClockSkewMs = 500
 /**
  * Free-space ratio that triggers a warning. Below it, there is too little headroom to take over the replicas of a lost
@@ -273,7 +273,7 @@ function checkProfiling(storeId: number, latest: StoredProfile | undefined): Hea
   return [{ severity: 'warning', message: `Store ${storeId} cannot save profiles${reason}.`, help, reference, link }]
 }
 
-/** Returns the latest value of a metric, if it is recent. */
+/** Returns the latest value of a metric, or `undefined` if the last three intervals have no value. */
 function latestValue({ metrics }: HistoryReport, name: string): number | undefined {
   return metrics[name]?.slice(-3).findLast((value) => value !== null) ?? undefined
 }

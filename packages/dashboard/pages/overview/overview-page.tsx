@@ -26,7 +26,8 @@ function Overview() {
   const cluster = useCluster()
   const storeIds = cluster.value?.stores.map(({ id }) => id) ?? []
   const recent = useStoreHistories(storeIds, healthWindowMs)
-  // Round down to the hour to keep the request path stable, because a new path discards the current result.
+  // Round down to the hour to keep the request path stable, because the polling hook discards its current result
+  // whenever the path changes.
   const since = Math.floor((Date.now() - healthWindowMs) / hourMs) * hourMs
   const profiles = useStoreResponses<ProfileList>(`profiles?kind=cpu&thread=main&from=${since}`, minuteMs)
   const chartHistories = useStoreHistories(storeIds, spans[time.span].ms, time.fixed)

@@ -57,7 +57,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
   const [selectedId, setSelectedId] = useState(rootId)
   const [hoveredId, setHoveredId] = useState<string>()
   const indexOf = (id: string | undefined) => boxes.findIndex((box) => box.id === id)
-  // Zooming or loading new profiles can remove the selected box.
+  // The selected box can disappear after a zoom or when new profiles are loaded. The root is then selected instead.
   const at = Math.max(0, indexOf(selectedId))
   const shown = boxes[indexOf(hoveredId)] ?? boxes[at]!
   const zoomTo = (id: string) => {
@@ -148,7 +148,7 @@ function Boxes({ boxes, kind, search }: BoxesProps) {
   return (
     <>
       {boxes.map((box) => (
-        // biome-ignore lint/a11y/useFocusableInteractive: the tree has the focus, and aria-activedescendant names the box
+        // biome-ignore lint/a11y/useFocusableInteractive: the tree keeps the focus, and aria-activedescendant identifies the selected box
         <div
           key={box.id}
           id={elementId(box.id)}
@@ -171,5 +171,8 @@ function classOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
   return isNoise ? 'flame-noise' : total > totalBefore ? 'flame-more' : 'flame-less'
 }
 
-/** Minimum width of a box with a label, as a fraction of the graph. In narrower boxes the label would be clipped. */
+/**
+ * Minimum width that a box needs to show its label, as a fraction of the graph's width. In narrower boxes the label
+ * would be clipped.
+ */
 const minTextWidth = 0.02

@@ -10,14 +10,14 @@ export interface FlameBox {
   readonly node: FlameNode
   /** 0 for the root. */
   readonly depth: number
-  /** Left edge and width, as fractions of the graph from 0 to 1. */
+  /** Left edge and width, as fractions (0 to 1) of the graph's width. */
   readonly left: number
   readonly width: number
   /** Index of the caller's box, or `undefined` for the root. */
   readonly caller: number | undefined
 }
 
-/** Minimum width of a box, as a fraction of the graph. Narrower boxes are omitted. */
+/** Minimum width of a box, as a fraction of the graph's width. Narrower boxes are omitted. */
 const minWidth = 0.001
 
 /** ID of the root box. */
@@ -26,7 +26,8 @@ export const rootId = '0'
 /**
  * Lays out a call tree. Callees are ordered by size, largest on the left.
  *
- * @param zoom ID of the box that gets the full width, with its callers above it; ignored if there is no such box
+ * @param zoom ID of the box to zoom in on. That box and its callers get the full width. Ignored if there is no such
+ * box.
  */
 export function flameLayout(root: FlameNode, zoom = rootId): FlameBox[] {
   const path = pathTo(root, zoom) ?? []
@@ -80,7 +81,7 @@ function hashCallPath(callerId: string, key: string): string {
 /** Keyboard navigation directions. */
 export type FlameDirection = 'caller' | 'callee' | 'previous' | 'next' | 'first'
 
-/** Returns the index of the box next to box `at` in the given direction, or `at` if there is none. */
+/** Returns the index of the box next to `boxes[index]` in the given direction, or `index` if there is none. */
 export function findNeighborBox(boxes: readonly FlameBox[], at: number, direction: FlameDirection): number {
   const { depth, caller } = boxes[at]!
   if (direction === 'first') return 0

@@ -94,7 +94,7 @@ export function FlamePanel({
 
 const fileExtensions: Readonly<Record<ExportFormat, string>> = { pprof: 'pb.gz', collapsed: 'txt' }
 
-/** Saves the shown profile as a file. */
+/** Buttons that save the displayed profile as a file. */
 function ExportButtons({ title, kind }: { readonly title: string; readonly kind: ValueKind }) {
   const [error, setError] = useState<string>()
   const save = async (format: ExportFormat) => {

@@ -15,7 +15,9 @@ interface FunctionColumn {
   readonly title: string
   readonly help: string
   readonly value: (row: FunctionTotal & Partial<DiffFunction>) => number
-  /** Only set for the change columns, whose values are signed. */
+  /**
+   * Whether the row's change is statistically insignificant. Set only for the change columns, whose values are signed.
+   */
   readonly isNoise?: (row: FunctionTotal & Partial<DiffFunction>) => boolean
 }
 

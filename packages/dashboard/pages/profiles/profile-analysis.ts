@@ -28,8 +28,8 @@ export interface AnalysisRequest {
 }
 
 /**
- * Aggregated profiles. Values are per-store averages of CPU cores in use (`cpu`) or bytes in use (`heap`), so that
- * different time ranges and store counts are comparable.
+ * Aggregated profiles. Values are the CPU cores in use (`cpu`) or the bytes in use (`heap`), averaged over time and
+ * over stores. This makes reports comparable even if they cover different time ranges or numbers of stores.
  */
 export type ProfileReport =
   | { readonly isCompared: false; readonly root: StackNode; readonly functions: readonly FunctionTotal[] }
@@ -63,7 +63,10 @@ export async function analyzeProfiles({ kind, stores, baseline }: AnalysisReques
 /** Minimum fraction of the profile for a node to be kept. Smaller nodes would be invisible even at 10x zoom. */
 const minFraction = 0.0001
 
-/** Removes the smallest nodes. Multi-hour profiles have so many that transferring them would block the page. */
+/**
+ * Removes the nodes below `minFraction`. Multi-hour profiles have so many nodes that sending them all from the worker
+ * to the page would block the UI thread.
+ */
 function pruneSmallNodes<Node extends StackNode>(root: Node): Node {
   const minTotal = root.total * minFraction
   const visit = (node: StackNode): StackNode => ({

@@ -9,7 +9,7 @@ interface ProfileControlsProps {
   readonly threads: readonly string[]
 }
 
-/** Controls for what the page shows. Each control maps to a URL parameter. */
+/** Controls that select which profiles the page shows. Each control maps to a URL parameter. */
 export function ProfileControls({ view, selected, storeIds, threads }: ProfileControlsProps) {
   const { kind, storeId, thread, compareWith, baseline, time } = view
   const stores = storeIds.map((id) => [`${id}`, `store ${id}`] as const)
@@ -48,7 +48,7 @@ export function ProfileControls({ view, selected, storeIds, threads }: ProfileCo
           />
           <button
             type="button"
-            title="Then select another time range or store to compare with this one"
+            title="Saves this selection as the baseline. Then select another time range or store to compare with it."
             onClick={() => updateUrl({ baseline: encodeBaseline(selected), compareWith: 'baseline' })}
           >
             Set as baseline

@@ -9,7 +9,7 @@ import type { ProfileKind, StoredProfile } from './stored-profile.ts'
 export interface StoreEntries {
   readonly storeId: number
   readonly entries: readonly StoredProfile[]
-  /** Why the request failed. */
+  /** The error message if the request to the store failed. */
   readonly error: string | undefined
 }
 
@@ -67,7 +67,7 @@ export function useMainThreadProfiles(
 
 /** The profiles fetched for one selection. */
 export interface FoundProfiles {
-  /** The files of each store that has any. */
+  /** The profile files, grouped by store. Stores without files are omitted. */
   readonly stores: readonly (readonly Uint8Array[])[]
   /** Names of all threads that have profiles in the time range. */
   readonly threads: readonly string[]
@@ -75,10 +75,16 @@ export interface FoundProfiles {
   readonly warnings: readonly string[]
 }
 
-/** Duration of an hourly aggregate, which can start up to this long before the requested range. */
+/**
+ * Duration of an hourly aggregate profile. An aggregate that overlaps the requested range can start up to this long
+ * before the range.
+ */
 const hourMs = 3_600_000
 
-/** Fetches the selected profiles, with one request per store for the files. @throws the abort reason of `signal` */
+/**
+ * Fetches the selected profiles. All files of a store are downloaded in a single request. @throws the abort reason of
+ * `signal`
+ */
 export async function readProfiles(
   { fromMs, toMs }: ProfileSelection,
   { storeIds, kind, thread }: { readonly storeIds: readonly number[] } & Pick<EntryQuery, 'kind' | 'thread'>,
@@ -110,7 +116,10 @@ export async function readProfiles(
   }
 }
 
-/** Fetches a store's activity report at the end of a time range. Empty if there is none. @throws the store's error */
+/**
+ * Fetches the activity report that a store had at the end of a time range. Returns an empty string if there is none.
+ * @throws the store's error
+ */
 export async function readActivity(storeId: number, { toMs }: ProfileSelection, signal: AbortSignal): Promise<string> {
   const query = { fromMs: Math.max(0, toMs - hourMs), toMs, kind: 'activity' } as const
   const [{ entries, error } = { entries: [], error: undefined }] = await listProfiles([storeId], query, signal)

@@ -9,7 +9,7 @@ export function formatValue(kind: ValueKind, value: number): string {
   return kind === 'cpu' ? formatPercent(value) : formatBytes(value)
 }
 
-/** A change with its sign: `+12.3%`. */
+/** Formats a change with its sign: `+12.3%`. */
 export function formatChange(kind: ValueKind, change: number): string {
   const sign = change > 0 ? '+' : change < 0 ? '−' : '±'
   return `${sign}${formatValue(kind, Math.abs(change))}`
@@ -28,7 +28,9 @@ export function boxTitle(kind: ValueKind, { name, file, total, totalBefore, isNo
   return totalBefore === undefined || isNoise ? title : `${title} ${formatChange(kind, total - totalBefore)}`
 }
 
-/** Returns the full description of a box. It starts with the visible label, as an accessible name must. */
+/**
+ * Returns the full description of a box. It is used as the box's ARIA label, so it must start with the visible label.
+ */
 export function describeBox(kind: ValueKind, node: FlameNode, root: FlameNode): string {
   const { file, self, total, totalBefore, isNoise } = node
   const share = root.total === 0 ? 0 : total / root.total

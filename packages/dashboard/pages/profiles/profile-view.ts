@@ -18,7 +18,7 @@ export const kinds: Readonly<Record<ProfileKind, { readonly title: string }>> = 
   activity: { title: 'Activity' },
 }
 
-/** Comparison targets, in addition to a single store and the saved baseline. */
+/** The predefined comparison targets. The user can also compare with a specific store or with the saved baseline. */
 export const comparisons = {
   none: { title: 'nothing' },
   others: { title: 'the other stores' },
@@ -44,9 +44,9 @@ export interface ProfileSelection extends TimeRange {
 
 /** The state of the page, stored entirely in the URL. */
 export interface ProfileView {
-  /** Default: one day, or less for a new cluster. */
+  /** The time span of the utilization chart. Default: one day, or less for a new cluster. */
   readonly span: SpanName | undefined
-  /** Default: the latest profiles. */
+  /** The selected time range. Default: the latest profiles. */
   readonly time: TimeRange | undefined
   readonly storeId: number | undefined
   readonly kind: ProfileKind
@@ -58,11 +58,11 @@ export interface ProfileView {
   readonly baseline: ProfileSelection | undefined
   /** Highlights functions whose name or file contains this string. */
   readonly search: string
-  /** Layout ID of the box that the flame graph is zoomed to. */
+  /** The `FlameBox.id` of the box that the flame graph is zoomed in on. */
   readonly zoom: string | undefined
 }
 
-/** Time span shown when none is selected. */
+/** Length of the time range whose profiles are shown if the user has not selected a range. */
 const defaultSpanMs = 10 * minuteMs
 
 /** Reads the view from the URL parameters, ignoring invalid values. */
@@ -95,7 +95,7 @@ export function parseProfileView(read: (name: string) => string | undefined): Pr
 
 function toTimeRange(fromMs: number | undefined, toMs: number | undefined): TimeRange | undefined {
   if (fromMs === undefined || toMs === undefined) return undefined
-  // A link to a single instant selects the profile that covers it.
+  // Widen a single instant to 1 ms, so that it selects the profile that covers that instant.
   return fromMs <= toMs ? { fromMs, toMs: Math.max(toMs, fromMs + 1) } : undefined
 }
 
@@ -110,7 +110,10 @@ export function selectedProfiles({ time, storeId }: ProfileView, nowMs: number):
   return { ...(time ?? { fromMs: toMs - defaultSpanMs, toMs }), storeId }
 }
 
-/** Returns the profiles to compare with, or `undefined` for no comparison. */
+/**
+ * Returns the selection to compare with, or `undefined` for no comparison. If `isExcluded` is set, the selection covers
+ * all stores except `storeId`.
+ */
 export function comparedProfiles(
   { compareWith, baseline }: ProfileView,
   selected: ProfileSelection,
@@ -121,7 +124,8 @@ export function comparedProfiles(
   if (store !== undefined) return { ...selected, storeId: Number(store) }
   if (compareWith === 'baseline') return baseline
   if (compareWith === 'others') return { ...selected, isExcluded: true }
-  // Profiles cover one minute. Shift a shorter range by a full minute, so that it falls in a different profile.
+  // Each profile covers one minute. A range shorter than that is shifted by a full minute, so that it selects a
+  // different profile.
   if (compareWith === 'before') return shiftBack(Math.max(minuteMs, toMs - fromMs))
   if (compareWith === 'hour') return shiftBack(hourMs)
   if (compareWith === 'day') return shiftBack(24 * hourMs)
@@ -130,8 +134,8 @@ export function comparedProfiles(
 }
 
 /**
- * Returns the time range of the utilization chart. It contains the selection and moves only in large steps, so that the
- * chart does not shift while the user clicks on it.
+ * Returns the time range of the utilization chart. The range contains the selection and moves only in large steps, so
+ * that the chart does not shift while the user clicks on it.
  */
 export function chartRange({ span, time }: Pick<ProfileView, 'span' | 'time'>, nowMs: number): TimeRange {
   const lengthMs = spans[span ?? '1d'].hours * hourMs

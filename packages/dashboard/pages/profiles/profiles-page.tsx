@@ -62,7 +62,7 @@ function titleOf({ storeId, fromMs, toMs }: ProfileSelection): string {
   return `${storeId === undefined ? 'All stores' : `Store ${storeId}`}, ${formatTimeRange(fromMs, toMs)}`
 }
 
-/** Returns the current time, updated once per minute, when new profiles appear. */
+/** Returns the current time. It is updated once per minute, which is how often new profiles appear. */
 function useCurrentMinute(): number {
   const [nowMs, setNowMs] = useState(Date.now)
   useEffect(() => {

@@ -1,7 +1,10 @@
 /** What is recorded: CPU time, live heap allocations, or a text report of process activity. */
 export type ProfileKind = 'cpu' | 'heap' | 'activity'
 
-/** The fields used from an entry of a store's `GET /profiles`. See ProfileEntry in `@stratakv/profiler`. */
+/**
+ * An entry in a store's response to `GET /profiles`, limited to the fields that the dashboard uses. See ProfileEntry in
+ * `@stratakv/profiler`.
+ */
 export interface StoredProfile {
   readonly kind: ProfileKind
   readonly thread: string

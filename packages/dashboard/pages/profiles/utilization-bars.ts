@@ -19,12 +19,13 @@ const minuteMs = 60_000
 export const highDelayMs = 100
 
 /**
- * Groups main-thread profiles into bars of equal width, earliest first. A bar shows its busiest profile, and times
- * without a profile have no bar.
+ * Groups main-thread profiles into bars of equal width, earliest first. Each bar shows the highest utilization and
+ * delay among its profiles. Periods without a profile have no bar.
  */
 export function utilizationBars(entries: readonly StoredProfile[], { fromMs, toMs }: TimeRange): UtilizationBar[] {
   const lengths = entries.map(({ durationMs }) => durationMs).filter((durationMs) => durationMs < 60 * minuteMs)
-  // The first profile of a process is shorter than the others.
+  // Use the longest duration as the profiling interval, because the first profile of a process is shorter than the
+  // interval.
   const intervalMs = Math.max(...lengths, 0) || minuteMs
   const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / maxBars / intervalMs)) * intervalMs
   const bars = new Map<number, StoredProfile[]>()

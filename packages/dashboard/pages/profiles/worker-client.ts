@@ -44,7 +44,7 @@ function startWorker(): Worker {
     pendingRequests.get(result.id)?.(result)
     pendingRequests.delete(result.id)
   }
-  // The worker script failed to load. The next request tries again.
+  // An error event means that the worker script failed to load. The next request starts a new worker.
   newWorker.onerror = () => {
     worker = undefined
     for (const [id, resolve] of pendingRequests) resolve({ id, error: 'failed to start the profile worker' })

@@ -10,7 +10,8 @@ export function App() {
   const previousPage = useRef(page)
   useLayoutEffect(() => {
     document.title = `${page.title} · StrataKV`
-    // Moving the focus announces the new page to screen readers. The browser announces the first page itself.
+    // Moving the focus to the heading makes screen readers announce the new page. On the initial load, the browser
+    // already does that.
     if (previousPage.current !== page) heading.current?.focus()
     previousPage.current = page
   }, [page])

@@ -29,7 +29,7 @@ export interface SlowLogEntry {
   /** Start time in Unix milliseconds. */
   readonly unixMs: number
   readonly durationMs: number
-  /** Such as `raw_put`. Empty for a stall. */
+  /** The command name, such as `raw_put`. Empty for a stall. */
   readonly command: string
   readonly regionId: number | undefined
   /** A readable breakdown of the duration. */
@@ -74,8 +74,8 @@ const stageNames: Readonly<Record<keyof StageDurations, string>> = {
 const minShare = 0.05
 
 /**
- * Breaks a duration down by stage, longest first. The remainder is time spent on the CPU or waiting for it, except for
- * pessimistic lock requests, where it is time waiting for other transactions.
+ * Breaks a duration down by stage, longest first. Time that belongs to no stage is attributed to running on or waiting
+ * for the CPU. For pessimistic lock requests, it is attributed to lock waits instead.
  */
 function formatBreakdown(command: string, durationMs: number, waits: StageDurations | null): string {
   const isLocking = command === 'kv_pessimistic_lock'

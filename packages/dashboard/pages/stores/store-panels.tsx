@@ -19,7 +19,7 @@ interface RegionList {
   readonly regions:
     | readonly {
         readonly id: number
-        /** Hex. */
+        /** Hex-encoded. */
         readonly start_key: string
         readonly end_key: string
         readonly leader?: { readonly store_id?: number } | null

@@ -17,7 +17,7 @@ export function formatMs(ms: number): string {
   return `${ms >= 10 || Number.isInteger(ms) ? Math.round(ms) : ms.toFixed(1)} ms`
 }
 
-/** Scales to the largest fitting unit, with three significant digits. */
+/** Formats `amount` in the largest unit that keeps the value at 1 or above, with three significant digits. */
 function formatScaled(amount: number, base: number, units: readonly string[]): string {
   let value = amount
   let unit = 0

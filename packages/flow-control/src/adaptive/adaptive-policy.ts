@@ -20,16 +20,17 @@ const unlimited = Number.POSITIVE_INFINITY
 /** Minimum write rate limit, as in TiKV. */
 const minBytesPerSecond = 16 * 1024
 /**
- * Width of the slowdown ramp, in L0 files. The limit starts to drop half a file below `maxLevel0Files`, and reaches
- * `minSlowdownRatio` this many files later, just before the engine would stop writes.
+ * Width of the slowdown ramp, in L0 files. The rate limit starts to drop when L0 is half a file below `maxLevel0Files`.
+ * About this many files later, just before the engine would stop writes, the limit has dropped to `minSlowdownRatio` of
+ * its normal value.
  */
 const slowdownFiles = 2
 const minSlowdownRatio = 0.08
 /** Fraction of the throttling threshold below which the backlog counts as small. */
 const smallBacklogRatio = 0.75
 /**
- * Fraction by which the limit grows per second while the backlog stays small, which means that compaction has spare
- * capacity.
+ * Fraction by which the rate limit grows per second while the backlog stays small. A small backlog means that
+ * compaction has spare capacity.
  */
 const growthPerSecond = 0.03
 /** Minimum factor by which the limit must change for the change to be reported. */
@@ -46,9 +47,9 @@ const adaptiveThresholdsCheck = is.object<AdaptiveThresholds>({
 })
 
 /**
- * Limits client writes to the measured compaction throughput, with a correction that makes L0 peak at its target file
- * count just before each L0 compaction. Throughput and peak are both measured, so the policy needs no knowledge of the
- * disk or the shape of the LSM tree.
+ * Limits client writes to the measured compaction throughput. A feedback correction adjusts the limit so that the L0
+ * file count peaks at its target just before each L0 compaction. Both the throughput and the peak are measured, so the
+ * policy needs no knowledge of the disk or the shape of the LSM tree.
  *
  * L0 is allowed to get fairly full, because LevelDB and RocksDB do less work per file when they compact many L0 files
  * together.
@@ -118,8 +119,8 @@ export class AdaptivePolicy implements FlowPolicy {
     const { throttleStartFiles, maxLevel0Files } = this.thresholds
     const { compactedBytesPerSecond, fractionalLevel0Files, lastPeakFiles } = estimator
     if (compactedBytesPerSecond === undefined) {
-      // Until compaction throughput is measured, clients may use the remaining L0 headroom, and are slowed as it
-      // shrinks.
+      // Until compaction throughput has been measured, scale the unthrottled write rate by the remaining L0 headroom,
+      // so that clients slow down as L0 fills up.
       const headroom = (maxLevel0Files + 1 - fractionalLevel0Files) / (maxLevel0Files + 1 - throttleStartFiles)
       return Math.max(
         minBytesPerSecond,

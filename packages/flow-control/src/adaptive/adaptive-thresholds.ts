@@ -1,14 +1,17 @@
 import { checkArgument, is, type WriteStallThresholds, writeStallThresholdsCheck } from '@stratakv/core'
 import type { AdaptiveThresholds } from './adaptive-policy.ts'
 
-/** Throttling starts at this fraction of the maximum L0 file count, which leaves time to find the right rate. */
+/**
+ * Throttling starts at this fraction of the maximum L0 file count, which gives the policy time to converge on a
+ * sustainable rate before L0 is full.
+ */
 const throttleStartRatio = 0.6
 
 /**
- * Derives the adaptive policy's thresholds for an engine. The L0 target is at most `maxLevel0Files`, and at least two
- * below the engine's write-stop trigger. It is kept as high as possible, because LevelDB does less work per file the
- * more L0 files it compacts together. LevelDB's lower slowdown trigger is ignored, because it costs only a millisecond
- * per write batch.
+ * Derives the adaptive policy's thresholds for an engine. The target L0 file count is at most `maxLevel0Files`, and at
+ * least two files below the engine's write-stop trigger. Within those bounds the target is as high as possible, because
+ * LevelDB does less work per file when it compacts many L0 files together. The target may exceed LevelDB's slowdown
+ * trigger, because that slowdown costs only a millisecond per write batch.
  */
 export function adaptiveThresholds(maxLevel0Files: number, stallThresholds: WriteStallThresholds): AdaptiveThresholds {
   checkArgument('maxLevel0Files', maxLevel0Files, is.anyNumber)

@@ -9,8 +9,8 @@ interface Sample {
 }
 
 /**
- * Bounds of the estimation window. It covers whole L0 compactions: at least two (three samples), and at least
- * `minWindowMs`.
+ * Bounds of the estimation window. The window spans a whole number of L0 compactions. It covers at least two of them
+ * (three samples) and at least `minWindowMs`, but older samples are dropped once the rest span `maxWindowMs`.
  */
 const minSampleCount = 3
 const minWindowMs = 30_000
@@ -20,15 +20,15 @@ const minBusyMs = 5_000
 /** Compaction throughput is assumed to be at least this fraction of the client write rate. */
 const minCompactedRatio = 0.7
 /**
- * Caps the estimate at this multiple of the throughput measured up to now, so that an overdue compaction lowers the
- * estimate.
+ * The estimate is capped at this multiple of the throughput between the oldest sample and now. That throughput keeps
+ * falling while a compaction is overdue, so the cap eventually lowers the estimate.
  */
 const overdueFactor = 2
 
 /**
- * Estimates the write throughput that one LSM tree's compaction can sustain. The backlog is expressed in L0 files, with
- * the pending work at all levels converted to that unit. It therefore grows smoothly while clients write and shrinks
- * while compaction runs, whereas the actual file count changes in large jumps.
+ * Estimates the write throughput that one LSM tree's compaction can sustain. The backlog is expressed in L0 files: the
+ * pending work at all levels is converted to that unit. Unlike the actual L0 file count, which changes in large jumps,
+ * this backlog grows smoothly while clients write and shrinks while compaction runs.
  */
 export class CompactionEstimator {
   /** Files at level 0. */
@@ -44,15 +44,15 @@ export class CompactionEstimator {
   #bytesPerFile = 0
   #bytesSinceFile = 0
   /**
-   * False until the first new L0 file appears. That file is excluded from `bytesPerFile`, because part of it may have
-   * been written before measuring began.
+   * False until the first new L0 file appears. That file is not used to measure `#bytesPerFile`, because some of its
+   * data may have been written before the estimator started.
    */
   #hasSeenFile = false
   /** Bytes that compaction must write for each new L0 file; 0 until measured. */
   #compactionBytesPerFile = 0
   /**
-   * L0 files that the engine's pending compaction bytes do not include yet. Engines count L0 files only once there are
-   * enough to trigger a compaction.
+   * Number of L0 files that the engine's pending compaction bytes do not include yet. Engines include L0 files in that
+   * figure only once there are enough files to trigger a compaction.
    */
   #uncountedFiles = 0
   #pendingBytes: number | undefined
@@ -69,8 +69,8 @@ export class CompactionEstimator {
   readonly #samples: Sample[] = [{ busyMs: 0, chargedBytes: 0, compactedBytes: 0 }]
 
   /**
-   * @param busyThresholdFiles the backlog at which compaction is assumed to be saturated. Below it, compaction may be
-   * idle, so its throughput does not reflect its capacity
+   * @param busyThresholdFiles the backlog at which compaction is assumed to be saturated. With a smaller backlog,
+   * compaction may be idle at times, so the measured throughput would understate its capacity
    */
   constructor(busyThresholdFiles: number) {
     this.#busyThresholdFiles = busyThresholdFiles
@@ -85,8 +85,8 @@ export class CompactionEstimator {
   }
 
   /**
-   * Updates the estimate. `isLimited` is true while clients are throttled; that time counts as busy even if compaction
-   * is idle.
+   * Updates the estimate. `isThrottled` is true while clients are throttled; that time counts as busy even if
+   * compaction is idle.
    */
   observe(
     { now, chargedBytes, isDeletingRange }: Pick<FlowObservation, 'now' | 'chargedBytes' | 'isDeletingRange'>,
@@ -177,8 +177,9 @@ export class CompactionEstimator {
 function throughputBetween(from: Sample, to: Sample): number {
   const chargedBytes = to.chargedBytes - from.chargedBytes
   const compactedBytes = to.compactedBytes - from.compactedBytes
-  // Apply a floor, because the engine did accept all charged bytes. If the backlog grew by as much, most of that
-  // growth is work that deeper levels can defer.
+  // The engine did accept all of `chargedBytes`, so assume that compaction kept up with at least `minCompactedRatio`
+  // of them. Even if the backlog grew by the full amount, most of that growth is work at deeper levels that can be
+  // deferred.
   return (Math.max(chargedBytes * minCompactedRatio, compactedBytes) / (to.busyMs - from.busyMs)) * 1000
 }
 

@@ -45,7 +45,10 @@ export interface FlowControllerDeps {
   readonly onAction?: (action: RecordedFlowAction) => void
 }
 
-/** Maximum time that a write may wait for the rate limiter. After that it is rejected, which releases its latches. */
+/**
+ * Maximum time that a write may wait for the rate limiter. A write that exceeds this limit is rejected, which releases
+ * its latches.
+ */
 const maxWaitMs = 1_000
 /**
  * Maximum wait under sustained overload, that is, once writes have been queuing for {@link overloadAfterMs}. Commands

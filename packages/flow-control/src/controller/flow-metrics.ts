@@ -1,7 +1,7 @@
 import type { CompactionBacklog, Telemetry } from '@stratakv/core'
 import type { FlowAction, FlowLimits } from '../flow-policy.ts'
 
-/** TiKV stores some gauges as integers, multiplied by this. */
+/** TiKV exports some fractional gauges as fixed-point integers: the value multiplied by this scale. */
 const fixedPointScale = 1e7
 
 export interface FlowMetrics {

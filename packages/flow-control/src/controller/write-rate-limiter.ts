@@ -13,10 +13,13 @@ interface Waiter {
   readonly settle: (result: AcquireResult) => void
 }
 
-/** Upper bound on the retry delay given to clients. By then the rate has usually changed. */
+/**
+ * Upper bound on the retry delay given to clients. A longer delay is not useful, because the rate limit has usually
+ * changed after this much time.
+ */
 const maxRetryAfterMs = 5_000
 
-/** Rejects a write that would have to wait for `waitMs`. */
+/** Creates the rejection for a write that would have to wait for `waitMs`. */
 export function rejectionFor(waitMs: number): AdmissionRejection {
   return { retryAfterMs: Math.min(maxRetryAfterMs, Math.ceil(waitMs)) }
 }
@@ -29,7 +32,7 @@ const burstMs = 20
 
 /**
  * A FIFO token bucket for writes. A write of any size may start while the balance is not negative. It may overdraw the
- * balance, and the next write waits until that has recovered.
+ * balance, and the next write waits until the balance has been refilled to zero.
  */
 export class WriteRateLimiter {
   readonly #clock: Clock
@@ -38,7 +41,7 @@ export class WriteRateLimiter {
   /** The token balance in bytes. Negative when overdrawn. */
   #balanceBytes = 0
   #lastRefillAt: Instant
-  /** Oldest first. Writes that time out are removed immediately. */
+  /** The waiting writes, oldest first. A write that times out is removed immediately. */
   readonly #queue = new Set<Waiter>()
   #queuedBytes = 0
   #releaseTimer: Timer | undefined

@@ -20,8 +20,8 @@ export function treeName(tree: CompactionBacklog): string {
 export function backlogEvents(before: BacklogState | undefined, after: BacklogState): BacklogEvent[] {
   const wasDeletingRange = before?.isDeletingRange ?? false
   const events: BacklogEvent[] = []
-  // A range deletion makes the backlog jump. Its begin and end events are placed around the other events, so that the
-  // jump is not attributed to clients.
+  // A range deletion makes the backlog jump. The deletion's begin event is emitted before all other events and its end
+  // event after them, so that the jump is not attributed to client writes.
   if (after.isDeletingRange && !wasDeletingRange) events.push({ type: 'range-deletion-begins' })
   for (const tree of after.backlogs) {
     const old = before?.backlogs.find((other) => treeName(other) === treeName(tree))

@@ -1,7 +1,7 @@
 import type { Instant } from '@stratakv/core'
 import { Smoother, type SmootherOptions } from './smoother.ts'
 
-/** Recent samples of one backlog metric, per tree. */
+/** Sliding windows of recent samples of one backlog metric, one window per LSM tree. */
 export class BacklogWindows {
   readonly #options: SmootherOptions
   readonly #windows = new Map<string, Smoother>()
@@ -19,9 +19,9 @@ export class BacklogWindows {
   }
 
   /**
-   * False until the tree's backlog has been below the threshold once, or is growing. No throttling happens before that,
-   * because after a restart the backlog can be high before any client has written, and a limit based on the measured
-   * write rate would be tiny.
+   * Returns false until the tree's backlog has been below the threshold at least once, or has started to grow. Callers
+   * do not throttle until then: after a restart the backlog can be high before any client has written, so a limit based
+   * on the measured write rate would be far too low.
    */
   isPastStartup(tree: string, threshold: number, now: Instant): boolean {
     if (this.#pastStartup.has(tree)) return true

@@ -7,20 +7,23 @@ import type { WriteFlow } from './write-flow.ts'
 
 const slowdownFactor = 0.8
 /**
- * Number of additional L0 files that another tree must have before it takes control of the limit. The margin avoids
- * flapping.
+ * The rate limit follows the L0 file count of one tree. Another tree takes over only if its count exceeds that tree's
+ * recent maximum by more than this margin, which avoids flapping.
  */
 const switchTreeMarginFiles = 4
 
 /**
- * Lowers the speed limit at each flush or compaction that leaves L0 above the threshold, and removes the limit as soon
- * as one leaves L0 at or below it.
+ * Lowers the speed limit after each flush or compaction that leaves the L0 file count above the threshold. Removes the
+ * limit as soon as a flush or compaction leaves the count at or below the threshold.
  */
 export class Level0Check {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
   readonly #files = new BacklogWindows({ capacity: 20 })
-  /** Initial value of the next limit; 0 if there has been no limit yet. */
+  /**
+   * The rate at which the limit starts the next time it is activated. 0 until this check has removed a limit for the
+   * first time.
+   */
   #nextBytesPerSecond = 0
 
   constructor(limit: SpeedLimit, flow: WriteFlow) {
@@ -53,8 +56,8 @@ export class Level0Check {
       return limit.activate('init', tree, this.#nextBytesPerSecond || this.#flow.p90BytesPerSecond, cause)
     }
     if (!limit.isActive) return []
-    // Cap the next limit. TiKV does not, so its value can exceed the maximum, after which every new limit is lifted as
-    // soon as it starts.
+    // Cap the starting rate of the next limit. TiKV has no such cap, so there the starting rate can exceed the
+    // maximum, and from then on every new limit is lifted as soon as it is activated.
     this.#nextBytesPerSecond = Math.min(limit.bytesPerSecond / slowdownFactor, maxBytesPerSecond)
     return limit.change(tree, Number.POSITIVE_INFINITY, `${count} files at level 0, not more than ${threshold}`)
   }

@@ -8,14 +8,17 @@ import type { WriteFlow } from './write-flow.ts'
 const stepBytesPerSecond = MiB(1)
 
 /**
- * Starts a speed limit when too many immutable memtables are waiting, or adjusts an existing limit in small steps that
- * are reverted later.
+ * Activates the speed limit when too many immutable memtables are waiting to be flushed. If the limit is already
+ * active, adjusts it in small steps as the memtable count changes, and reverts those steps once the count has
+ * recovered.
  */
 export class MemtableCheck {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
   readonly #memtables = new BacklogWindows({ capacity: 20 })
-  /** Per tree: net downward steps that have not been reverted yet. */
+  /**
+   * For each tree, the net number of steps by which this check has lowered the limit and that it has not reverted yet.
+   */
   readonly #stepsDown = new Map<string, number>()
 
   constructor(limit: SpeedLimit, flow: WriteFlow) {

@@ -11,12 +11,15 @@ import { BacklogWindows } from './backlog-windows.ts'
  */
 const emaFactor = 0.6
 const maxInitialRatio = 0.01
-/** Fixed-point scale of the discard ratio. Truncating to it lets a decaying ratio reach 0. */
+/**
+ * Fixed-point scale of the discard ratio. The ratio is truncated to a multiple of `1 / ratioScale`, so that a decaying
+ * ratio eventually reaches 0.
+ */
 const ratioScale = 10_000_000
 
 /**
- * Pending bytes vary by orders of magnitude, so they are compared on a log scale. The input is clamped to 1, because
- * log2(0) would make every average infinite.
+ * Pending bytes vary by orders of magnitude, so they are compared on a log scale. The input is clamped to at least 1,
+ * because log2(0) would make every average infinite.
  */
 const logScale = (bytes: number) => Math.log2(Math.max(bytes, 1))
 const softLimit = (thresholds: FlowThresholds) => logScale(thresholds.softPendingCompactionBytesLimit)
@@ -88,10 +91,12 @@ export class PendingBytesCheck {
   }
 
   /**
-   * True if both the current and the average pending bytes are below the soft limit, which ends a tree's exemption. The
-   * current value alone is not enough, because commands would be rejected while the deletion still inflates the
-   * average. TiKV instead compares with the average from before the deletion; that can be 0, and the tree would then be
-   * exempt forever.
+   * True if both the current and the average pending bytes are below the soft limit, which ends a tree's exemption.
+   * Checking only the current value would end the exemption while the range deletion still inflates the average, and
+   * commands would then be rejected.
+   *
+   * TiKV instead compares with the average from before the deletion. That average can be 0, in which case the tree
+   * would stay exempt forever.
    */
   #isBelowSoftLimit(backlog: CompactionBacklog, soft: number): boolean {
     return logScale(backlog.pendingCompactionBytes) < soft && this.#bytes.windowFor(treeName(backlog)).average < soft

@@ -5,15 +5,15 @@ export type Trend = 'increasing' | 'decreasing' | 'none'
 export interface SmootherOptions {
   /** Maximum number of samples. When the window is full, the oldest sample is dropped. */
   readonly capacity: number
-  /** Minimum time span of the samples; below it, `trend()` returns `'none'`. Default: 0. */
+  /** `trend()` returns `'none'` if the samples span less time than this. Default: 0. */
   readonly minTrendSpanMs?: number
 }
 
 /** Maximum age of a sample. Older samples are dropped, except that the last two are always kept. */
 const maxSampleAgeMs = 300_000
 /**
- * Difference between the two half-window averages that must be exceeded to count as a trend, in the unit of the
- * samples.
+ * `trend()` reports a trend only if the averages of the older and the newer half of the window differ by more than
+ * this, in the unit of the samples.
  */
 const trendTolerance = 2
 

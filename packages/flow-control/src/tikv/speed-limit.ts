@@ -26,16 +26,16 @@ export class SpeedLimit {
   }
 
   /**
-   * True if the memtable check started the limit. L0 files then do not change it, and it ends when the memtables are
-   * flushed.
+   * True if the memtable check activated the limit. In that case the L0 check does not adjust the rate, and the limit
+   * is removed when the memtables have been flushed.
    */
   get isMemtableTriggered(): boolean {
     return this.#isMemtableTriggered
   }
 
   /**
-   * Activates the limit. Does nothing if `bytesPerSecond` is 0, which means that no write flow has been measured, or is
-   * above the maximum.
+   * Activates the limit. Does nothing if `bytesPerSecond` is above the maximum, or is 0 (no write flow has been
+   * measured yet).
    */
   activate(action: 'init' | 'memtable_init', tree: string, bytesPerSecond: number, cause: string): FlowAction[] {
     if (bytesPerSecond === 0 || bytesPerSecond > maxBytesPerSecond) return []

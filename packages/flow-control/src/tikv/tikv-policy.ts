@@ -95,8 +95,9 @@ class EventDrivenPolicy implements TikvPolicy {
   }
 
   /**
-   * Removes the limits of an idle engine. Limits are otherwise lifted only by flush and compaction events, so they
-   * would outlive the backlog.
+   * Removes the limits if the engine is idle and no backlog exceeds its threshold. Normally only flush and compaction
+   * events lift limits. An idle engine produces no such events, so its limits would stay in place after the backlog is
+   * gone.
    */
   #releaseLimitsIfIdle(backlogs: readonly CompactionBacklog[]): FlowAction[] {
     const [first] = backlogs

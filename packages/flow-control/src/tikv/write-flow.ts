@@ -14,8 +14,8 @@ export class WriteFlow {
     this.#bytes += bytes
     const elapsedMs = now - this.#tickedAt
     if (elapsedMs < tickMs) return
-    // Seconds without writes are not sampled, because every client may be blocked, in which case they do not reflect
-    // demand.
+    // Intervals without writes are not sampled: all clients may have been blocked, so a rate of 0 would not reflect
+    // their demand.
     if (this.#bytes > 0) this.#bytesPerSecond.observe(Math.floor((this.#bytes * 1000) / elapsedMs), now)
     this.#tickedAt = now
     this.#bytes = 0

@@ -3,11 +3,14 @@ import type { Clock, Instant } from '@stratakv/core'
 /** Burst allowance: a caller whose wait would be at most this long proceeds immediately. */
 const burstMs = 50
 
-/** A rate limiter shared by all callers. Each caller waits until the previously granted bytes have been consumed. */
+/**
+ * A rate limiter shared by all callers. Each caller waits until the bytes granted to earlier callers could have been
+ * sent at the configured rate.
+ */
 export class ByteRateLimiter {
   readonly #clock: Clock
   readonly #bytesPerSecond: number
-  /** When the bytes granted so far will be used up. */
+  /** The time at which all bytes granted so far will have been sent at the configured rate. */
   #nextFreeAt: Instant = Number.NEGATIVE_INFINITY
 
   /** @param bytesPerSecond 0: no limit */

@@ -1,6 +1,6 @@
 import { type StoreId, StrataError } from '@stratakv/core'
 
-/** The store at the address is not a StrataKV store. The two could not read each other's snapshots, so nothing was sent. */
+/** The store at the address is not a StrataKV store. Its snapshot format would be incompatible, so nothing was sent. */
 export class NotStrataKvError extends StrataError {
   readonly code = 'GRPC_NOT_STRATAKV'
   readonly storeId: StoreId

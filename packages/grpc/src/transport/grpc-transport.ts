@@ -38,7 +38,7 @@ export interface GrpcTransportDeps {
   /** Resolves a store's `host:port` through PD. Called for each new connection. Rejects if the address is unknown. */
   readonly resolve: (storeId: StoreId) => Promise<string>
   /**
-   * Called when a store is unreachable or rejects this one, at most once per store per {@link unreachableIntervalMs}.
+   * Called when a store is unreachable or rejects this store, at most once per store per {@link unreachableIntervalMs}.
    */
   readonly onError?: (storeId: StoreId, error: Error) => void
   /** Called instead of `onError` when a store reports that it is shutting down. */
@@ -71,8 +71,8 @@ export interface GrpcTransportOptions {
    */
   readonly snapshotBytesPerSecond?: number
   /**
-   * After a failure, messages to that store are dropped for this long. The time doubles with each failure,
-   * from 1 s (as in TiKV's `raft_client.rs`) to 5 s.
+   * After a failure, messages to that store are dropped for this long. The backoff doubles with each consecutive
+   * failure, from 1 s (as in TiKV's `raft_client.rs`) to 5 s.
    */
   readonly minBackoffMs?: number
   readonly maxBackoffMs?: number
@@ -103,7 +103,10 @@ const validOptions = is.object<GrpcTransportOptions>({
   maxBackoffMs: nonNegative,
 })
 
-/** Minimum lifetime of a stream that counts as healthy. The loss of such a stream is reported as a new failure. */
+/**
+ * A stream that stayed open at least this long counts as healthy. Its failure is always reported, even if another
+ * failure of the same store was reported recently.
+ */
 const minHealthyStreamMs = 1000
 
 /**
@@ -249,7 +252,7 @@ export class GrpcTransport implements Transport {
     return link
   }
 
-  /** @param mayBeTransient defers the report until the next attempt has also failed */
+  /** @param mayBeTransient if true, the error callback is deferred until the next attempt has also failed */
   #reportFailure(storeId: StoreId, error: Error, mayBeTransient = false): void {
     if (this.#isClosed) return
     const now = this.#deps.clock.now()
@@ -312,7 +315,8 @@ export class GrpcTransport implements Transport {
           stream.end()
         },
         (error: Error) => {
-          // UNAVAILABLE: the connection broke, or this side closed. ABORTED: the receiver rejected the snapshot.
+          // UNAVAILABLE: the connection broke, or this transport was closed. ABORTED: the receiver rejected the
+          // snapshot.
           const status =
             error instanceof SnapshotInterruptedError || this.#isClosed ? rpcStatus.unavailable : rpcStatus.aborted
           stream.fail(new RpcStatusError(status, error.message))
@@ -325,7 +329,7 @@ export class GrpcTransport implements Transport {
   }
 
   /**
-   * Validates the sender of an incoming stream. The stream will end when this side closes.
+   * Validates the sender of an incoming stream. Registers the stream so that `close` fails it.
    * @throws RpcStatusError if the sender is rejected
    */
   #admitStream(stream: Pick<RpcStream<never, Uint8Array>, 'metadata' | 'peer' | 'signal' | 'fail'>): Handshake {

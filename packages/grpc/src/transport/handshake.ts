@@ -8,8 +8,9 @@ import {
 } from '@stratakv/core'
 
 /**
- * The sending store, the intended receiver, and their cluster. Stores exchange this before the first message. TiKV
- * supports neither the method nor the headers, so it never receives messages that it would misinterpret.
+ * The sending store, the intended receiver, and their cluster. Stores exchange this before the first message. TiKV does
+ * not implement the handshake RPC or send the handshake headers, so no Raft messages are ever exchanged with a TiKV
+ * store, which would misinterpret them.
  */
 export interface Handshake {
   readonly clusterId: bigint

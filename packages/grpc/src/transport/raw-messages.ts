@@ -20,7 +20,7 @@ import {
 /** Protobuf's wire type 2: a length, then that many bytes. */
 const lengthDelimited = 2
 
-/** Encodes bytes fields, in the order given. */
+/** Encodes length-delimited protobuf fields in the order given. */
 function encodeFields(fields: readonly (readonly [number: number, value: Uint8Array])[]): Uint8Array {
   let length = 0
   for (const [, value] of fields) length += 1 + varintBytes(value.length) + value.length
@@ -49,7 +49,8 @@ function decodeFields(
     const value = cursor.next()
     if (value === varintTruncated) throw malformed('truncated varint')
     if (value === varintOverflow) throw malformed('varint too long')
-    // Valid in a field that is skipped, and too large for a tag or a length.
+    // A value above `Number.MAX_SAFE_INTEGER` is valid in a skipped field. It is returned as Infinity, which is never
+    // a valid tag or length.
     return value === varintUnsafe ? Number.POSITIVE_INFINITY : value
   }
   while (cursor.at < bytes.length) {
@@ -120,7 +121,7 @@ const method = <Req>(name: string, request: MessageCodec<Req>): MethodDefinition
   path: `/tikvpb.Tikv/${name}`,
   kind: 'client-stream',
   request,
-  // Stands for raft_serverpb.Done, which has no fields.
+  // The response is `raft_serverpb.Done`, which has no fields and is encoded as zero bytes.
   response: opaque,
 })
 

@@ -10,7 +10,10 @@ import type { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { type Handshake, handshakeHeaders } from './handshake.ts'
 import { endOfSnapshot, snapshotMethod } from './raw-messages.ts'
 
-/** A transfer without progress for this long is cancelled. Until then it holds a sending slot, and Raft sends nothing to the peer. */
+/**
+ * A transfer without progress for this long is cancelled. Until then it counts against `maxConcurrentSnapshotSends`,
+ * and Raft pauses replication to the peer.
+ */
 const maxStallMs = 600_000
 
 export interface SnapshotToSend {
@@ -18,13 +21,13 @@ export interface SnapshotToSend {
   readonly handshake: Handshake
   readonly header: Uint8Array
   readonly content: SnapshotChunks
-  /** Aborted when this side closes. */
+  /** Aborted when the transport is closed. */
   readonly signal: AbortSignal
 }
 
 /**
- * Sends one snapshot in one call, subject to backpressure and `rateLimiter`. Resolves to a success outcome once the
- * receiver has acknowledged the whole snapshot, and otherwise to the kind of failure.
+ * Sends one snapshot in one call, subject to backpressure and `rateLimiter`. Resolves to `accepted` once the receiver
+ * has acknowledged the whole snapshot, and otherwise to the kind of failure.
  */
 export function sendSnapshot(
   { rpc, clock }: { readonly rpc: Rpc; readonly clock: Clock },
@@ -45,7 +48,7 @@ export function sendSnapshot(
       signal.removeEventListener('abort', abort)
       onDrained()
       if (outcome !== 'accepted') stream.cancel()
-      // Not awaited: the source may hang.
+      // Not awaited: the iterator over the snapshot's content may hang.
       chunks.return?.().catch(() => {})
       resolve(outcome)
     }

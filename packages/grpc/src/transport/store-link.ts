@@ -22,8 +22,8 @@ export interface StoreLinkDeps {
   readonly onSent: (count: number) => void
   readonly onDropped: (count: number) => void
   /**
-   * Called when the link goes down after being open for `openMs`. Messages are dropped until it is up again.
-   * `isFirstFailure` marks the first failure since the link was last healthy.
+   * Called when the connection fails. `openMs` is how long the stream was open, or 0 if it never opened. Messages are
+   * dropped until the backoff ends. `isFirstFailure` marks the first failure since the connection was last healthy.
    */
   readonly onDown: (error: Error, openMs: number, isFirstFailure: boolean) => void
 }
@@ -57,7 +57,7 @@ export class StoreLink {
   #isFull = false
   #isFlushDue = false
   #openedAt: Instant | undefined
-  /** Failures since a stream last stayed open for at least `maxBackoffMs`. */
+  /** Number of consecutive failures. Reset when a stream has stayed open for at least `maxBackoffMs`. */
   #failureCount = 0
   #timer: Timer | undefined
   #backoffStartedAt: Instant = 0
@@ -99,8 +99,8 @@ export class StoreLink {
   }
 
   /**
-   * Called when a message arrives from the other store. It is evidently up, so the backoff is cut short, however many
-   * attempts have failed.
+   * Called when a message arrives from the other store. That store is evidently up, so the backoff is shortened to
+   * `minRetryIntervalMs`, however many attempts have failed.
    */
   onActivity(): void {
     if (this.#state !== 'backoff' || this.#hasSeenActivity) return
@@ -170,7 +170,8 @@ export class StoreLink {
     this.#state = 'backoff'
     this.#dropAll()
     const { minBackoffMs, maxBackoffMs } = this.#options
-    // A store that accepts a stream and ends it immediately counts as unreachable.
+    // Opening a stream does not reset the backoff by itself, because a store may accept a stream and end it
+    // immediately.
     const openMs = this.#openedAt === undefined ? 0 : this.#deps.clock.now() - this.#openedAt
     if (openMs >= maxBackoffMs) this.#failureCount = 0
     this.#openedAt = undefined
@@ -203,7 +204,9 @@ export class StoreLink {
   }
 }
 
-/** Timeout of the store handshake. It can be generous, because a slow handshake delays only one link. */
+/**
+ * Timeout of the store handshake. It can be generous, because a slow handshake delays only the messages to one store.
+ */
 const handshakeTimeoutMs = 5000
 
 /**
@@ -213,7 +216,8 @@ const handshakeTimeoutMs = 5000
 export async function performHandshake(rpc: Rpc, address: string, local: Handshake): Promise<void> {
   let response: Handshake
   try {
-    // Skip the channel's backoff: links have their own, which ends early when the other store sends something.
+    // Skip the gRPC channel's reconnect backoff. `StoreConnection` has its own backoff, which ends early when the
+    // other store sends a message.
     response = await rpc.unary(address, handshakeMethod, local, { timeoutMs: handshakeTimeoutMs, skipBackoff: true })
   } catch (error) {
     if (!(error instanceof RpcStatusError) || error.status !== rpcStatus.unimplemented) throw error

@@ -7,9 +7,10 @@ import { type Steps, wait } from '../steps.ts'
 import { createWrite, withOverlappedRollback, writeKindOf } from '../write-record.ts'
 
 /**
- * Commits one key: its lock becomes a write record. Committing again changes nothing.
+ * Commits one key: replaces its lock with a write record. Idempotent.
  *
- * A pessimistic lock is only removed. Its key was never prewritten, so it is not part of the commit (tikv#14557).
+ * If the lock is pessimistic, it is removed and no write record is created: the key was never prewritten, so it is not
+ * part of the commit (tikv#14557).
  * @throws CommitTsExpiredError, TxnLockNotFoundError
  */
 export function* commitKey(
@@ -37,7 +38,8 @@ export function* commitKey(
     throw new CommitTsExpiredError(startTs, commitTs, decodeKey(key), lock.minCommitTs)
   }
   const write = createWrite(writeKindOf(lock.kind), startTs, lock.shortValue)
-  // The record is new, so GC cannot have removed it earlier, and it needs no GC fence.
+  // A GC fence guards against rewriting a record that GC has already removed. This record is new, so it needs no
+  // fence.
   txn.putWrite(key, commitTs, lock.rollbackTs.includes(commitTs) ? withOverlappedRollback(write, undefined) : write)
   txn.unlock(key)
   return 'committed'

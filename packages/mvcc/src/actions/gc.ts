@@ -7,21 +7,26 @@ import type { VersionedWrite } from '../write-record.ts'
 export interface GcOutcome {
   readonly foundCount: number
   readonly deletedCount: number
-  /** False: the write limit was reached. Apply the changes and call again for the same key. */
+  /**
+   * False if GC stopped at `maxWriteBytes`. The caller must then apply the changes and call `gcKey` again for the same
+   * key.
+   */
   readonly isComplete: boolean
 }
 
 /**
  * Removes the versions of one key that no reader at or above `safePoint` can see. Locks older than the safe point must
- * have been resolved before.
+ * have been resolved first.
  *
- * Only records at or below the safe point are considered, from new to old:
+ * Only records at or below the safe point are considered, from newest to oldest:
  * - Records of kind `lock` and `rollback` are removed.
- * - The newest put stays, and everything older is removed.
- * - If the newest is a delete instead, it is removed too, but last: until then it hides the older versions.
+ * - If the newest remaining record is a put, it is kept, and all older records are removed.
+ * - If it is a delete, it is removed along with the older records. It is removed last, because it must keep hiding the
+ *   older versions until they are gone.
  *
  * @param key encoded
- * @param maxWriteBytes stop when the changes in `txn` reach this size. A newest delete record is then kept
+ * @param maxWriteBytes stop when the changes in `txn` reach this size. In that case, the delete record that would be
+ * removed last is kept
  */
 export function* gcKey(
   reader: MvccReader,

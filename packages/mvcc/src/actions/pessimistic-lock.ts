@@ -33,8 +33,8 @@ export interface PessimisticLockProperties {
 
 export interface PessimisticLockOutcome {
   /**
-   * The lock to acquire, in memory or on disk. `undefined`: the transaction already holds it, or `locksOnlyIfExists`
-   * applies.
+   * The lock that the caller must store, in memory or on disk. `undefined` if the transaction already holds the lock,
+   * or if `locksOnlyIfExists` is set and the key has no value.
    */
   readonly lock: MemoryLock | undefined
   /** Always false if neither existence nor the value was requested. */
@@ -54,7 +54,7 @@ const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
   returns: lockReturnModeCheck,
   locksOnlyIfExists: is.optional(is.boolean),
 })
-const timestampsCheck = is.implementing('CommitTimestamps', 'updateMaxTs')
+const timestampsCheck = is.implementing('TxnConcurrencyControl', 'updateMaxTs')
 
 /**
  * Checks whether a transaction can acquire a pessimistic lock on one key. The caller stores the returned lock.
@@ -73,12 +73,13 @@ export function* acquirePessimisticLock(
 ): Steps<PessimisticLockOutcome> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('properties', properties, pessimisticLockPropertiesCheck)
-  checkArgument('timestamps', timestamps, timestampsCheck)
+  checkArgument('concurrencyControl', timestamps, timestampsCheck)
   checkBytes('key', key)
   checkArgument('mustNotExist', mustNotExist, is.boolean)
   const { startTs, forUpdateTs, returns, locksOnlyIfExists = false } = properties
   const needsData = mustNotExist || locksOnlyIfExists || returns !== 'nothing'
-  // Returning data counts as a read at `forUpdateTs`, so later async or one-phase commits must be above it.
+  // Reading the key's data counts as a read at `forUpdateTs`, so later async or one-phase commits must get a higher
+  // commit timestamp.
   if (needsData) timestamps.updateMaxTs(forUpdateTs)
 
   const existingLock = yield* wait(reader.loadLock(key))
@@ -101,7 +102,8 @@ export function* acquirePessimisticLock(
     throw new WriteConflictError(startTs, write.startTs, commitTs, decodeKey(key), properties.primary)
   }
   yield* checkRollback(reader, startTs, key, newest)
-  // `checkRollback` may have moved the reader's cursor. That is harmless because each call seeks again.
+  // `checkRollback` may have moved the reader's cursor. That is harmless because `newestDataSteps` seeks again if it
+  // needs the cursor.
   const data = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
   if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
   const takesLock = !locksOnlyIfExists || data?.write.kind === 'put'
@@ -109,8 +111,8 @@ export function* acquirePessimisticLock(
 }
 
 /**
- * Rejects a stale request whose transaction was rolled back on this key. Its lock would otherwise stay until its TTL
- * expired.
+ * Rejects a stale lock request from a transaction that was already rolled back on this key. Otherwise the request would
+ * leave a lock that remains until its TTL expires.
  */
 function* checkRollback(reader: MvccReader, startTs: Timestamp, key: Uint8Array, newest: VersionedWrite): Steps<void> {
   const own = newest.commitTs > startTs ? yield* wait(reader.seekWrite(key, startTs)) : newest
@@ -137,7 +139,10 @@ function newLock(properties: PessimisticLockProperties): MemoryLock {
   return { primary, startTs, ttlMs: lockTtlMs, forUpdateTs, minCommitTs }
 }
 
-/** The lock that replaces the transaction's existing one; `undefined` if this request is a duplicate or older. */
+/**
+ * Returns the lock that replaces the transaction's existing lock, or `undefined` if the request's `forUpdateTs` is not
+ * newer (a duplicate or stale request).
+ */
 function updatedLock(properties: PessimisticLockProperties, existingLock: Lock): MemoryLock | undefined {
   if (properties.forUpdateTs <= existingLock.forUpdateTs) return undefined
   const lock = newLock(properties)

@@ -31,9 +31,15 @@ export interface KeyMutation {
   readonly assertion: MutationAssertion
   /** The client claims that the transaction holds a pessimistic lock on the key. */
   readonly isPessimisticLock: boolean
-  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Default: false. */
+  /**
+   * In a pessimistic transaction, true means that the key has no pessimistic lock and gets the same conflict and
+   * constraint checks as in an optimistic transaction (DO_CONSTRAINT_CHECK). Default: false.
+   */
   readonly checksConstraints?: boolean | undefined
-  /** A pessimistic lock with another for_update_ts counts as lost (PrewriteRequest.for_update_ts_constraints). Default: not checked. */
+  /**
+   * If the key's pessimistic lock has a different for_update_ts, the lock is treated as lost
+   * (PrewriteRequest.for_update_ts_constraints). Default: not checked.
+   */
   readonly expectedForUpdateTs?: Timestamp | undefined
 }
 
@@ -46,7 +52,7 @@ export type AssertionLevel = 'off' | 'fast' | 'strict'
  */
 export type CommitKind =
   | { readonly type: 'two-phase' }
-  /** `maxCommitTs` 0: no limit. */
+  /** A `maxCommitTs` of 0 means no limit. */
   | { readonly type: 'async'; readonly maxCommitTs: Timestamp }
   | { readonly type: 'one-phase'; readonly maxCommitTs: Timestamp }
 
@@ -68,9 +74,9 @@ export type PrewriteMode =
   | { readonly type: 'pessimistic'; readonly forUpdateTs: Timestamp; readonly isRetryRequest: boolean }
 
 /**
- * The part of the concurrency manager that async and one-phase commit need. The commit timestamp must be above every
- * timestamp that has been read at. The prewrite reads `maxTs` and calls `setMemoryLock` in one synchronous step, and
- * `setMemoryLock` must make the lock visible to readers immediately.
+ * The part of the concurrency manager that async and one-phase commit need. The commit timestamp must be greater than
+ * the timestamp of every earlier read. The prewrite reads `maxTs` and calls `setMemoryLock` in one synchronous step,
+ * and `setMemoryLock` must make the lock visible to readers immediately.
  */
 export interface CommitTimestamps {
   maxTs(): Timestamp
@@ -99,7 +105,7 @@ const prewritePropertiesCheck = is.having<PrewriteProperties>({
   assertionLevel: assertionLevelCheck,
   commitKind: commitKindCheck,
 })
-const commitTimestampsCheck = is.implementing('CommitTimestamps', 'maxTs', 'updateMaxTs')
+const commitTimestampsCheck = is.implementing('TxnConcurrencyControl', 'maxTs', 'updateMaxTs')
 /** Run-time check for arguments of type {@link MutationKind}. */
 export const mutationKindCheck = is.keyOf<MutationKind>({
   lock: true,
@@ -119,12 +125,13 @@ const keyMutationCheck = is.having<KeyMutation>({
 })
 
 /**
- * Prewrites one key. With async or one-phase commit it returns the smallest commit timestamp that this key
- * allows. It returns 0 when the key has to be committed in a second phase.
+ * Prewrites one key. With async or one-phase commit it returns the smallest commit timestamp that this key allows. It
+ * returns 0 when the key has to be committed in a second phase.
  *
- * @param secondaries raw keys to be stored in the lock; `undefined`: no async commit on this key
+ * @param secondaries raw keys to be stored in the lock; `undefined` if this key does not use async commit
  * @throws KeyIsLockedError, WriteConflictError, AlreadyExistError, PessimisticLockNotFoundError, LockTypeNotMatchError,
- *   AssertionFailedError, InvalidTxnRequestError; CommitTsTooLargeError *after* the key was prewritten as an ordinary lock
+ * AssertionFailedError, InvalidTxnRequestError; CommitTsTooLargeError *after* the key was prewritten as an ordinary
+ * lock
  */
 export function* prewriteKey(
   reader: MvccReader,
@@ -137,7 +144,7 @@ export function* prewriteKey(
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
   checkArgument('properties', properties, prewritePropertiesCheck)
-  checkArgument('timestamps', timestamps, commitTimestampsCheck)
+  checkArgument('concurrencyControl', timestamps, commitTimestampsCheck)
   checkArgument('mutation', mutation, keyMutationCheck)
   if (secondaries !== undefined) checkArgument('secondaries', secondaries, is.byteArrays)
   const { startTs, mode } = properties
@@ -145,7 +152,8 @@ export function* prewriteKey(
   if (mutation.kind === 'check-not-exists' && mode.type === 'pessimistic') {
     throw new InvalidTxnRequestError('cannot handle checkNotExists in pessimistic prewrite')
   }
-  // The existence check counts as a read at `startTs`, so later async or one-phase commits must be above it.
+  // The existence check counts as a read at `startTs`, so later async or one-phase commits must get a higher commit
+  // timestamp.
   if (mustNotExist) timestamps.updateMaxTs(startTs)
 
   const existingLock = yield* wait(reader.loadLock(mutation.key))
@@ -182,17 +190,17 @@ function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation:
 }
 
 /**
- * The `minCommitTs` to return for a duplicate prewrite: that of the existing lock. For one-phase commit it is 0, which
- * forces a fallback to two-phase commit; otherwise all keys would be committed except this one, whose lock is already
- * persisted.
+ * Returns the `minCommitTs` for a duplicate prewrite, which is that of the existing async-commit lock. For one-phase
+ * commit it returns 0 to force a fallback to two-phase commit. Without the fallback, every other key would be committed
+ * while this key kept its already persisted lock.
  */
 function duplicateMinCommitTs(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
   return lock.useAsyncCommit && commitKind.type !== 'one-phase' ? lock.minCommitTs : 0n
 }
 
 /**
- * Minimum commit timestamp for a key that was only checked. The commit does not change the key, so it need not be above
- * the key's readers.
+ * Returns the minimum commit timestamp for a `check-not-exists` mutation. The commit does not change the key, so the
+ * commit timestamp does not have to exceed the timestamps of earlier reads (`maxTs`).
  */
 function checkOnlyMinCommitTs(
   { startTs, minCommitTs, commitKind }: PrewriteProperties,
@@ -208,8 +216,8 @@ function needsMinCommitTs(commitKind: CommitKind, secondaries: readonly Uint8Arr
 
 /**
  * Checks whether a transaction may proceed although its pessimistic lock was lost (it was only in memory, or its write
- * failed). It may if the key has not been written since the transaction started. The lost lock's for_update_ts would be
- * more precise, but is unknown.
+ * failed). It may proceed if the key has not been written since the transaction started. Comparing with the lost lock's
+ * for_update_ts instead of start_ts would be more precise, but that value is unknown.
  */
 function* amendPessimisticLock(
   reader: MvccReader,
@@ -240,7 +248,9 @@ function* checkNoCommitRecord(
 function skipsConstraintCheck(mode: PrewriteMode, mutation: KeyMutation): boolean {
   if (mode.type === 'optimistic') return mode.skipsConstraintCheck
   if (mutation.checksConstraints) return false
-  // The client protects a key without a pessimistic lock by locking another key. By the time of a retry, that lock may have been lost.
+  // A key without a pessimistic lock (such as a non-unique index key) is normally protected by the lock on another
+  // key, so it needs no check. A retried request must be checked, because that other lock may have been lost in the
+  // meantime.
   return mutation.isPessimisticLock || !mode.isRetryRequest
 }
 
@@ -252,7 +262,8 @@ function* checkForNewerVersion(
 ): Steps<VersionedWrite | undefined> {
   let newest = yield* wait(reader.seekWrite(mutation.key, maxTimestamp))
   const checksForUpdateTs = mode.type === 'pessimistic' && !mutation.checksConstraints
-  // A pessimistic transaction has seen all commits up to its for_update_ts (tikv#12613), and a rollback changes no data (tikv#13426).
+  // In a pessimistic transaction, only commits after for_update_ts are conflicts (tikv#12613). Rollback records are
+  // skipped because they change no data (tikv#13426).
   while (checksForUpdateTs && newest !== undefined && newest.commitTs > mode.forUpdateTs) {
     if (newest.write.kind !== 'rollback') throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     newest = yield* wait(reader.nextWrite(mutation.key))
@@ -336,7 +347,8 @@ function putLock(
       ? { ...baseLock, minCommitTs }
       : { ...baseLock, minCommitTs, useAsyncCommit: true, secondaries }
   timestamps.setMemoryLock(mutation.key, lock)
-  // A lock of a one-phase commit is written later, if at all: see MvccTxn.commitDeferred and putDeferred.
+  // With one-phase commit the lock is deferred, and is written only on a fallback to two-phase commit. See
+  // `MvccTxn.commitDeferred` and `MvccTxn.putDeferredLocks`.
   if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimistic !== undefined)
   else txn.putLock(mutation.key, lock)
   return minCommitTs

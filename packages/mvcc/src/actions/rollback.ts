@@ -19,9 +19,9 @@ export type MissingLockAction = 'rollback' | 'protected-rollback' | 'throw'
 export type MissingLockStatus =
   | { readonly type: 'committed'; readonly commitTs: Timestamp }
   | { readonly type: 'rolled-back' }
-  /** Neither a lock nor a write record was found, and a rollback record is now written. */
+  /** Neither a lock nor a write record was found, and this call wrote a rollback record. */
   | { readonly type: 'lock-not-exist' }
-  /** Neither a lock nor a write record was found, and nothing is written. */
+  /** Neither a lock nor a write record was found, and this call wrote nothing. */
   | { readonly type: 'lock-not-exist-do-nothing' }
 
 /** The rollback record to write at `startTs`, merged with `overlapped`; `undefined` when none has to be written. */
@@ -31,7 +31,8 @@ function rollbackRecord(
   overlapped: OverlappedWrite | undefined,
 ): Write | undefined {
   if (overlapped === undefined) return createRollback(startTs, isProtected)
-  // A rollback record that is not protected may be left out. It must not replace the other transaction's record.
+  // Another transaction committed at `startTs`, and its record must not be overwritten. A protected rollback is
+  // recorded as a flag on that record; an unprotected rollback may be omitted.
   return isProtected ? withOverlappedRollback(overlapped.write, overlapped.gcFence) : undefined
 }
 
@@ -63,13 +64,14 @@ export function* rollbackLock(
   checkArgument('isProtected', isProtected, is.boolean)
   const record = yield* reader.commitRecordSteps(key, txn.startTs)
   if (record.type === 'record' && record.write.kind !== 'rollback') {
-    // The key has a lock and a commit record of the same transaction. The commit wins.
+    // The key has a lock and a commit record of the same transaction. The commit record takes precedence.
     throw new CommittedError(txn.startTs, record.commitTs, decodeKey(key))
   }
   if (record.type === 'none') {
     if (lock.kind === 'put' && lock.shortValue === undefined) txn.deleteValue(key, lock.startTs)
-    // The rollback of a primary decides the transaction, so it must always leave a record. An unprotected one is omitted when another
-    // transaction has committed at `startTs`, and a duplicate prewrite could then lock the primary again (tikv#16621).
+    // Rolling back the primary decides the transaction's outcome, so it must always be recorded, and is therefore
+    // protected. An unprotected rollback is omitted if another transaction has committed at `startTs`, and a duplicate
+    // prewrite could then lock the primary again (tikv#16621).
     const mustProtect = isProtected || isEncodedFrom(key, lock.primary)
     const write = rollbackRecord(txn.startTs, mustProtect, record.overlapped)
     if (write !== undefined) txn.putWrite(key, txn.startTs, write)
@@ -113,8 +115,8 @@ export function* checkMissingLock(
 }
 
 /**
- * Writes the rollback record of a transaction that has no lock on `key`. If `otherLock` could replace this record when
- * it commits, records the rollback in that lock too.
+ * Writes the rollback record of a transaction that has no lock on `key`. If committing `otherLock` could overwrite that
+ * record, the rollback is also recorded in `otherLock`.
  */
 export function putMissingRollback(
   txn: MvccTxn,
@@ -123,7 +125,8 @@ export function putMissingRollback(
   isProtected: boolean,
   overlapped: OverlappedWrite | undefined,
 ): void {
-  // If there is already a record at this timestamp, the other lock cannot commit at it.
+  // If a write record already exists at `txn.startTs`, `otherLock` cannot commit at that timestamp, so it need not be
+  // marked.
   if (otherLock !== undefined && overlapped === undefined && isProtected) markRollback(txn, key, otherLock)
   const write = rollbackRecord(txn.startTs, isProtected, overlapped)
   if (write !== undefined) txn.putWrite(key, txn.startTs, write)
@@ -132,7 +135,7 @@ export function putMissingRollback(
 /**
  * Records this rollback in the lock of another transaction that uses async commit. That transaction's calculated commit
  * timestamp may equal this transaction's start timestamp, so its commit record could overwrite the rollback record.
- * With the mark, the commit record gets the overlapped rollback flag.
+ * Listing the start timestamp in the lock's `rollbackTs` makes that commit record carry the overlapped rollback flag.
  */
 function markRollback(txn: MvccTxn, key: Uint8Array, lock: Lock): void {
   if (!lock.useAsyncCommit || txn.startTs < lock.minCommitTs) return
@@ -144,7 +147,8 @@ export type CleanupOutcome = 'rolled-back' | 'already-rolled-back'
 
 /**
  * Rolls the transaction back on one key.
- * @param currentTs the current time: a lock whose TTL has not expired is kept. 0: roll back unconditionally
+ * @param currentTs the current time, used to check the lock's TTL. An unexpired lock is kept. Pass 0 to roll back
+ * unconditionally
  * @throws KeyIsLockedError if the TTL has not expired, CommittedError
  */
 export function* cleanupKey(
@@ -173,8 +177,8 @@ export function* cleanupKey(
 }
 
 /**
- * Removes the transaction's own pessimistic lock from a key if it was taken at or before `forUpdateTs`. Any
- * other lock stays, without an error.
+ * Removes the transaction's own pessimistic lock from a key if it was taken at or before `forUpdateTs`. Any other lock
+ * is left in place, which is not an error.
  */
 export function* rollbackPessimisticLock(
   reader: MvccReader,

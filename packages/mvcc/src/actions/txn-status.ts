@@ -18,7 +18,10 @@ import {
 /** State of a transaction according to its primary key. The check itself may have changed it. */
 export type TxnStatus =
   | MissingLockStatus
-  /** The transaction is still running. `pushed`: it will commit above the caller's timestamp, so the caller may ignore its locks. */
+  /**
+   * The transaction is still running. If `minCommitTs` is `pushed`, the transaction will commit after the caller's read
+   * timestamp, so the caller may ignore its locks.
+   */
   | { readonly type: 'uncommitted'; readonly lock: LockInfo; readonly minCommitTs: 'pushed' | 'unchanged' }
   /** The TTL had expired, and the transaction is now rolled back. */
   | { readonly type: 'expired' }
@@ -29,12 +32,18 @@ export type TxnStatus =
   | { readonly type: 'pessimistic-rolled-back' }
 
 export interface CheckTxnStatusOptions {
-  /** The caller's read timestamp. `maxTimestamp`: it reads the latest version. 0: do not push `minCommitTs`. */
+  /**
+   * The caller's read timestamp. `maxTimestamp` means that the caller reads the latest version. 0 means that
+   * `minCommitTs` must not be pushed.
+   */
   readonly callerStartTs: Timestamp
   /** Current time, to be compared with the lock's TTL. */
   readonly currentTs: Timestamp
   readonly rollbackIfNotExist: boolean
-  /** Treat an async-commit transaction as an ordinary one: the caller knows that it has fallen back to two phases. */
+  /**
+   * Treat an async-commit transaction as an ordinary one: the caller knows that the transaction has fallen back to
+   * two-phase commit.
+   */
   readonly forceSyncCommit: boolean
   /** The caller is resolving a pessimistic lock. */
   readonly resolvingPessimisticLock: boolean
@@ -76,13 +85,15 @@ export function* checkTxnStatus(
   if (isEncodedFrom(key, lock.primary) || !(verifyIsPrimary || resolvingPessimisticLock)) {
     return yield* checkExistingLock(reader, txn, key, lock, options)
   }
-  // A pessimistic transaction picks a new primary when its first lock request fails, so either the caller's lock or this one is stale.
-  // Rolling back a secondary here would undo a part of a transaction that may be committed (tikv#14637). Older clients do not know
-  // PrimaryMismatch; this status also makes them remove their stale pessimistic lock and nothing else.
+  // The lock on `key` names a different primary. A pessimistic transaction picks a new primary when its first lock
+  // request fails, so either this lock or the lock that the caller encountered is stale. If `key` is really a
+  // secondary, rolling it back could undo part of a committed transaction (tikv#14637).
+  // Older clients do not support PrimaryMismatch. They get `lock-not-exist-do-nothing` instead, which makes them
+  // remove only the stale pessimistic lock that they encountered.
   if (!verifyIsPrimary) return { type: 'lock-not-exist-do-nothing' }
   if (resolvingPessimisticLock || lock.kind !== 'pessimistic') throw new PrimaryMismatchError(lockInfo(key, lock))
-  // The caller encountered a prewritten lock, which always names the final primary. So this lock is the stale one
-  // (tikv#14692).
+  // The caller encountered a prewritten lock, which always names the final primary. So the pessimistic lock on `key`
+  // is the stale one (tikv#14692).
   const status = yield* checkMissingLock(reader, txn, key, undefined, action, false)
   txn.unlock(key)
   return status
@@ -109,14 +120,15 @@ function* checkExistingLock(
     return { type: 'expired' }
   }
   let current = lock
-  // A `minCommitTs` of 0 means that the client ignores this limit when it commits, so pushing it has no effect.
+  // If the lock's `minCommitTs` is 0, its client does not support `minCommitTs` at commit time, so there is no point
+  // in pushing it.
   if (lock.minCommitTs !== 0n && callerStartTs !== maxTimestamp && callerStartTs >= lock.minCommitTs) {
     const above = callerStartTs + 1n
     current = { ...lock, minCommitTs: above > currentTs ? above : currentTs }
     txn.putLock(key, current)
   }
-  // A caller that reads the latest version may always ignore the lock, because the commit will happen after its
-  // request.
+  // A caller that reads the latest version may always ignore the lock, because the commit will happen after the
+  // caller's read began.
   const isPushed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && current.minCommitTs > callerStartTs)
   return { type: 'uncommitted', lock: lockInfo(key, current), minCommitTs: isPushed ? 'pushed' : 'unchanged' }
 }
@@ -151,8 +163,8 @@ export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8
 }
 
 /**
- * Raises the TTL of the transaction's lock to at least `adviseTtlMs` and returns the resulting value. An in-memory lock
- * is persisted now, because a leader change could otherwise lose the extension promised to the client.
+ * Raises the TTL of the transaction's lock to at least `adviseTtlMs` and returns the resulting value. Extending an
+ * in-memory lock also persists it, because a leader change could otherwise lose the extension promised to the client.
  * @param key the encoded primary
  * @throws TxnNotFoundError if the lock is gone
  */

@@ -22,7 +22,7 @@ import type { SortedKeyIndex } from './sorted-key-index.ts'
 
 /**
  * Maximum expected key count of a scan that uses the key index. Longer scans bypass it, because they would evict all
- * other keys.
+ * other keys from the index.
  */
 const maxIndexedScanKeys = 10_000
 
@@ -76,7 +76,8 @@ export class CachedSnapshot implements EngineSnapshot {
     const slot = cached.slotOf(key)
     const record = cached.isUnchangedSince(this.completedSequence, slot) ? cached.find(slot, key) : 'unknown'
     if (cached === records.raw) {
-      // The cache holds only the newest version, so it is a hit only if the requested key has that exact timestamp.
+      // For raw keys the cache holds only the newest version, so the lookup is a hit only if the requested key has
+      // exactly that version's timestamp.
       const isExactMatch = record !== 'unknown' && record !== 'none' && compareBytes(record.key, key) === 0
       return isExactMatch ? record.value : this.engine.get(cf, key)
     }
@@ -86,8 +87,8 @@ export class CachedSnapshot implements EngineSnapshot {
     }
     lookups.add(1, cf, 'miss')
     return chain(this.engine.get(cf, key), (value) => {
-      // Cache the value only if the key was not written during the read, because the snapshot does not include such
-      // writes.
+      // Cache the value only if the key is still unchanged since the snapshot. A write during the read would make the
+      // value stale.
       if (cached.isUnchangedSince(this.completedSequence, slot)) cached.insert(slot, key, value)
       return value
     })
@@ -116,7 +117,7 @@ export class CachedSnapshot implements EngineSnapshot {
   #openIndexCursor(index: SortedKeyIndex, options: IterateOptions): EngineIterator {
     if (!this.isOpen) throw new ClosedError('engine snapshot')
     const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
-    // Copies, because the engine's cursor may be opened later, and the caller may reuse the bounds.
+    // Copy the bounds, because the engine cursor is opened lazily and the caller may have reused the buffers by then.
     const copiedOptions = { ...options, lowerBound: lowerBound.slice(), upperBound: upperBound.slice() }
     return new IndexCursor(
       {
@@ -264,7 +265,10 @@ class CachedVersionsCursor implements EngineIterator {
     return this.#engineCursor
   }
 
-  /** Seeks the key's newest record first, to cache it, then seeks `key` if that record is too new. */
+  /**
+   * Handles a cache miss: seeks to the newest version of the user key and caches it. If that version is newer than the
+   * timestamp in `key`, then seeks to `key` itself.
+   */
   #seekNewest(slot: number, key: Uint8Array): MaybePromise<boolean> {
     this.#count('miss')
     const cursor = this.#switchToEngine()
@@ -272,14 +276,15 @@ class CachedVersionsCursor implements EngineIterator {
     first.set(keyOf(key))
     const last = new Uint8Array(key.length).fill(0xff)
     last.set(keyOf(key))
-    // With narrower bounds, the first record within them need not be the newest one.
+    // If the iterator's bounds exclude some versions of the key, the first version found may not be the newest, so it
+    // must not be cached.
     if (!this.#isInBounds(first) || !this.#isInBounds(last)) return cursor.seek(key)
     const onSeek = () => {
       const { completedSequence } = this.#snapshot
       const records = this.#records
       const isFound = cursor.valid && isVersionOf(cursor.key, keyOf(key))
-      // Cache the record only if the key was not written during the seek, because the snapshot does not include such
-      // writes.
+      // Cache the record only if the key is still unchanged since the snapshot. A write during the seek would make the
+      // record stale.
       if (records.isUnchangedSince(completedSequence, slot)) {
         if (isFound) records.insert(slot, cursor.key, cursor.value)
         else records.insert(slot, key, undefined)

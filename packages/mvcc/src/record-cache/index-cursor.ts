@@ -28,8 +28,8 @@ export interface IndexCursorDeps {
 
 /**
  * A keys-only cursor over versioned keys, for callers that need only the newest version of each key. It iterates over
- * the cached key index while that covers the range, then falls back to the engine, where it also sees older versions.
- * Keys found in the engine are added to the index.
+ * the cached key index as long as the index covers the range, then falls back to the engine, where it also sees older
+ * versions. Keys found in the engine are added to the index.
  */
 export class IndexCursor implements EngineIterator {
   readonly #deps: IndexCursorDeps
@@ -124,7 +124,8 @@ export class IndexCursor implements EngineIterator {
     if (this.#isOnEngine) {
       const cursor = this.#engineCursor!
       return chain(cursor.prev(), (isFound) => {
-        // If stepping back reached a different key, the entry just left was the newest version of its key.
+        // Moving backward visits versions from oldest to newest. So if this step left the user key, the entry before
+        // the step was that key's newest version.
         if (!isFound || !isVersionOf(cursor.key, keyOf(key))) this.#add(key)
         return isFound
       })
@@ -167,7 +168,10 @@ export class IndexCursor implements EngineIterator {
     return this.#engineCursor
   }
 
-  /** Records the entry that the engine cursor reached moving forward, if it belongs to a new key. */
+  /**
+   * After the engine cursor has moved forward, queues its entry for the index if the entry is the first (newest)
+   * version of a different key than `previousKey`.
+   */
   #recordForwardStep(moved: MaybePromise<boolean>, before: Uint8Array | undefined): MaybePromise<boolean> {
     return chain(moved, (isFound) => {
       const { key } = isFound ? this.#engineCursor! : { key: undefined }

@@ -37,7 +37,10 @@ export interface RecordCacheOptions {
 
 /** Fraction of the memory limit for each table. Locks need the least, because they are short-lived. */
 const shares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
-/** The fractions if raw keys are versioned. Raw data still gets half in total: `raw` plus `rawIndexShare`. */
+/**
+ * The fractions used when raw keys are versioned. Raw data then gets the half that `default` otherwise has: `raw` plus
+ * `rawIndexShare`.
+ */
 const sharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** Fraction of the memory limit for the sorted index of raw keys. */
 const rawIndexShare = 1 / 8
@@ -54,7 +57,7 @@ const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
  * a key. A transaction looks up the same write record twice, to read the key and to check for conflicts, and each
  * lookup is a seek, the most expensive engine read.
  *
- * Three snapshot calls use the cache: `get`, cursors over write records or versions of raw keys with
+ * Three kinds of snapshot reads use the cache: `get`, cursors over write records or versions of raw keys with
  * {@link IterateOptions.versionBytes}, and cursors over the newest versions of raw keys with
  * {@link IterateOptions.newestVersionBytes}. All other calls go directly to the engine.
  *
@@ -70,8 +73,9 @@ export function openRecordCache(deps: RecordCacheDeps, options: RecordCacheOptio
 /** An engine with a record cache. */
 export interface RecordCache extends KvEngine {
   /**
-   * Enables caching versions of raw keys on write, not only on read. `timestamp` must be higher than those of all
-   * versions in the engine when the cache was opened, such as one that PD has allocated since.
+   * Enables caching versions of raw keys on write, not only on read. `timestamp` must be greater than the timestamp of
+   * every version that was in the engine when the cache was opened. Any timestamp allocated by PD after that point
+   * qualifies.
    */
   cacheRawWritesAbove(timestamp: Timestamp): void
 }
@@ -163,8 +167,8 @@ class CachedEngine implements RecordCache {
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, options: EngineWriteOptions): Promise<void> {
     const sequence = this.#sequencer.begin()
-    // Ranges are deleted when replicas are removed and when tables are dropped. That is rare enough to invalidate
-    // everything.
+    // Ranges are deleted when replicas are removed and when tables are dropped. That is rare, so it is acceptable to
+    // invalidate all cached records of the column family.
     if (cf !== 'raft') this.records[cf].invalidateAll(sequence)
     if (cf === 'default') {
       this.records.raw?.invalidateAll(sequence)

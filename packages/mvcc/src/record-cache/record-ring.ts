@@ -2,7 +2,7 @@ import { KiB } from '@stratakv/core'
 
 /** The newest record of a key. */
 export interface NewestRecord {
-  /** With its timestamp, if the column family has versions. */
+  /** Includes the timestamp suffix if the column family is versioned. */
   readonly key: Uint8Array
   readonly value: Uint8Array
 }
@@ -11,13 +11,14 @@ export interface NewestRecord {
 const headerBytes = 4
 /** Sentinel value length that marks a negative cache entry (the key has no record). */
 const negativeEntryLength = 0xffff
-/** Maximum entry size. Larger entries are not cached, because a few of them would evict everything else. */
+/** Maximum entry size. Larger entries are not cached, because even a few of them would evict many small entries. */
 const maxEntryBytes = KiB(4)
 const initialBufferBytes = KiB(64)
 
 /**
- * A ring buffer of the newest records of keys. When it is full, new entries overwrite the oldest. An object per entry
- * would use several times as much memory and add garbage collector work.
+ * A ring buffer of the newest records of keys. When it is full, new entries overwrite the oldest. Entries are packed
+ * into one byte array, because an object per entry would use several times as much memory and add garbage collector
+ * work.
  *
  * An entry's position is the total number of bytes added before it, so positions are never reused.
  */
@@ -30,7 +31,7 @@ export class RecordRing {
 
   /**
    * @param timestampBytes length of the timestamp at the end of each key, 0 if there is none
-   * @param capacityBytes at least 64 KiB. The buffer grows up to this length as it is filled
+   * @param capacityBytes maximum buffer size; values below 64 KiB are raised to 64 KiB. The buffer grows on demand
    */
   constructor(timestampBytes: number, capacityBytes: number) {
     this.#timestampBytes = timestampBytes
@@ -67,7 +68,7 @@ export class RecordRing {
     const at = position % this.#capacityBytes
     const buffer = this.#buffer
     if (((buffer[at]! << 8) | buffer[at + 1]!) !== versionedKey.length) return false
-    // Compares from the end, where neighboring keys differ.
+    // Compare from the last byte backward, because neighboring keys usually share a prefix.
     for (let index = versionedKey.length - this.#timestampBytes - 1; index >= 0; index--) {
       if (buffer[at + headerBytes + index] !== versionedKey[index]) return false
     }
@@ -75,8 +76,9 @@ export class RecordRing {
   }
 
   /**
-   * Compares `versionedKey` with the record at `position`, which is of the same key. Negative: `versionedKey` is newer, or the key has no
-   * record. 0: they are the same version. The ring must hold the entry.
+   * Compares the version of `versionedKey` with that of the entry at `position`, for which `contains` must be true.
+   * Returns a negative number if `versionedKey` is newer or the entry is a negative entry, 0 if the versions are equal,
+   * and a positive number if `versionedKey` is older.
    */
   compareVersion(position: number, versionedKey: Uint8Array): number {
     const at = position % this.#capacityBytes
@@ -94,14 +96,17 @@ export class RecordRing {
     return position < this.#end - this.#capacityBytes * 0.75
   }
 
-  /** A copy of the record at `position`; `undefined` when the key has none. The ring must hold the entry. */
+  /**
+   * Returns a copy of the record at `position`, or `undefined` for a negative entry. The entry must not have been
+   * overwritten.
+   */
   read(position: number): NewestRecord | undefined {
     const at = position % this.#capacityBytes
     const buffer = this.#buffer
     const valueLength = (buffer[at + 2]! << 8) | buffer[at + 3]!
     if (valueLength === negativeEntryLength) return undefined
     const keyLength = (buffer[at]! << 8) | buffer[at + 1]!
-    // One copy for both, because allocating a buffer takes longer than filling it.
+    // The key and the value share one copy, because allocating a buffer takes longer than filling it.
     const copy = buffer.slice(at + headerBytes, at + headerBytes + keyLength + valueLength)
     return { key: copy.subarray(0, keyLength), value: copy.subarray(keyLength) }
   }

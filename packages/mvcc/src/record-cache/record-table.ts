@@ -6,13 +6,13 @@ import { type NewestRecord, RecordRing } from './record-ring.ts'
 /** Memory used by one slot: two 64-bit numbers. */
 const slotBytes = 16
 /**
- * Memory budget per slot, which determines the slot count. It is about the size of an entry, so most keys get their own
- * slot.
+ * The memory limit is divided by this value to get the slot count. It is about the size of a ring entry, so most cached
+ * keys get their own slot.
  */
 const bytesPerSlot = 128
 
 export interface RecordTableOptions {
-  /** Length of the timestamp at the end of each key. 0: each key has one record at most. */
+  /** Length of the timestamp at the end of each key. 0 if keys are unversioned and so have at most one record. */
   readonly timestampBytes: number
   /** Memory limit for entries and slots. The least recently used entries are evicted first. */
   readonly maxBytes: number
@@ -21,18 +21,19 @@ export interface RecordTableOptions {
 }
 
 /**
- * Caches the newest record of some keys of a column family, or the fact that a key has none, and keeps this consistent
- * with writes. Synchronous, without I/O. Methods ignore the timestamp of a key unless stated otherwise.
+ * Caches the newest record of some keys of a column family, or the fact that a key has no record, and keeps the cache
+ * consistent with writes. Synchronous, without I/O. Methods ignore the timestamp of a key unless stated otherwise.
  *
- * A key maps to a slot by its hash. A slot stores the sequence number of the last write to any of its keys, cached or
- * not. A snapshot may use an entry only if it includes that write and all earlier ones. A key's entry is in its slot or
- * in the adjacent one, so that two keys of one slot do not evict each other.
+ * A key maps to a slot by its hash. Each slot stores the sequence number of the last write to any key that maps to it,
+ * whether or not that key is cached. A read may use an entry only if its snapshot includes that write and all earlier
+ * writes. A key's entry is stored in its own slot or in the adjacent slot, so that two keys that hash to the same slot
+ * do not evict each other.
  */
 export class RecordTable {
   readonly #timestampBytes: number
   readonly #ring: RecordRing
   readonly #slotMask: number
-  /** Position in the ring of the entry that is in each slot. 0: none. */
+  /** For each slot, the ring position of its entry, or 0 if the slot is empty. */
   readonly #positions: Float64Array
   readonly #writeSequences: Float64Array
   /**
@@ -56,9 +57,9 @@ export class RecordTable {
   }
 
   /**
-   * From now on, a put is cached as the newest record of its key if its timestamp is above `timestamp` and above all
-   * earlier puts to its slot. `timestamp` must be higher than those of all records that existed when this object was
-   * created.
+   * Enables caching on write. From now on, a put is cached as the newest record of its key if its timestamp is above
+   * `timestamp` and above the timestamps of all earlier puts to its slot. `timestamp` must be higher than the
+   * timestamps of all records that existed when this table was created.
    */
   cacheWritesAbove(timestamp: Timestamp): void {
     this.#startupMaxTs = Number(timestamp)
@@ -73,7 +74,9 @@ export class RecordTable {
     return this.#writeSequences[slot]! <= writeSequence && this.#invalidatedAt <= writeSequence
   }
 
-  /** The newest record of the key, `none` if it has no record, and `unknown` if there is no entry for it. */
+  /**
+   * Returns the newest record of the key, `none` if the key is known to have no record, or `unknown` on a cache miss.
+   */
   find(slot: number, key: Uint8Array): NewestRecord | 'none' | 'unknown' {
     const entrySlot = this.#indexOf(slot, key)
     if (entrySlot === undefined) return 'unknown'
@@ -85,7 +88,7 @@ export class RecordTable {
   }
 
   /**
-   * Caches the newest record of a key, including its timestamp. Without `value`, caches that the key has none. The
+   * Caches the newest record of a key, including its timestamp. Without `value`, caches that the key has no record. The
    * record must come from a snapshot for which `isUnchangedSince` is currently true.
    */
   insert(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
@@ -113,10 +116,10 @@ export class RecordTable {
       return
     }
     const order = this.#ring.compareVersion(this.#positions[entrySlot]!, key)
-    // Greater keys have older timestamps. Only the newest record matters here.
+    // Greater keys have older timestamps. A change to an older version does not affect the cached newest record.
     if (order > 0) return
     if (change.type === 'put') this.insert(slot, key, change.value)
-    // The newest record was deleted, and the next one is unknown.
+    // The newest record was deleted, and the next older record is unknown, so drop the entry.
     else if (order === 0) this.#positions[entrySlot] = 0
   }
 
@@ -127,7 +130,10 @@ export class RecordTable {
     this.#positions.fill(0)
   }
 
-  /** True when no key of the slot can have a record as new as this put. */
+  /**
+   * Updates the slot's highest put timestamp. Returns true if this put is known to be newer than every record of every
+   * key in the slot.
+   */
   #isNewestPut(slot: number, key: Uint8Array): boolean {
     const maxPutTimestamps = this.#maxPutTimestamps
     if (maxPutTimestamps === undefined) return false

@@ -4,13 +4,14 @@ import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
 /** Approximate memory per entry, excluding its key. */
 const entryBytes = 256
 /**
- * Capacity of the log of recent changes, which is used to validate keys found by a scan. Few writes complete during one
- * scan, so this is enough for almost all scans.
+ * Capacity of the log of recent changes. Before the keys found by a scan are indexed, the log is checked for writes to
+ * their range since the scan's snapshot. Few writes complete during one scan, so this capacity is enough for almost all
+ * scans.
  */
 const recentChangeCount = 1024
 
 interface CachedKey {
-  /** The newest version of the key. */
+  /** The versioned key (key and timestamp) of the newest version. */
   newest: Uint8Array
   /**
    * Sequence number from which `newest` is valid: it is the newest version in any snapshot that includes all writes up
@@ -33,7 +34,7 @@ export class SortedKeyIndex {
   #bytes = 0
   /** The indexed keys, in ascending order. */
   #entries: CachedKey[] = []
-  /** The index found by the last search. Most searches hit this index or the next. */
+  /** Position in `#entries` found by the last search. Most searches end at this position or the next. */
   #lastIndex = 0
   /** Ring buffer of the most recent changes. */
   readonly #recentChanges: { readonly key: Uint8Array; readonly writeSequence: number }[] = []
@@ -53,7 +54,10 @@ export class SortedKeyIndex {
     this.#maxBytes = maxBytes
   }
 
-  /** The newest version of the first key in `[start, end)`; an empty `end` is unbounded. The bounds are keys without timestamps. */
+  /**
+   * Returns the newest version of the first key in `[start, end)`, `none` if the range has no key, or `unknown` on a
+   * cache miss. The bounds are keys without timestamps; an empty `end` is unbounded.
+   */
   first(start: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
     const index = this.#indexOf(start)
     const before = this.#entries[index - 1]
@@ -62,7 +66,7 @@ export class SortedKeyIndex {
     return this.#visibleVersion(index, snapshotSequence, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
   }
 
-  /** The newest version of the key after the one that `version` belongs to, if it is below `end`. */
+  /** Like `first`, for the first key that is greater than the key of `version` and less than `end`. */
   after(version: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
     const key = keyOf(version)
     const index = this.#indexOf(key)
@@ -74,7 +78,7 @@ export class SortedKeyIndex {
     )
   }
 
-  /** The newest version of the last key below `end`, if it is not below `start`. */
+  /** Like `first`, for the last key in `[start, end)`. */
   before(end: Uint8Array, start: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
     const index = this.#indexOf(end) - 1
     const last = this.#entries[index]
@@ -120,7 +124,7 @@ export class SortedKeyIndex {
     const key = keyOf(version)
     const index = this.#indexOf(key)
     if (!this.#isAt(index, key)) {
-      // A new key, so its neighbors are no longer adjacent.
+      // The key is not indexed. After a put, the indexed keys on either side of it are no longer adjacent.
       const before = this.#entries[index - 1]
       if (type === 'put' && before !== undefined) before.adjacentSince = Number.POSITIVE_INFINITY
       return

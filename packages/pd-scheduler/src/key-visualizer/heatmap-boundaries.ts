@@ -1,6 +1,6 @@
 import { assert, compareBytes } from '@stratakv/core'
 
-/** The start key of a heatmap row, and the range of row layout versions that contain it. */
+/** The start key of a heatmap row, and the range of layout versions in which a row starts at that key. */
 export interface HeatmapBoundary {
   readonly key: Uint8Array
   /** First version that contains the boundary. */
@@ -9,7 +9,9 @@ export interface HeatmapBoundary {
   readonly until: number
 }
 
-/** Sentinel `until` value for a boundary in the current layout: the largest value of the persisted 32-bit field. */
+/**
+ * Sentinel `untilVersion` value for a boundary in the current layout: the largest value of the persisted 32-bit field.
+ */
 const openEnded = 0xffff_ffff
 
 const boundaryHeaderBytes = 10
@@ -46,7 +48,7 @@ export class HeatmapBoundaries {
     return this.#boundaries.reduce((sum, { key }) => sum + key.length + boundaryHeaderBytes, 0)
   }
 
-  /** Start keys of the rows of a version. */
+  /** Returns the row start keys of the given layout version. */
   rowStartKeys(version: number): Uint8Array[] {
     return this.#boundaries.filter((boundary) => isInVersion(boundary, version)).map(({ key }) => key)
   }
@@ -56,7 +58,7 @@ export class HeatmapBoundaries {
    * @param startKeys sorted; the first key is empty
    */
   update(startKeys: readonly Uint8Array[]): void {
-    assert(startKeys[0]?.length === 0, 'the first row begins at the first key')
+    assert(startKeys[0]?.length === 0, 'the first row starts at the empty key')
     const version = this.#version + 1
     const next: HeatmapBoundary[] = []
     let isChanged = false
@@ -66,7 +68,7 @@ export class HeatmapBoundaries {
       isChanged = true
     }
     for (const boundary of this.#boundaries) {
-      // Most keys are the same object as before, and need not be compared.
+      // An unchanged key is usually the same object as in the previous layout, which avoids a byte comparison.
       if (boundary.key === startKeys[at] && boundary.until === openEnded) {
         next.push(boundary)
         at++
@@ -88,7 +90,10 @@ export class HeatmapBoundaries {
     this.#version = version
   }
 
-  /** Drops boundaries that are in neither the current layout nor any of `versions`. @param versions ascending */
+  /**
+   * Drops boundaries that are in neither the current layout nor any of `versions`.
+   * @param versions in ascending order
+   */
   retainVersions(versions: readonly number[]): void {
     this.#boundaries = this.#boundaries.filter(
       (boundary) => boundary.until === openEnded || isInAnyVersion(boundary, versions),

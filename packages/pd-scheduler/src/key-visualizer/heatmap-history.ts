@@ -5,7 +5,10 @@ import { trafficKinds } from './traffic.ts'
 
 /** A retention tier whose columns all have the same width. */
 interface HeatmapLayer {
-  /** Width of its columns, as a multiple of the narrowest. Each width divides the next one. */
+  /**
+   * Width of this layer's columns, as a multiple of the base (narrowest) column width. Each layer's width divides the
+   * width of the next layer.
+   */
   readonly width: number
   /** Columns older than this many base column widths move to the next layer. */
   readonly maxAge: number
@@ -31,13 +34,13 @@ const layers: readonly HeatmapLayer[] = [
 const maxHeatmapBoundaries = 8192
 
 /**
- * The completed heatmap columns, in time order and non-overlapping. Periods without heartbeats are gaps. Old columns
- * are compacted into wider ones, so there are at most about 900.
+ * The completed heatmap columns, in time order and non-overlapping. Periods without heartbeats have no column. Old
+ * columns are compacted into wider ones, so there are at most about 900.
  */
 export class HeatmapHistory {
   readonly boundaries: HeatmapBoundaries
   #columns: readonly HeatmapColumn[]
-  /** Width of the narrowest columns, ms. */
+  /** The base (narrowest) column width, in ms. */
   readonly #columnMs: number
 
   constructor(columnMs: number, boundaries = new HeatmapBoundaries(), columns: readonly HeatmapColumn[] = []) {
@@ -96,7 +99,10 @@ export class HeatmapHistory {
     this.#columns = kept
   }
 
-  /** Merges columns into one with their mean rates, using the row layout of the last column. */
+  /**
+   * Merges columns into a single column whose rates are their time-weighted mean, using the row layout of the last
+   * column.
+   */
   #merge(columns: readonly HeatmapColumn[]): HeatmapColumn {
     const { version, endMs } = columns.at(-1)!
     const coveredMs = columns.reduce((sum, column) => sum + column.endMs - column.startMs, 0)
@@ -124,8 +130,8 @@ export class HeatmapHistory {
   }
 
   /**
-   * Projects the oldest 1/`part` of the columns onto the layout of the next column, so that their boundaries can be
-   * dropped.
+   * Projects the oldest 1/`divisor` of the columns onto the layout of the next column, so that the boundaries that only
+   * they used can be dropped.
    */
   #reprojectOldest(part: number): void {
     const count = Math.ceil(this.#columns.length / part)

@@ -12,11 +12,11 @@ interface HeatmapRow {
   readonly startKey: Uint8Array
   /** Traffic sums for each of `trafficKinds`: first for the earlier open column, then for the later open column. */
   readonly sums: Float64Array
-  /** Bytes per column, averaged over about ten columns. */
+  /** Bytes read and written per column, as an exponential moving average over about ten columns. */
   weight: number
   /**
-   * True if a reported region spans this row's start key. The row is merged into its predecessor when the current
-   * column ends.
+   * True if the row's start key is no longer a region boundary, because a reported region spans it. The row is merged
+   * into its predecessor when the current column ends.
    */
   isOutdated: boolean
   /** The hottest region in the current column, if it shares this row with other regions. */
@@ -32,8 +32,8 @@ const maxKeyBytes = 14 * 9
 /** Maximum number of rows that are split after each column once the row limit is reached. */
 const maxSplitsPerColumn = 64
 /**
- * Cold rows are merged to free a row for a hot region only if that region has at least this many times their traffic.
- * The margin prevents rows from being split and merged repeatedly.
+ * Cold rows are merged to free a row for a hot region only if the region's traffic is at least this multiple of the
+ * cold rows' combined traffic. The margin prevents rows from being split and merged repeatedly.
  */
 const mergeTrafficRatio = 4
 

@@ -33,8 +33,8 @@ export class HeatmapStorage {
   }
 
   /**
-   * Saves boundaries and columns in one commit, because neither can be read without the other. Resolves when the commit
-   * is durable.
+   * Saves boundaries and columns in one commit, because neither can be interpreted without the other. Resolves when the
+   * commit is durable.
    */
   async save({ boundaries, columns }: HeatmapHistory): Promise<void> {
     const current = new Map(columns.map((column) => [column.startMs, column]))

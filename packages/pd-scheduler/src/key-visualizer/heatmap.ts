@@ -43,7 +43,10 @@ export async function buildHeatmap(
   const grid = buildGrid(history.boundaries.all, columns, query)
   const kinds = query.kinds.map((kind) => trafficKinds.indexOf(kind))
   let starts: { readonly version: number; readonly lines: readonly number[] } | undefined
-  /** Adds the traffic of a column to `target`. @param rowOf maps a grid line to a row of `target` */
+  /**
+   * Adds the traffic of a column to `target`.
+   * @param rowOf maps a grid line (see {@link Grid}) to a row of `target`
+   */
   const add = (column: HeatmapColumn, target: Float64Array, rowOf: (line: number) => number) => {
     if (starts?.version !== column.version) {
       starts = { version: column.version, lines: grid.rowStartLines(column.version) }
@@ -89,8 +92,8 @@ export async function buildHeatmap(
 
 interface Grid {
   /**
-   * Start keys of the grid lines. A line is a row of the finest layout, which is the union of all columns' boundaries
-   * within the requested range.
+   * Start keys of the grid lines. A grid line is one row of the finest layout, whose boundaries are the union of all
+   * columns' boundaries within the requested range.
    */
   readonly keys: readonly Uint8Array[]
   /** Returns the first grid line of each row in a layout version. A row outside the range covers no lines. */
@@ -124,8 +127,8 @@ function buildGrid(
 }
 
 /**
- * Merges adjacent grid lines into at most `maxCount` rows of about equal traffic. The mean is added to each line's
- * weight, so that idle ranges do not disappear.
+ * Merges adjacent grid lines into at most `maxCount` rows of about equal traffic. A line's weight is its traffic plus
+ * the mean traffic per line, so that large idle ranges are not collapsed into a single row.
  * @returns the row of each line
  */
 export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
@@ -145,8 +148,8 @@ export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
     })
     return row + 1
   }
-  // Binary search for the smallest row weight that yields at most `maxCount` rows. Twenty steps give a precision of
-  // one in a million.
+  // Binary search for the smallest limit on the row weight that yields at most `maxCount` rows. Twenty steps give a
+  // precision of one in a million.
   let low = 0
   let high = total + base * sums.length
   for (let step = 0; step < 20; step++) {

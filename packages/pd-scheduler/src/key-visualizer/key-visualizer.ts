@@ -81,8 +81,8 @@ export class KeyVisualizer {
     const fromMs = nowMs - seconds * 1000
     const current = this.#columnAt(nowMs, fromMs)
     const earlier = this.#earlier
-    // Traffic from before both columns is attributed to the earlier one. The error is small unless heartbeats are too
-    // infrequent.
+    // Traffic from before the start of the earlier column is also attributed to that column. The resulting inaccuracy
+    // is small unless heartbeats are too infrequent.
     const earlierMs = earlier === undefined ? 0 : Math.max(0, current.startMs - fromMs)
     const currentMs = nowMs - Math.max(current.startMs, fromMs)
     const hasDuration = earlierMs + currentMs > 0
@@ -156,7 +156,10 @@ export class KeyVisualizer {
     void this.#save()
   }
 
-  /** Failing to save the history is not fatal. Callers of other commits will see the metadata error. */
+  /**
+   * Saves the history. A failure is ignored, because losing history is not fatal. If the metadata store is failing,
+   * other commits will report the error to their callers.
+   */
   async #save(): Promise<void> {
     try {
       await this.#storage.save(this.#history)

@@ -10,7 +10,10 @@ export interface Traffic {
 export const trafficKinds = ['bytesWritten', 'bytesRead', 'keysWritten', 'keysRead'] as const
 export const trafficKindCount = trafficKinds.length
 
-/** Number of codes per power of two. The rates of adjacent codes differ by 0.07%, which is invisible in a heatmap. */
+/**
+ * Number of encoded values per doubling of the rate. Adjacent encoded values represent rates that differ by 0.07%,
+ * which is invisible in a heatmap.
+ */
 const stepsPerDoubling = 1024
 const maxCode = 0xffff
 const powersOfTwo = Float64Array.from({ length: 64 }, (_, exponent) => 2 ** exponent)

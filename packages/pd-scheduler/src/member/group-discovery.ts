@@ -16,12 +16,13 @@ export type DiscoveryStep =
  * member joins it. A new group is created only if all members report that they have none, and only by the first member
  * in the list, so there can never be two groups.
  *
- * A member that has run standalone cannot join another group. It creates the group regardless of its position in the
- * list, but it also waits for all members to respond, because an unreachable member may have a cluster of its own.
+ * A member that has run standalone already has cluster data, so it cannot join another group. It creates the group
+ * regardless of its position in the list, but it also waits for all members to respond, because an unreachable member
+ * may have a cluster of its own.
  *
- * @param join the sorted addresses of all members, including this one
+ * @param joinList the sorted addresses of all members, including this one
  * @param responses the other members' responses by address; unreachable members are missing
- * @param ownCluster the id of the cluster that this member has served standalone, if any
+ * @param ownClusterId the id of the cluster that this member has served standalone, if any
  */
 function nextDiscoveryStep(
   self: MemberInfo,
@@ -70,7 +71,7 @@ export interface GroupDiscoveryDeps {
   readonly membership: () => 'none' | 'outdated' | 'known'
   readonly leader: () => MemberInfo | undefined
   readonly createGroup: (members: readonly MemberInfo[]) => Promise<void>
-  /** The decimal id of the cluster whose data this member has. */
+  /** Returns the id, as a decimal string, of the cluster whose data this member holds. */
   readonly cluster: () => string | undefined
   readonly onConflict: (reason: string) => void
   readonly onChange: () => void
@@ -85,7 +86,7 @@ export interface GroupDiscoveryOptions {
   readonly timeoutMs: number
 }
 
-/** Polls the other members until this one belongs to a group that has its current address. */
+/** Polls the other members until this member belongs to a Raft group that has recorded its current address. */
 export class GroupDiscovery {
   readonly #deps: GroupDiscoveryDeps
   readonly #options: GroupDiscoveryOptions

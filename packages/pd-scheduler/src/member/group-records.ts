@@ -32,8 +32,8 @@ const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: []
 export const emptyApplyState: MemberApplyState = { index: 0, term: 0, confState: emptyConfState }
 
 /**
- * The apply state of a member that creates a new group. The log starts after an entry that no member has, so all other
- * members receive a snapshot first.
+ * The apply state of a member that creates a new group. It treats index 1 as already applied, although no log contains
+ * that entry. The other members therefore cannot catch up from the log, and receive a snapshot first.
  */
 export function bootstrapApplyState(voters: readonly MemberId[]): MemberApplyState {
   return {

@@ -7,7 +7,7 @@ export class InflightWrites {
   readonly #inflight = new Set<{ readonly since: Instant }>()
   readonly #onFailed: (error: Error) => void
 
-  /** @param onFailed called with the error of each failed write */
+  /** @param onWriteFailed called with the error of each failed write */
   constructor(clock: Clock, onFailed: (error: Error) => void) {
     this.#clock = clock
     this.#onFailed = onFailed

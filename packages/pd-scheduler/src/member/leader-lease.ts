@@ -1,7 +1,10 @@
 import type { Clock, Instant, Term } from '@stratakv/core'
 import { Lease } from '@stratakv/raft'
 
-/** Maximum number of unconfirmed renewals. The oldest are dropped, because a newer confirmation supersedes them. */
+/**
+ * Maximum number of unconfirmed renewals. Beyond it, the oldest are dropped: confirming a newer renewal extends the
+ * lease further anyway.
+ */
 const maxPendingRenewals = 64
 
 interface Renewal {
@@ -52,7 +55,7 @@ export class LeaderLease {
     this.#confirmedAtUnixMs = renewal.startedAtUnixMs
   }
 
-  /** Called on leader transfer: the lease cannot be renewed in this term. */
+  /** Revokes the lease for the rest of `term`. Called on leader transfer. */
   forfeit(term: Term): void {
     this.#lease.revoke(term)
   }

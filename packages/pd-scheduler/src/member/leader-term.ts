@@ -11,7 +11,8 @@ export class LeaderTerm {
   constructor(deps: PlacementDriverDeps, options: PlacementDriverOptions, metadata: Metadata, term: Term) {
     this.term = term
     this.driver = new EmbeddedPlacementDriver(deps, options, metadata, async () => {})
-    // Persist the first TSO window ahead of the first request. If this fails, that request gets the error.
+    // Persist the first TSO window before the first TSO request arrives. If the write fails, that request gets the
+    // error.
     this.driver.timestamps(1).catch(rethrowUnexpected)
   }
 

@@ -25,8 +25,8 @@ export interface MemberDirectory {
   readonly id: MemberId
   /**
    * - `new`: the directory was just created.
-   * - `standalone`: it belongs to a standalone PD.
-   * - `member`: it belongs to a member, which may not have joined a group yet.
+   * - `standalone`: the directory belongs to a standalone PD.
+   * - `member`: the directory belongs to a member, which may not have joined a group yet.
    */
   readonly kind: 'new' | 'standalone' | 'member'
 }
@@ -75,16 +75,16 @@ export async function openMemberDirectory(
 }
 
 export function readApplyState(store: Pick<MetadataStore, 'get' | 'entries' | 'path'>): MemberApplyState {
-  // A standalone directory has no apply state until it creates a group.
+  // The directory of a standalone PD has no apply state until a group is created from it.
   return decodeApplyState(new PersistedValues(store).json<MemberApplyState>(groupKeys.applyState) ?? emptyApplyState)
 }
 
 /**
- * Creates a new group from this directory. Its contents become the group's initial state, and a cluster id is generated
- * if there is none. The other voters learn of the group through Raft.
+ * Creates a new Raft group. The metadata in `store` becomes the group's initial state, and a cluster id is generated if
+ * there is none. The other voters learn of the group through Raft.
  *
- * A crash between the two writes leaves the directory as it was: a log is discarded if the metadata has no matching
- * apply state.
+ * The Raft log is written first, then the metadata. A crash between the two writes is harmless: at startup, the new log
+ * is discarded because the metadata has no matching apply state.
  */
 export async function createGroup(
   {

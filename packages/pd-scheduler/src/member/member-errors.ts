@@ -17,7 +17,8 @@ export class PdNotLeaderError extends StrataError {
 }
 
 /**
- * The data directory belongs to a multi-member PD. Opened standalone, it could issue the same timestamps as the group.
+ * The data directory belongs to a multi-member PD. A standalone PD that opened it could issue the same timestamps as
+ * the group.
  */
 export class GroupDirectoryError extends StrataError {
   readonly code = 'PD_GROUP_DIRECTORY'
@@ -57,7 +58,10 @@ export class MemberNotFoundError extends StrataError {
   }
 }
 
-/** The change would leave the group without a quorum, or another change is in progress. Nothing was changed. */
+/**
+ * A membership change or leader transfer failed, for example because it would leave the group without a quorum or
+ * another change is in progress. Nothing was changed.
+ */
 export class MemberChangeError extends StrataError {
   readonly code = 'PD_MEMBER_CHANGE'
   readonly reason: string

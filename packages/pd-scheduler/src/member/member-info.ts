@@ -7,7 +7,7 @@ export type MemberId = number
 export interface MemberInfo {
   readonly id: MemberId
   readonly name: string
-  /** URLs with scheme. Stores, clients and other members all use the first. */
+  /** Client URLs, including the scheme. Stores, clients and other members all connect to the first URL. */
   readonly clientUrls: readonly string[]
 }
 

@@ -6,18 +6,18 @@ export interface PacketHeader {
   /** The cluster's id, decimal. */
   readonly cluster: string
   readonly from: MemberInfo
-  /** The intended receiver. Another member may have taken over its address. */
+  /** The intended receiver. The receiver checks this id, because another member may have taken over the address. */
   readonly to: MemberId
 }
 
-/** Raft messages from one member to another, encoded. */
+/** A batch of encoded Raft messages from one member to another. */
 export interface RaftPacket extends PacketHeader {
   readonly messages: readonly Uint8Array[]
 }
 
 /** One chunk of a snapshot. */
 export interface SnapshotPacket extends PacketHeader {
-  /** Distinguishes this transfer from earlier ones by the same sender. */
+  /** Id of the snapshot transfer, which distinguishes it from earlier transfers by the same sender. */
   readonly transfer: number
   /** Zero-based index of this chunk. */
   readonly part: number
@@ -46,8 +46,8 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 
 /**
- * `JSON.parse` cannot be interrupted, so the decoder's field budget is charged for the worst case: one value per two
- * bytes.
+ * Decodes the UTF-8 text of a JSON message. `JSON.parse` cannot enforce a limit on the number of values, so `budget` is
+ * charged up front for the worst case: one value per two bytes.
  */
 function decodeJsonText(bytes: Uint8Array | undefined, budget: FieldBudget | undefined): string {
   budget?.take((bytes?.length ?? 0) >>> 1)

@@ -30,7 +30,7 @@ import type { MetadataEntries } from './snapshot-transfer.ts'
 export interface MemberNodeDeps {
   readonly clock: Clock
   readonly random: Random
-  /** The state machine. The file stores the applied index with the applied data. */
+  /** The state machine. Its file stores the applied index atomically with the applied data. */
   readonly store: MetadataStore
   readonly log: MemberRaftLog
   readonly applyState: MemberApplyState
@@ -51,8 +51,8 @@ export interface MemberNodeOptions {
   readonly leaseMs: number
   /**
    * - `new`: this member has never had a leader.
-   * - `creator`: it has just created the group, so there can be no other leader yet.
-   * - `restored`: it may have had a leader before this process started.
+   * - `creator`: this member has just created the group, so there can be no other leader yet.
+   * - `restored`: this member has restarted, and may have followed a leader before the restart.
    */
   readonly startup: 'new' | 'creator' | 'restored'
 }
@@ -62,8 +62,8 @@ const maxProposalCount = 10_000
 /** Maximum total size of uncommitted entries. */
 const maxUncommittedBytes = 64 * 1024 * 1024
 /**
- * Maximum total size of entries being applied. An entry has at least 16 bytes, so this also keeps their number from
- * overflowing the metadata store's commit queue.
+ * Maximum total size of the entries being applied. An entry has at least 16 bytes, so this limit also bounds the number
+ * of entries, which keeps the metadata store's commit queue from overflowing.
  */
 const maxApplyingBytes = 1024 * 1024
 const heartbeatTicks = 8
@@ -86,7 +86,7 @@ export class MemberNode {
   readonly #lease: LeaderLease
   readonly #voteGuard: RestartVoteGuard
   readonly #proposals = new Proposals()
-  /** Readies that are not yet durable or that wait for an earlier one, in order. */
+  /** Readies that are not yet durable, or that wait for an earlier Ready to become durable. Oldest first. */
   readonly #unpersisted: PendingReady[] = []
   /** Apply state as of the last durably applied entry. */
   #applyState: MemberApplyState
@@ -151,8 +151,8 @@ export class MemberNode {
   }
 
   /**
-   * The term in which this member is the leader and has applied all earlier committed entries; otherwise `undefined`.
-   * Only {@link MemberNode.holdsLease} rules out a newer leader.
+   * The current term, if this member is the leader and has applied all entries committed in earlier terms; otherwise
+   * `undefined`. A newer leader may already exist: only {@link MemberNode.holdsLease} rules that out.
    */
   get activeLeaderTerm(): Term | undefined {
     const { role, term } = this.#node
@@ -174,7 +174,8 @@ export class MemberNode {
     this.#voteGuard.tick()
     this.#node.tick()
     const { role, term } = this.#node
-    // The transfer was aborted, but its MsgTimeoutNow may still arrive, so this term can never have a lease again.
+    // The leader transfer was aborted, but its MsgTimeoutNow may still reach the target. This leader can therefore
+    // never hold a lease again in this term, so it steps down.
     const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
     if (hasTransferFailed) this.#node.stepDown()
     this.#renewLease()
@@ -183,7 +184,7 @@ export class MemberNode {
     this.#deps.onChange()
   }
 
-  /** Frees disk space of the log. */
+  /** Reclaims disk space used by the Raft log. */
   async purge(): Promise<void> {
     if (this.#isStopped) return
     const needsCompaction = await this.#deps.log.purge()
@@ -194,7 +195,7 @@ export class MemberNode {
   step(message: Message, entries?: MetadataEntries): void {
     // Forwarded proposals are dropped: they could overwrite what a later leader has written.
     if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
-    // Snapshot data is sent separately from the message, which is useless without it.
+    // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
     if (message.type === 'snapshot' && entries === undefined) return
     const isPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
     try {
@@ -351,7 +352,10 @@ export class MemberNode {
     }
   }
 
-  /** Messages that require persistence are sent in order, only after all earlier Readies are durable too. */
+  /**
+   * Marks a Ready as durable. The messages that had to wait for it are sent in order, once all earlier Readies are
+   * durable too.
+   */
   #onPersisted(pending: PendingReady): void {
     pending.isDurable = true
     if (this.#isStopped) return
@@ -390,7 +394,8 @@ export class MemberNode {
     try {
       this.#confState = this.#node.applyConfChange(change)
     } catch (error) {
-      // The change is no longer possible. All members reject it in the same way.
+      // The membership change is invalid for the current configuration. Every member skips it, so their states stay
+      // identical.
       if (error instanceof RaftMembershipError) return []
       throw error
     }
@@ -419,7 +424,7 @@ export class MemberNode {
     this.#schedulePoll()
   }
 
-  /** A member that cannot write must stop: it could acknowledge data that it has not persisted. */
+  /** Stops the node after a failed write. Otherwise the member could acknowledge data that it has not persisted. */
   #onWriteFailed(error: Error): void {
     if (this.#isStopped) return
     this.#halt(error)

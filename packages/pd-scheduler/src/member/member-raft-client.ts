@@ -6,7 +6,7 @@ import { memberMethods, type PacketHeader, type PacketResponse } from './member-
 
 export interface MemberRaftClientDeps {
   readonly rpc: Rpc
-  /** The header for a packet to a member; `undefined` while this member has no cluster. */
+  /** Returns the header for a packet to a member; `undefined` while this member belongs to no cluster. */
   readonly createPacketHeader: (id: MemberId) => PacketHeader | undefined
   readonly getMemberInfo: (id: MemberId) => MemberInfo | undefined
   /** Called when messages to a member may have been lost. */
@@ -94,8 +94,8 @@ export class MemberRaftClient {
       const response: PacketResponse = isPromise(call) ? await call : call
       if (response.isRemoved && !this.#isClosed) onRemoved()
     } catch {
-      // Any process may be listening at that address, so a malformed response is not a bug here. Raft retransmits lost
-      // messages as needed.
+      // Any process may be listening at that address, so even a malformed response is treated as an unreachable member
+      // rather than as a bug. Raft retransmits lost messages as needed.
       if (!this.#isClosed) onUnreachable(id)
     }
   }

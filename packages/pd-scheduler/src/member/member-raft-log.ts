@@ -14,8 +14,8 @@ interface LogPosition {
 }
 
 /**
- * Entry count that triggers compaction, which keeps at most half as many entries. Members that need older entries get a
- * snapshot.
+ * Entry count that triggers log compaction. Compaction aims to keep at most half this many entries. A member that needs
+ * a compacted entry gets a snapshot instead.
  */
 const maxEntries = 1000
 /** Total entry size that triggers compaction. All entries are kept in memory. */
@@ -73,7 +73,7 @@ export class MemberRaftLog {
   }
 
   /**
-   * @param progress the applied state of the metadata file
+   * @param applyState the apply state stored in the metadata file
    * @param takeSnapshot returns a snapshot of the current state machine
    * @throws MemberLogError
    */
@@ -118,8 +118,8 @@ export class MemberRaftLog {
   }
 
   /**
-   * Writes the entries and hard state of a Ready. The in-memory log is updated immediately. Resolves when they are
-   * durable; returns `undefined` if no sync is needed.
+   * Writes the entries and hard state of a Ready. The in-memory log is updated immediately. Returns a promise that
+   * resolves when the write is durable, or `undefined` if no sync is needed.
    */
   write({ entries, hardState, mustSync }: NumberedReady): Promise<unknown> | undefined {
     this.storage.append(entries)
@@ -159,8 +159,8 @@ export class MemberRaftLog {
   }
 
   /**
-   * Compacts the log if it exceeds the limits.
-   * @param applied the last entry that is durable in the metadata file
+   * Compacts the log if it exceeds `maxEntries` or `maxEntryBytes`.
+   * @param appliedIndex index of the last entry that is durably applied to the metadata file
    */
   async maybeCompact(applied: LogIndex): Promise<void> {
     const { base } = this.#state
@@ -194,7 +194,10 @@ export class MemberRaftLog {
     return (await this.#engine.purge()).length > 0
   }
 
-  /** Serializes writes: the engine accepts writes after a failed one, which would leave a gap in the log. */
+  /**
+   * Queues a write behind the write in flight, and rejects it if an earlier write has failed. The engine itself would
+   * accept writes after a failed one, which would leave a gap in the log.
+   */
   #enqueue(changes: readonly RaftLogChange[], { sync }: { readonly sync: boolean }): Promise<unknown> {
     if (this.#queued === undefined) {
       const batch = { changes: [], sync }
@@ -235,8 +238,8 @@ async function readState(engine: RaftLogEngine, applyState: MemberApplyState): P
     return repaired
   }
   if (state.restoring === 0) return state
-  // The snapshot was never applied to the metadata. Clear the marker now: once the applied index passes it, a restart
-  // would wrongly conclude that the snapshot had been applied.
+  // The snapshot was never applied to the metadata. Clear `restoring` now: otherwise, once the applied index has
+  // passed it, a restart would wrongly conclude that the snapshot had been applied.
   const old = { ...state, restoring: 0 }
   await engine.write([putState(old)], { sync: true })
   return old

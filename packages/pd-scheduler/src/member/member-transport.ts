@@ -36,8 +36,8 @@ export class MemberTransport {
   readonly #raftClient: MemberRaftClient
   readonly #incoming = new IncomingSnapshots()
   /**
-   * Member info from recent packet headers. It is newer than the metadata: a member may have restarted at another
-   * address, and a new member receives messages from its leader before it has any metadata.
+   * Member info from recent packet headers. It takes precedence over the metadata: a member may have restarted at
+   * another address, and a new member receives messages from its leader before it has any metadata.
    */
   readonly #recentSenders = new Map<MemberId, MemberInfo>()
   /** The latest snapshot, kept until all transfers have finished. */
@@ -69,8 +69,8 @@ export class MemberTransport {
         let isRejected = false
         for (const record of packet.messages) {
           const message = decodeOrReject(record)
-          // A leader that has removed itself stays the leader until another takes over, but a removed member may not
-          // campaign.
+          // Reject only the vote requests of a removed member. Its other messages are accepted, because a leader that
+          // has removed itself remains the leader until another member takes over.
           if (validateAndCheckRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
           else this.#deps.node().step(message)
         }
@@ -159,8 +159,8 @@ export class MemberTransport {
     if (own !== undefined && cluster !== '' && cluster !== own) {
       throw new RpcStatusError(rpcStatus.failedPrecondition, `mismatch cluster id, need ${own} but got ${cluster}`)
     }
-    // Reject the packet if this directory is an old standalone copy of a member's directory: it has the member's ids,
-    // but not its votes or its log.
+    // Reject the packet if the directory is still that of a standalone PD. It may be an old copy from before the group
+    // was created, which has the member's cluster id and member id but not its vote or its Raft log.
     if (!isMemberStore(store))
       throw new RpcStatusError(rpcStatus.failedPrecondition, 'this node has not joined a PD group yet')
     if (store.get(groupKeys.removed(from.id)) !== undefined) return true

@@ -82,8 +82,9 @@ export class MembershipChanges {
   }
 
   /**
-   * Promotes a learner that has caught up. If it has the address of an older member, it replaces that member. Call this
-   * periodically, so that a change interrupted by a crash or a leader change is completed.
+   * Promotes a learner that has caught up. If the learner has the same address as an existing member, that member is
+   * removed in the same change. Call this periodically, so that a change interrupted by a crash or a leader change is
+   * completed.
    */
   async promote(): Promise<void> {
     const { node, members } = this.#deps

@@ -85,20 +85,22 @@ export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
 const defaultTickMs = 25
 /**
  * Election timeout in ticks. Two members that campaign in the same tick split the vote, which costs another election
- * timeout. Many short ticks make this rare; with 100 ms ticks, one election in eight took more than two seconds.
+ * timeout. Dividing the timeout into many short ticks makes split votes rare; with 100 ms ticks, one election in eight
+ * took more than two seconds.
  */
 const electionTicks = 40
 /**
- * Leader lease in ticks. It is shorter than the election timeout: one tick of the margin covers tick granularity, and
- * the rest tolerates a clock drift of up to 12.5%.
+ * Leader lease duration in ticks. It is 8 ticks shorter than the election timeout: one tick allows for tick
+ * granularity, and the others tolerate a clock drift of up to 12.5%.
  */
 const leaseTicks = 32
 const discoveryTicks = 12
 /**
- * Disk stall duration, in ticks, after which the leader transfers leadership. All writes wait for the leader's disk.
+ * Disk stall duration, in ticks, after which the leader transfers leadership. A stalled disk on the leader blocks every
+ * PD write.
  */
 const maxStalledTicks = 80
-/** Interval between log engine purges. */
+/** Interval between log engine purges, in ticks. */
 const purgeTicks = 400
 
 /**
@@ -112,8 +114,8 @@ const purgeTicks = 400
 export class PlacementDriverMember {
   readonly self: MemberInfo
   /**
-   * Resolves when this member has stopped permanently: its disk failed, it was removed from the group, or the join list
-   * contains another cluster.
+   * Resolves with the cause when this member has stopped permanently: its disk failed, it was removed from the group,
+   * or the join list includes a member of another cluster.
    */
   readonly failed: Promise<Error>
   readonly #deps: PlacementDriverMemberDeps
@@ -185,8 +187,9 @@ export class PlacementDriverMember {
    * first, so serve {@link PlacementDriverMember.methods} immediately.
    *
    * - A new directory: see `options.join`.
-   * - A standalone PD's directory: it creates the group with its existing data once all other members have confirmed
-   *   that they are empty, and they then join it. If any of them is not empty, `failed` resolves with a JoinListError.
+   * - A standalone PD's directory: once all other members have confirmed that they have no data, this member creates
+   *   the group from its existing data, and the others join. If any other member has data, `failed` resolves with a
+   *   JoinListError.
    * - A member's directory: it resumes as that member, and `options.join` is ignored.
    *
    * @throws JoinListError, MemberLogError, FileLockedError
@@ -280,8 +283,9 @@ export class PlacementDriverMember {
   }
 
   /**
-   * Adds a member as a learner, which is promoted once it has caught up. If it has the address of an older member, it
-   * then replaces that member. For an existing member, updates its name and URLs. Resolves when the change is applied.
+   * Adds a member as a learner, which is promoted once it has caught up. If it has the same address as an existing
+   * member, the promotion also removes that member. For an existing member, updates its name and URLs. Resolves when
+   * the change is applied.
    * @throws PdNotLeaderError, MemberChangeError, PdBusyError
    */
   addMember(info: MemberInfo): Promise<void> {
@@ -330,7 +334,8 @@ export class PlacementDriverMember {
 
   async #close(): Promise<void> {
     this.#discovery.close()
-    // Keep ticking meanwhile: without a quorum, ticks make the node step down, so pending commits cannot hang forever.
+    // Keep ticking while the PD instance closes. If there is no quorum, the ticks make the leader step down, which
+    // rejects pending commits that would otherwise hang forever.
     await this.#endLeaderTerm()
     this.#halt()
     await this.#directory.store.close()
@@ -424,8 +429,8 @@ export class PlacementDriverMember {
       if (this.#isStopped) return
       this.#tick()
       this.#node.tick()
-      // A removed leader transfers on a tick rather than immediately: the other members cannot take over until they
-      // have applied the removal.
+      // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
+      // cannot take over until they have applied the removal.
       if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#membershipChanges.promote().catch(rethrowUnexpected)
@@ -438,7 +443,10 @@ export class PlacementDriverMember {
     if (!(error instanceof NoSpaceError)) this.#fail(error)
   }
 
-  /** Deferred, because the node may be in the middle of a poll round. */
+  /**
+   * Schedules `#refresh` in a microtask. It cannot run immediately, because the node may be in the middle of a poll
+   * round.
+   */
   #scheduleRefresh(): void {
     if (this.#isRefreshScheduled) return
     this.#isRefreshScheduled = true

@@ -15,8 +15,8 @@ const defaultToleranceRatio = 0.02
 
 /**
  * Plans to move one replica from a store with many replicas to one with fewer. Returns `undefined` if the stores are
- * balanced. The influence of running operators is included, and a store with weight 2 gets twice as many replicas.
- * After the move, the source's score must still be at least the target's, so balancing converges and no move is
+ * balanced. A store's score is its replica count, including the influence of running operators, divided by its region
+ * weight. After the move, the source's score must still be at least the target's, so balancing converges and no move is
  * reversed. Only the choice of region is random.
  */
 export function balanceRegions(view: ClusterView, random: Random): OperatorPlan | undefined {
@@ -66,7 +66,7 @@ function regionWeight({ weights }: StoreView): number {
   return Math.max(minWeight, weights.region)
 }
 
-/** The first plan that `plan` returns for a sample of the regions in `list`. */
+/** Calls `createPlan` for a random sample of the regions in `list`, and returns the first plan that it produces. */
 function findPlanInSample(
   list: RegionList,
   view: ClusterView,

@@ -10,7 +10,10 @@ import { placementOf } from './region-health.ts'
 import { checkRules } from './rule-checker.ts'
 import { leaderCandidates } from './store-filters.ts'
 
-/** PD's names of the checkers that can be paused. `learner` and `replica` do the work of `rule` while placement rules are off. */
+/**
+ * PD's names of the checkers that can be paused. While placement rules are disabled, PD uses the `learner` and
+ * `replica` checkers instead of the `rule` checker.
+ */
 const checkerNames: readonly CheckerName[] = ['joint-state', 'split', 'rule', 'replica', 'learner', 'merge']
 
 export type CheckerName = 'joint-state' | 'split' | 'rule' | 'replica' | 'learner' | 'merge'
@@ -47,8 +50,9 @@ export class CheckerController {
   }
 
   /**
-   * Returns the most urgent action for a region, in PD's order (v6.1.0, server/schedule/checker/checker_controller.go).
-   * @param mayMerge false skips the merge checker, because no merge can start now
+   * Runs the checkers on a region in PD's priority order (v6.1.0, server/schedule/checker/checker_controller.go) and
+   * returns the first result.
+   * @param mayMerge pass false to skip the merge checker when no merge operator can be started
    */
   check(state: RegionState, view: ClusterView, mayMerge: boolean): CheckResult | undefined {
     if (state.leader === undefined) return undefined

@@ -10,7 +10,7 @@ export interface ScheduleContext {
   readonly now: Instant
   /** Number of additional operators that the schedule limit allows for the scheduler's operator kind. At least 1. */
   readonly freeSlots: number
-  /** Running operators of this kind. Default: 0. */
+  /** Number of running operators of the scheduler's operator kind. Default: 0. */
   readonly runningCount?: number
   readonly random: Random
   /** The operator whose completion triggered this run. Omitted if a timer triggered it. */
@@ -40,8 +40,8 @@ export interface ScheduleResult {
   /** Set if the scheduler has changed its own settings, which are then persisted. */
   readonly settings?: SchedulerSettings
   /**
-   * Delay until the next run. 0 runs it again immediately, with the influence of these plans. The next run comes
-   * earlier if an operator of the scheduler's kind finishes.
+   * Delay until the next run. With 0, the scheduler runs again immediately, and its view then includes the operator
+   * influence of `plans`. It also runs early if an operator of its kind finishes.
    */
   readonly nextRunMs: number
   /**
@@ -57,8 +57,8 @@ export interface ScheduleResult {
 }
 
 /**
- * A scheduler in PD's sense: inspects the whole cluster and plans operators, for example to balance it or to evict
- * leaders. It does no I/O and reads no clock, so the same view, context and history produce the same plans.
+ * A PD scheduler: inspects the whole cluster and plans operators, for example to balance the stores or to evict
+ * leaders. It does no I/O and reads no clock, so its plans depend only on the view, the context and its earlier runs.
  */
 export interface ClusterScheduler {
   /** PD's name, such as `balance-leader-scheduler`. */
@@ -82,8 +82,8 @@ export interface ClusterScheduler {
 /** A type of scheduler that can be added. */
 export interface SchedulerType {
   /**
-   * PD's name, such as `evict-leader-scheduler`. If the type allows several instances, their names start with this name
-   * and `-`.
+   * PD's name, such as `evict-leader-scheduler`. If the type allows several instances, each instance's name has the
+   * form `<name>-<suffix>`.
    */
   readonly name: string
   /** True if this scheduler is enabled in a new cluster. */
@@ -94,14 +94,15 @@ export interface SchedulerType {
    */
   create(settings: SchedulerSettings): ClusterScheduler
   /**
-   * Applies an API request, whose format may differ from that of the settings. `current` is empty when the scheduler is
-   * being added. Default: the request's fields overwrite those of the settings.
+   * Applies an API request to the `current` settings and returns the new settings. The request's format may differ from
+   * that of the settings. `current` is empty when the scheduler is being added. If this method is omitted, the
+   * request's fields overwrite those of the settings.
    * @throws InvalidSchedulerError, StoreNotFoundError
    */
   change?(current: SchedulerSettings, request: SchedulerSettings, view: ClusterView): SchedulerSettings
   /**
-   * Removes a store from the settings. Returns `undefined` if it was the last one, which removes the scheduler. Omitted
-   * if the settings list no stores.
+   * Returns the settings without the given store, or `undefined` if no store remains, in which case the scheduler is
+   * removed. Scheduler types whose settings have no store list omit this method.
    * @throws SchedulerStoreNotFoundError
    */
   withoutStore?(current: SchedulerSettings, id: StoreId): SchedulerSettings | undefined

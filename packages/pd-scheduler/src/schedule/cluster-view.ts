@@ -24,7 +24,9 @@ export interface StoreView {
   readonly weights: StoreWeights
   /** False if the store has been flapping. Balancers transfer no leaders to it until it has stayed up for a while. */
   readonly isStable: boolean
-  /** True when a label of the store has the property `reject-leader`: it should have no leaders. */
+  /**
+   * True if one of the store's labels has the label property `reject-leader`, so that the store should have no leaders.
+   */
   readonly isLeaderRejected: boolean
   /** True if one scheduler, such as evict-leader, has exclusive control of this store's leaders. */
   readonly isLeaderTransferPaused: boolean
@@ -32,9 +34,9 @@ export interface StoreView {
   readonly reportedAtMs: number
   /** The store's slow score, from 1 (healthy) to 100 (slow). */
   readonly slowScore: number
-  /** Write wait time, as in core's `StoreStats`; `undefined` if unknown. */
+  /** P99 latency from proposal to commit in the last heartbeat interval, in ms; `undefined` if unknown. */
   readonly proposeWaitMs: number | undefined
-  /** Event loop delay, as in core's `StoreStats`; `undefined` if unknown. */
+  /** P99 event loop delay in the last heartbeat interval, in ms; `undefined` if unknown. */
   readonly loopDelayMs: number | undefined
   readonly load: StoreLoad
 }
@@ -69,7 +71,7 @@ export interface ClusterView {
   hasOperator(id: RegionId): boolean
   /** True if the store of the region's leader has a heartbeat stream, so that it can receive operator steps. */
   hasLeaderStream(state: RegionState): boolean
-  /** True when the store limit lets a replica of this size be added or removed now. */
+  /** True if the store limit currently allows adding or removing a replica of this size. */
   isWithinStoreLimit(id: StoreId, limitType: 'add-peer' | 'remove-peer', sizeMiB: number): boolean
   /** True when the region was split within `split-merge-interval`. */
   isRecentlySplit(id: RegionId): boolean

@@ -48,7 +48,10 @@ export interface CoordinatorDeps {
   readonly rules: RuleManager
   readonly labels: RegionLabels
   readonly ids: {
-    /** Returns the first of `count` consecutive ids, or `undefined` if a new window must be persisted first. */
+    /**
+     * Allocates `count` consecutive ids and returns the first. Returns `undefined` if the allocator must first persist
+     * a new id range.
+     */
     tryAllocate(count: number): number | undefined
     allocate(count: number): Promise<number>
   }
@@ -67,8 +70,8 @@ const roundIntervalMs = 500
  */
 const stabilityOptions = { toleratedFlaps: 2, waitMs: 60_000, maxWaitMs: 600_000 }
 /**
- * After startup, scheduling waits until this fraction of the regions has sent a heartbeat, or until the timeout, so
- * that regions that have not reported yet are not treated as lost.
+ * After startup, scheduling waits until this fraction of the regions has sent a heartbeat, or until `prepareTimeoutMs`
+ * has passed, so that regions that have not reported yet are not treated as lost.
  */
 const preparedRatio = 0.9
 const prepareTimeoutMs = 300_000
@@ -148,8 +151,8 @@ export class Coordinator {
       view: this.#view,
       quotaOf: (kind, maxRunning) => this.#quotaOf(kind, maxRunning),
       onPausedStoresChanged: () => this.#view.refresh(),
-      // A plan that is waiting for peer ids does not count as influence yet, so a second plan could move the same
-      // replica or leader.
+      // A plan that is waiting for peer ids is not yet part of the operator influence. Start no other plan meanwhile,
+      // because it could correct the same imbalance a second time.
       start: (plan) => this.#view.reservedCount === 0 && this.#tryStart([plan]),
     })
   }
@@ -208,7 +211,10 @@ export class Coordinator {
     this.#view.recordSplit(ids)
   }
 
-  /** Spreads regions evenly over the stores, within `group`. @returns the regions that cannot be moved now */
+  /**
+   * Scatters regions over the stores, so that the regions of the scatter group `group` are evenly distributed. @returns
+   * the regions that cannot be moved now
+   */
   scatterer(ids: readonly RegionId[], group: string): RegionId[] {
     checkArgument('ids', ids, isIds)
     checkArgument('group', group, is.string)
@@ -240,8 +246,9 @@ export class Coordinator {
   }
 
   /**
-   * Moves a region's voters to these stores, and its leader to `leader`.
-   * @param targetLearners target stores of the learners. By default, learners stay on the stores that get no voter.
+   * Moves a region's voters to the stores in `voters`, and its leader to the store `leader`.
+   * @param targetLearners target stores of the learners. By default, the existing learners are kept, except on stores
+   * in `voters`.
    * @returns false in the same cases as {@link Coordinator.split}
    */
   relocate(
@@ -421,7 +428,8 @@ export class Coordinator {
         const current = refreshed.filter((plan): plan is OperatorPlan => plan.state !== undefined)
         if (!this.#isClosed && current.length === plans.length) this.#start(current, firstId)
       },
-      // Id allocation failed: drop the plans. Other callers report the write error, and a later heartbeat retries.
+      // Id allocation failed, so drop the plans. A later heartbeat plans them again, and the write error is reported
+      // by the other metadata writers.
       release,
     )
     return true

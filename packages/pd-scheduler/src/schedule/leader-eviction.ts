@@ -18,8 +18,8 @@ export interface EvictedStore {
 }
 
 /**
- * Limit on concurrent leader transfers, shared by all schedulers of this kind. A transfer takes about 20 ms, so this
- * drains thousands of leaders within seconds without stalling the stores that receive them.
+ * Limit on concurrent leader transfers, shared by the schedulers that evict or grant leaders. A transfer takes about 20
+ * ms, so this limit moves thousands of leaders within seconds without stalling the stores that receive them.
  */
 export const maxConcurrentEvictions = 64
 

@@ -46,8 +46,8 @@ export class LeaderLoads {
   }
 
   /**
-   * True if the source's score is still at least the target's after the transfer. Each such transfer improves the
-   * balance, so balancing converges and never reverses an earlier transfer.
+   * True if, after transferring a leader with load `cost`, the source's score is still at least the target's score.
+   * Each such transfer improves the balance, so balancing converges and never reverses an earlier transfer.
    */
   improvesBalance(source: StoreView, target: StoreView, cost: number): boolean {
     return (

@@ -54,9 +54,10 @@ export function countNeededTransfers(view: ClusterView, isBalancing: boolean): n
 }
 
 /**
- * Plans up to `maxCount` transfers from stores above the mean to stores below it, so that every transfer is necessary.
- * If no region has such a pair of stores, it falls back to a single transfer between any two stores that improves their
- * balance, which may enable further transfers. Only the choice of regions is random.
+ * Plans up to `maxCount` transfers from stores above the mean score to stores below it, which avoids unnecessary
+ * transfers. If no region has its leader on a store above the mean and a follower on a store below it, falls back to a
+ * single transfer that improves the balance of any two stores, which may enable further transfers. Only the choice of
+ * regions is random.
  */
 export function planLeaderTransfers(
   view: ClusterView,
@@ -104,7 +105,8 @@ function findTransfers(view: ClusterView, random: Random, params: SearchParams):
   const targets = new Map(params.targets.filter(params.isTarget).map((store) => [store.id, store]))
   const transfers: PlannedLeaderTransfer[] = []
   const planned = new Set<RegionId>()
-  // Search the side with fewer stores, where a larger fraction of the regions is suitable.
+  // Iterate over the regions of either the source or the target stores, whichever set is smaller, because a larger
+  // fraction of its regions is suitable.
   const isFromSources = sources.size <= targets.size
   const byScore = [...(isFromSources ? sources : targets).values()].sort((left, right) =>
     isFromSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),

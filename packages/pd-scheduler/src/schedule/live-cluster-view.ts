@@ -36,8 +36,8 @@ export interface LiveClusterViewDeps {
   readonly flows: FlowStats
   readonly stability: StoreStability
   /**
-   * True when one scheduler has exclusive control of the store's leaders. {@link LiveClusterView.refresh} is called when that
-   * changes.
+   * True if one scheduler has exclusive control of the store's leaders. The owner of the view must call
+   * {@link LiveClusterView.refresh} when the result changes.
    */
   isLeaderTransferPaused(id: StoreId): boolean
 }

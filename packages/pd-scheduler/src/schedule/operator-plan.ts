@@ -38,7 +38,7 @@ export function storesNeedingPeers({ state, voters, learners = [] }: OperatorPla
  * Builds the steps from the region's current peers to the target placement. New voters catch up before old ones are
  * removed.
  *
- * @param newIds one for each of {@link storesNeedingPeers}, in that order
+ * @param newIds one peer id for each store returned by {@link storesNeedingPeers}, in the same order
  * @param useJointConsensus true if the stores support joint consensus (TiKV 5.0)
  */
 export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJointConsensus: boolean): OperatorStep[] {

@@ -300,7 +300,7 @@ export function resolvePlacementConfig(options: Partial<PlacementConfig> = {}): 
   return config
 }
 
-/** Checks options against each other, as PD does when one is changed. @throws InvalidPlacementConfigError */
+/** Validates the constraints between options, as PD does on each config change. @throws InvalidPlacementConfigError */
 export function checkRelatedOptions(config: PlacementConfig): void {
   const { lowSpaceRatio, highSpaceRatio, isolationLevel, locationLabels } = config
   if (lowSpaceRatio <= highSpaceRatio) {

@@ -35,7 +35,10 @@ export interface OverriddenOption {
   readonly changed: unknown
 }
 
-/** The persisted JSON. Options are keyed by PD's names, so that their names in the code can change. */
+/**
+ * The persisted JSON. Options are keyed by PD's config keys, so renaming an option in the code does not change the
+ * format.
+ */
 interface SavedSettings {
   readonly changed: Readonly<Record<string, unknown>>
   readonly temporary: Readonly<Record<string, TemporaryOption>>
@@ -54,7 +57,7 @@ export class PlacementSettings {
   #changed: Partial<PlacementConfig>
   #temporary: TemporaryOptions
   #current: PlacementConfig
-  /** When the first temporary value expires, Unix ms. */
+  /** The earliest expiry time of the temporary values, in Unix ms. */
   #nextExpiryMs = 0
 
   /** @param startup the startup options @throws InvalidPlacementConfigError */

@@ -24,7 +24,7 @@ export function isHealthyAndReplicated(state: RegionState, view: ClusterView): b
   if (stores.some((store) => store?.state !== 'Up')) return false
   const [rule] = rules
   if (rule === undefined || rules.length > 1) return isSatisfied(fitRegion(state, rules, view))
-  // Nearly all regions have one rule. There is no need to search for the best fit then.
+  // Fast path: nearly all regions have a single rule, which needs no search for the best fit.
   return (
     region.peers.length === rule.count &&
     region.peers.every((peer, at) => hasRole(rule, peer, leader.id) && allowsStore(rule, stores[at]!.labels))
@@ -35,7 +35,7 @@ export function storeIds(peers: readonly Peer[]): StoreId[] {
   return peers.map(({ storeId }) => storeId)
 }
 
-/** The current stores of a region's voters and learners, in the form used by plans. */
+/** The ids of the stores that currently hold a region's voters and learners, in the form used by `OperatorPlan`. */
 export function placementOf({ region }: RegionState): { readonly voters: StoreId[]; readonly learners: StoreId[] } {
   const { peers } = region
   return { voters: storeIds(peers.filter(isVoter)), learners: storeIds(peers.filter((peer) => !isVoter(peer))) }

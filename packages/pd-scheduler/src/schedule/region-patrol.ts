@@ -3,8 +3,8 @@ import type { RegionState } from '../region-state.ts'
 import type { RegionLookup } from '../regions-info.ts'
 
 /**
- * Number of regions checked per round. At this rate, a pass over a million regions takes about eight minutes. Regions
- * are also checked on each heartbeat.
+ * Number of regions checked per round. At this rate, a pass (one scan of all regions) over a million regions takes
+ * about eight minutes. Regions are also checked on each heartbeat.
  */
 const regionsPerRound = 1024
 /**
@@ -40,12 +40,15 @@ export class RegionPatrol {
     return states
   }
 
-  /** Lets the next pass start immediately, because a region needs an operator that a limit may have blocked. */
+  /**
+   * Lets the next pass start without waiting for `minPassIntervalMs`. Called when a checked region needs an operator: a
+   * limit may have blocked that operator, so the region should be checked again soon.
+   */
   onWorkFound(): void {
     this.#isWorkLeft = true
   }
 
-  /** Continues the pass from this key, for example because its rules have changed. */
+  /** Moves the scan cursor to `key`, for example because the placement rules for that key have changed. */
   seek(key: Uint8Array): void {
     this.#cursor = key
     this.#isWorkLeft = true

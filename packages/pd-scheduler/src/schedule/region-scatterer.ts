@@ -17,8 +17,8 @@ interface GroupCounts {
 export type ScatterResult = OperatorPlan | 'ineligible' | 'in-place'
 
 /**
- * Spreads a group of regions (such as those of one table) evenly over the stores, ignoring all other regions. It tracks
- * how many peers and leaders of each group it has assigned to each store.
+ * Spreads a group of regions (such as those of one table) evenly over the stores, ignoring all other regions. The
+ * scatterer tracks how many peers and leaders of each group it has assigned to each store.
  */
 export class RegionScatterer {
   readonly #groups = new Map<string, GroupCounts>()

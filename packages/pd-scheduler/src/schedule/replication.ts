@@ -7,7 +7,10 @@ export interface ReplicationProgress {
   readonly regionCount: number
   /** Regions with enough caught-up voters on stores that are not being removed. */
   readonly replicatedCount: number
-  /** Voters that a region should have: `replication.max-replicas`, or one per store when there are fewer stores. */
+  /**
+   * Number of voters that a region should have: `replication.max-replicas`, or the number of Up stores if that is
+   * lower.
+   */
   readonly voterCount: number
   /** Offline stores, with their remaining replica counts. */
   readonly draining: readonly { readonly storeId: number; readonly replicaCount: number }[]

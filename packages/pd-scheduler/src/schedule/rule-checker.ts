@@ -49,7 +49,7 @@ interface PeerChanges {
   readonly remove?: Peer
   readonly promote?: Peer
   readonly demote?: Peer
-  /** Target store of the leader. Default: the current leader, if it can stay. */
+  /** Target store of the leader. By default, the leader stays on its current store if possible. */
   readonly leader?: StoreId
 }
 
@@ -166,8 +166,8 @@ class RuleCheck {
   }
 
   /**
-   * Handles a rule whose eligible stores all hold peers of other rules: finds a new store for one of those rules, so
-   * that its existing peer can count for this rule.
+   * Handles the case where every store that is eligible for `rule` already holds a peer of another rule. Selects a new
+   * store for that other rule, so that its existing peer can be reassigned to `rule`.
    */
   #selectStoreBySwap(rule: PlacementRule): NewPeer | undefined {
     for (const { rule: other, peers } of this.#fit.fits) {
@@ -186,7 +186,10 @@ class RuleCheck {
     return isPeerHealthy(this.#state, peer, this.#view)
   }
 
-  /** True when a majority of the other voters is healthy. The region can then still commit, including the change itself. */
+  /**
+   * True if a majority of the voters other than `peer` is healthy. The region can then still commit log entries,
+   * including the conf change that removes or demotes `peer`.
+   */
   #hasQuorumWithout(peer: Peer): boolean {
     const remaining = without(this.#voters, peer)
     return remaining.filter((each) => this.#isHealthy(each)).length > remaining.length / 2

@@ -6,7 +6,10 @@ import type { OperatorKind, OperatorPlan } from './operator-plan.ts'
 
 /** The schedule limit of one operator kind, and its current usage. */
 export interface OperatorQuota {
-  /** PD's name of the limit. Omitted if it was not set explicitly and the scheduler's own limit applies. */
+  /**
+   * The name of the limit's PD config option. Omitted if the option was not set explicitly and the scheduler's own
+   * limit applies instead.
+   */
   readonly limitKey?: string
   readonly limit: number
   readonly runningCount: number
@@ -19,7 +22,10 @@ export interface SchedulerControllerDeps {
   readonly random: Random
   readonly telemetry: Telemetry
   readonly view: ClusterView
-  /** @param maxRunning replaces PD's default limit for the kind, but not an explicitly set one */
+  /**
+   * @param maxRunning the scheduler's own limit. It overrides PD's default limit for `kind`, but not a limit that a
+   * user has set explicitly.
+   */
   quotaOf(kind: OperatorKind, maxRunning?: number): OperatorQuota
   /** Starts an operator. @returns false if a store limit prevents it, or nothing needs to change */
   start(plan: OperatorPlan): boolean
@@ -38,7 +44,7 @@ export interface SchedulerStatus {
   /** Unix ms; 0 if the scheduler is not paused. */
   readonly pausedUntilMs: number
   readonly activity: SchedulerActivity
-  /** One sentence on the last run's result or blocker. Empty before the first run. */
+  /** One sentence that describes the result of the last run, or what blocked it. Empty before the first run. */
   readonly summary: string
   /** The scheduler's estimate of the number of operators that are still needed. */
   readonly pendingOperatorCount: number
@@ -60,7 +66,7 @@ export class SchedulerController {
   #scheduler: ClusterScheduler
   #pausedUntilMs = 0
   #dueAt: Instant
-  /** Copied from the last {@link ScheduleResult}. */
+  /** This field and the next are copied from the last {@link ScheduleResult}. */
   #hasFixedInterval = false
   #nextRunMs = 0
   #activity: SchedulerActivity = 'normal'
@@ -101,7 +107,10 @@ export class SchedulerController {
     return this.#scheduler
   }
 
-  /** @param scheduler the same scheduler with new settings */
+  /**
+   * Replaces the scheduler and makes it due immediately.
+   * @param scheduler a new instance of the same scheduler, created with the new settings
+   */
   replace(scheduler: ClusterScheduler): void {
     this.#scheduler = scheduler
     this.#dueAt = this.#deps.clock.now()
@@ -146,8 +155,8 @@ export class SchedulerController {
   }
 
   /**
-   * Runs the scheduler, repeatedly if it has more to do immediately. @param finished the operator whose completion
-   * triggered this run
+   * Runs the scheduler, and repeats while it asks to run again immediately, up to `maxConsecutiveRuns` times.
+   * @param finished the operator whose completion triggered this run
    */
   run(finished?: Operator): void {
     for (let run = 0; run < maxConsecutiveRuns; run++) {

@@ -39,7 +39,10 @@ export class SchedulerSet {
   readonly #deps: SchedulerSetDeps
   readonly #controllers = new Map<string, SchedulerController>()
   readonly #problems: string[] = []
-  /** Stores whose leaders one scheduler controls exclusively. */
+  /**
+   * Stores that are paused for leader transfer: one scheduler, such as evict-leader, has exclusive control of their
+   * leaders.
+   */
   #pausedStores: ReadonlySet<StoreId> = new Set()
 
   constructor(deps: SchedulerSetDeps) {
@@ -53,8 +56,9 @@ export class SchedulerSet {
   }
 
   /**
-   * Errors in the persisted schedulers found at startup, one sentence each. An affected default scheduler runs with its
-   * default settings; others are skipped. The persisted settings are kept until a user changes them.
+   * Errors found in the persisted schedulers at startup, one sentence each. A default scheduler with invalid settings
+   * runs with its default settings; any other invalid scheduler is disabled. The persisted settings are kept until a
+   * user changes them.
    */
   get problems(): readonly string[] {
     return this.#problems
@@ -171,8 +175,9 @@ export class SchedulerSet {
 
   /**
    * Runs each scheduler that is due.
-   * @param finished an operator that has just finished. If given, only the schedulers that it wakes are run, so that
-   * when many operators finish together, the other schedulers see all the freed slots in one run.
+   * @param finished an operator that has just finished. If given, only the schedulers that react to its completion (see
+   * `isWokenBy`) are run. The others wait until they are due, so that when many operators finish together, they see all
+   * the freed slots in a single run.
    */
   run(finished?: Operator): void {
     for (const controller of this.#controllers.values()) {
@@ -181,7 +186,10 @@ export class SchedulerSet {
     }
   }
 
-  /** Runs the scheduler that controls this store's leaders, because the store has a new leader. */
+  /**
+   * Called when a region's leader has moved to this store. If a scheduler has exclusive control of the store's leaders,
+   * runs that scheduler.
+   */
   onNewLeader(id: StoreId): void {
     if (!this.#pausedStores.has(id)) return
     for (const controller of this.#controllers.values())
@@ -252,7 +260,10 @@ export class SchedulerSet {
     this.#updatePausedStores()
   }
 
-  /** Persists settings that a scheduler has changed itself. They are already in effect. */
+  /**
+   * Persists a settings change that the scheduler itself made, rather than a user. The new settings are already in
+   * effect.
+   */
   #persistOwnChange({ scheduler }: SchedulerController, settings: SchedulerSettings): void {
     const { name } = scheduler
     this.#updatePausedStores()
@@ -260,8 +271,8 @@ export class SchedulerSet {
       .run(async () => {
         if (this.#controllers.get(name)?.scheduler === scheduler) await this.#save(name, { isRemoved: false, settings })
       })
-      // Ignore the write error, which other commits report. After a restart, the scheduler makes the same decision
-      // again.
+      // A write error can be ignored here, because other metadata commits will report it. If the change is lost in a
+      // restart, the scheduler makes the same decision again.
       .catch(() => undefined)
   }
 

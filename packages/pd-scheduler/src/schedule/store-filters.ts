@@ -38,7 +38,9 @@ function isLowOnSpace({ capacityBytes, availableBytes, load }: StoreView, lowSpa
   return availableBytes / capacityBytes < 1 - lowSpaceRatio
 }
 
-/** True if leaders may be transferred to the store. A flapping store gets none until it has stayed up for a while. */
+/**
+ * True if leaders may be transferred to the store. A flapping store gets no leaders until it has stayed up for a while.
+ */
 export function canBeLeaderTarget(store: StoreView | undefined): store is StoreView {
   return canHoldLeaders(store) && store.isStable
 }
@@ -67,10 +69,11 @@ export function distinctScore(
 }
 
 /**
- * Selects the store for a new peer of `rule`: the most isolated from `others`, then the one with the lowest region
- * score. Returns `undefined` if a more isolated store is only temporarily unavailable, because it is better to wait.
+ * Selects the store for a new peer of `rule`: the store that is most isolated from `others`, with ties broken by the
+ * lowest region score. Returns `undefined` if no store qualifies, or if a more isolated store is temporarily
+ * unavailable, because it is better to wait for that store.
  *
- * @param excluded stores that already have a peer, or must not get one
+ * @param excluded stores that already have a peer of the region, or must not get one
  */
 export function selectTargetStore(
   view: ClusterView,
@@ -97,7 +100,7 @@ export function selectTargetStore(
   return { storeId: best.store.id, distinctScore: best.distinctScore }
 }
 
-/** False when another peer is in the same location, and the isolation level of the rule forbids that. */
+/** False if `store` shares its location with one of `others` at the rule's isolation level. */
 export function isIsolated(store: StoreView, others: readonly StoreView[], rule: PlacementRule): boolean {
   const level = rule.locationLabels.indexOf(rule.isolationLevel)
   if (level < 0) return true
@@ -123,8 +126,9 @@ export function leaderCount(view: ClusterView, id: StoreId): number {
 }
 
 /**
- * The stores among `ids` that can hold a region's leader: fewest leaders first, flapping stores last. If the region's
- * rules place the leader on some of these stores, the others are excluded.
+ * The stores among `ids` that can hold a region's leader, sorted by ascending leader count, with flapping stores last.
+ * If a rule with the role `leader` matches some of these stores, only those are returned; otherwise, those that match a
+ * `voter` rule.
  */
 export function leaderCandidates(view: ClusterView, ids: readonly StoreId[], region: RegionRange): StoreId[] {
   const ready = ids.map((id) => view.store(id)).filter(canHoldLeaders)

@@ -46,7 +46,8 @@ export class StoreLimits {
 
   #tokens(id: StoreId, limitType: StoreLimitType, now: Instant): number {
     const perMs = (this.#perMinute(id, limitType) * largeRegionCost) / minuteMs
-    // At a rate above one large replica per second, a bucket holds the tokens of one second. Otherwise the rate could not be reached.
+    // If the limit exceeds one large region per second, the bucket holds one second's worth of tokens. With a smaller
+    // bucket, the configured rate could not be reached.
     const capacity = Math.max(largeRegionCost, perMs * 1000)
     const bucket = this.#buckets.get(`${limitType} ${id}`)
     if (bucket === undefined) return capacity

@@ -2,8 +2,8 @@ import type { Instant, StoreId } from '@stratakv/core'
 
 export interface StabilityOptions {
   /**
-   * Number of consecutive flaps (short healthy periods) at which a recovered store starts having to wait before it
-   * counts as stable.
+   * Once a store has had this many consecutive flaps (short healthy periods), it must stay healthy for a while after
+   * recovering before it counts as stable.
    */
   readonly toleratedFlaps: number
   /**

@@ -9,8 +9,8 @@ const initialWindow = 8
  */
 const maxWindow = 128
 /**
- * Minimum window, equal to PD's default limit. Transfers continue at this concurrency however slow the stores are,
- * because balancing may be what relieves them.
+ * Minimum window, equal to PD's default `leader-schedule-limit`. Transfers continue at this concurrency no matter how
+ * slow the stores are, because balancing leaders may be what relieves the slow stores.
  */
 const minWindow = 4
 /** A transfer is slow if it takes more than twice the shortest duration plus this slack, which absorbs noise. */
@@ -20,7 +20,7 @@ const transferSlackMs = 10
  * not indicate congestion.
  */
 const resendThresholdMs = 2000
-/** Writes are slow if they wait more than 1.5 times the baseline plus this slack. */
+/** A store is slow if one of its latency metrics exceeds 1.5 times the baseline plus this slack. */
 const clientSlackMs = 5
 /** A slow store that has sent no heartbeat for this long no longer throttles transfers. */
 const slowStoreExpiryMs = 30_000
@@ -50,9 +50,9 @@ interface StoreHistory {
 
 /**
  * Congestion control for leader transfers: decides how many concurrent transfers one store may take part in. No fixed
- * limit suits all clusters, so it adapts like a TCP sender, using two signals. Transfer duration reveals overload
- * within milliseconds. The latency that stores report every ten seconds reveals the impact on clients. Either signal
- * shrinks the window quickly, and it grows back slowly.
+ * limit suits all clusters, so the limit adapts like TCP's congestion window, using two signals. Transfer duration
+ * reveals overload within milliseconds. The latency that stores report every ten seconds reveals the impact on clients.
+ * Either signal shrinks the window quickly, and the window then grows back slowly.
  */
 export class TransferWindow {
   /** The window allowed by transfer durations. */
@@ -63,8 +63,8 @@ export class TransferWindow {
   #minDurationMs = Number.POSITIVE_INFINITY
   #finishedCount = 0
   /**
-   * Transfers finished in the current round, which is one window long. Congestion is evaluated per round, because a
-   * single transfer can be slow for many reasons.
+   * Number of transfers finished in the current round. A round ends when as many transfers have finished as the window
+   * allows at once. Congestion is evaluated per round, because a single transfer can be slow for many reasons.
    */
   #roundCount = 0
   /** The shortest duration in the current round. */
@@ -100,10 +100,12 @@ export class TransferWindow {
   /** Shrinks the window. Called when even the fastest transfer of a round was slow. */
   #shrinkWindow(): void {
     this.#isSlowStart = false
-    // At the minimum window, concurrency is not the cause: the stores are busy with other work.
+    // If transfers are slow even at the minimum window, concurrency is not the cause: the stores are busy with other
+    // work. Adopt this round's shortest duration as the new baseline.
     if (this.#size <= minWindow) this.#minDurationMs = this.#roundMinDurationMs
     this.#size = Math.max(minWindow, this.#size * 0.7)
-    // The next transfers to finish started before the decrease, so they do not count.
+    // The next transfers to finish were started before the window shrank, so they do not count toward the length of
+    // the next round.
     this.#roundCount = -this.#size
   }
 
@@ -120,8 +122,8 @@ export class TransferWindow {
     const movedCount = this.#finishedCount - history.finishedCount
     const isIdle = movedCount === 0
     const isBusy = movedCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyTransfersPerSecond
-    // The first heartbeat of a busy period also covers the time before it, typically the restart of a store that is
-    // now getting its leaders back.
+    // Blame the transfers only from the second consecutive busy heartbeat on. The first one also covers time before
+    // the transfers began, when the store was typically slow for another reason: it had just restarted.
     const isCausedByTransfers = isBusy && history.wasBusy
     history.reportedAtMs = store.reportedAtMs
     history.wasBusy = isBusy

@@ -11,7 +11,10 @@ export interface EvictionPolicy {
   readonly reason: string
   /** Selects the stores whose leaders should be evicted now. */
   selectUnhealthy(stores: readonly StoreView[]): readonly StoreView[]
-  /** True if the store has fully recovered. Between unhealthy and recovered, a store keeps its previous state. */
+  /**
+   * True if the store has fully recovered. A store that is neither selected as unhealthy nor fully recovered keeps its
+   * previous eviction state.
+   */
   isHealthy(store: StoreView): boolean
   /** Describes the store's problem, such as `store 2 is slow`. */
   describe(id: StoreId): string
@@ -32,7 +35,7 @@ const evictStoresField = 'evict-stores'
 const allKeys: KeyRange = { start: new Uint8Array(0), end: new Uint8Array(0) }
 
 /**
- * Creates a scheduler that evicts all leaders from unhealthy stores until they recover. The evicted stores are
+ * Creates a scheduler that evicts all leaders from unhealthy stores until they recover. The list of evicted stores is
  * persisted, so that a new PD leader does not move the leaders back too soon.
  * @throws InvalidSchedulerError
  */

@@ -55,8 +55,8 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
         regionStatsJson(regions.scan(keyParameter(request, 'start_key'), keyParameter(request, 'end_key'), 0)),
     },
     {
-      // The value is 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time`
-      // indicates whether clients can use it.
+      // `min_resolved_ts` is 0 until the stores report it (raftstore.report-min-resolved-ts-interval). `is_real_time`
+      // indicates whether clients can use the value.
       method: 'GET',
       path: '/min-resolved-ts',
       handle: () => {
@@ -65,7 +65,8 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
       },
     },
     {
-      // The other mode, dr-auto-sync, needs stores that replicate synchronously to a second data center.
+      // Only `majority` is supported. PD's other mode, dr-auto-sync, needs stores that replicate synchronously to a
+      // second data center.
       method: 'GET',
       path: '/replication_mode/status',
       handle: () => ({ mode: 'majority' }),

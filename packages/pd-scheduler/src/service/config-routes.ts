@@ -108,7 +108,10 @@ function scheduleJson(pd: EmbeddedPlacementDriver): Json {
   }
 }
 
-/** As in PD, `auto` is resolved to an actual address, so that tools can link to it. */
+/**
+ * The `pd-server` section. As in PD, a `dashboard-address` of `auto` is resolved to an actual address, so that tools
+ * can link to the dashboard.
+ */
 function serverJson(pd: EmbeddedPlacementDriver): Json {
   const { dashboardAddress } = pd.placement
   return {
@@ -150,8 +153,8 @@ function sectionRoutes(pd: EmbeddedPlacementDriver, path: string, section: Secti
 }
 
 /**
- * Changes options, named with or without their section. With `ttlSecond`, the old values are restored after that time;
- * 0 restores them immediately. Backup tools use this to pause scheduling.
+ * Changes options, whose names may be given with or without the section prefix. With the query parameter `ttlSecond`,
+ * the old values are restored after that time; 0 restores them immediately. Backup tools use this to pause scheduling.
  */
 async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteRequest): Promise<Json> {
   const { 'cluster-version': version, ...values } = parseJsonObjectBody(body)
@@ -258,7 +261,10 @@ async function changeVersion(pd: EmbeddedPlacementDriver, version: unknown): Pro
   await withHttpErrors(pd.setClusterVersion(version))
 }
 
-/** `pd-ctl config set label-property` adds a label to a property or removes one. */
+/**
+ * Handles `pd-ctl config set label-property` and `pd-ctl config delete label-property`, which add a label to a property
+ * or remove one from it.
+ */
 async function changeLabelProperty(pd: EmbeddedPlacementDriver, request: JsonObject): Promise<Json> {
   const { action, type, 'label-key': key, 'label-value': value } = request
   if (type !== 'reject-leader') throw new HttpError(400, `type must be reject-leader, got ${JSON.stringify(type)}`)

@@ -12,7 +12,10 @@ import type { PlacementDriverMember } from '../member/placement-driver-member.ts
 
 const forwardedPaths: ReadonlySet<string> = new Set(Object.values(etcdKvMethods).map(({ path }) => path))
 
-/** Marks a forwarded call with the name of the forwarding member. PD uses the same header for HTTP requests. */
+/**
+ * The header that marks a call as forwarded. Its value is the name of the forwarding member. PD uses the same header
+ * for HTTP requests.
+ */
 const forwarderHeader = 'pd-redirector'
 
 /** Timeout of a forwarded call. It is longer than etcd's own request timeout of 7 s. */

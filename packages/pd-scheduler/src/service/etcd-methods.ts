@@ -97,7 +97,8 @@ function rangeOperation(request: RangeRequest): Extract<EtcdOperation, { kind: '
   rejectIf(request.minModRevision !== 0 || request.maxModRevision !== 0, 'filtering by mod revision')
   rejectIf(request.minCreateRevision !== 0 || request.maxCreateRevision !== 0, 'filtering by create revision')
   rejectIf(!Object.values(RangeRequest_SortOrder).includes(request.sortOrder), `sort_order ${request.sortOrder}`)
-  // Without a sort order, etcd still sorts by the target, in ascending order.
+  // Check `sort_target` even if no sort order is given, because etcd then still sorts by that field, in ascending
+  // order.
   rejectIf(request.sortTarget !== RangeRequest_SortTarget.KEY, 'sorting by a field other than the key')
   // For descending order, the limit is applied after the result is reversed.
   const limit = request.sortOrder === RangeRequest_SortOrder.DESCEND ? 0 : request.limit

@@ -79,7 +79,7 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
 }
 
 /**
- * The GC state that all keyspaces share. As in PD, it carries the null keyspace regardless of the keyspace in the
+ * The GC state that all keyspaces share. As in PD, its scope is the null keyspace, regardless of the keyspace in the
  * request.
  */
 function gcState(pd: EmbeddedPlacementDriver, excludeBarriers: boolean): GCState {
@@ -105,7 +105,7 @@ function checkKeyspace(pd: EmbeddedPlacementDriver, scope: KeyspaceScope | undef
   }
 }
 
-/** Only cluster-wide GC may advance a safe point. */
+/** Rejects any scope other than the null keyspace, because only cluster-wide GC may advance a safe point. */
 function requireNullKeyspace(scope: KeyspaceScope | undefined): void {
   const id = keyspaceId(scope)
   if (id !== nullKeyspaceId) {

@@ -14,8 +14,8 @@ import { checkClusterId, checkForwarding, HeaderError, responseHeader, toStatusE
 
 /**
  * The RegionHeartbeat stream: receives a store's region heartbeats and sends it operator steps. The stream is bound to
- * the store of the leader in the first heartbeat. If a store has two streams, the newer one receives the steps until it
- * closes. As in PD, an accepted heartbeat gets no response.
+ * the store of the leader peer named in its first heartbeat. If a store has two streams, the newer one receives the
+ * steps until it closes. As in PD, an accepted heartbeat gets no response.
  */
 export function regionHeartbeatBinding(pd: EmbeddedPlacementDriver): MethodBinding {
   return streaming(pdMethods.regionHeartbeat, (stream) => {

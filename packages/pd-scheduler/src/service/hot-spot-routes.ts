@@ -5,7 +5,10 @@ import type { StoreRecord, StoreReport } from '../stores.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
-/** Routes for `pd-ctl hot` (pd v6.1.0, server/api/hot_status.go). Stores do not report query counts, so these are 0. */
+/**
+ * Routes for `pd-ctl hot` (pd v6.1.0, server/api/hot_status.go). Stores do not report query counts, so the query fields
+ * of the responses are always 0.
+ */
 export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     ...(['write', 'read'] as const).map((kind): Route => {

@@ -21,7 +21,10 @@ export function memberJson(pd: EmbeddedPlacementDriver): Json {
   }
 }
 
-/** Protobuf enum values. 0 is omitted, as in Go. */
+/**
+ * Protobuf enum values of the store states. The value 0 is `undefined` here so that the JSON omits it, as Go's
+ * `omitempty` does.
+ */
 const stateNumbers = { up: undefined, offline: 1, tombstone: 2 } as const
 const nodeStateNumbers = { up: 1, offline: 2, tombstone: 3 } as const
 
@@ -75,7 +78,7 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
   }
 }
 
-/** Clamps a weight to a small positive value, because scores are divided by it. */
+/** Raises a weight to at least 1e-6. Scores are divided by the weight, so it must not be 0. */
 function clampWeight(weight: number): number {
   return Math.max(weight, 1e-6)
 }
@@ -180,7 +183,7 @@ export function formatRfc3339(unixMs: number): string {
 
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const
 
-/** Four significant digits and a binary unit: `1.819TiB`. */
+/** Formats a size with four significant digits and a binary unit, such as `1.819TiB`. */
 export function formatByteSize(bytes: number): string {
   let scaled = bytes
   let unit = 0

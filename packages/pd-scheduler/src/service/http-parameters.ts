@@ -60,7 +60,7 @@ export function parseHexKey(text: unknown): Uint8Array {
   }
 }
 
-/** Converts user errors to HTTP errors with the status codes that PD uses. */
+/** Awaits `operation` and converts its expected errors to HTTP errors with the status codes that PD uses. */
 export async function withHttpErrors<T>(change: Promise<T>): Promise<T> {
   try {
     return await change

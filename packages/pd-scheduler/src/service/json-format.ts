@@ -8,7 +8,10 @@ export type Json =
   | readonly Json[]
   | { readonly [key: string]: Json | undefined }
 
-/** Pre-serialized JSON, for arrays of numbers that are too long to serialize without yielding to the event loop. */
+/**
+ * A response body that is already serialized. Used for large responses, which must be serialized in steps to avoid
+ * blocking the event loop.
+ */
 export class RawJson {
   readonly text: string
   constructor(text: string) {

@@ -6,7 +6,10 @@ import { integerQuery, parseHexKey } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { RawJson } from './json-format.ts'
 
-/** Values of the `type` query parameter. Default: `integration`. */
+/**
+ * The traffic counters that the heatmap shows for each value of the `type` query parameter. The default type is
+ * `integration`.
+ */
 const heatmapTypes: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
   integration: ['bytesWritten', 'bytesRead'],
   written_bytes: ['bytesWritten'],
@@ -63,14 +66,15 @@ async function serializeHeatmap(
     await yieldIfDue()
   }
   const timeAxis = timesMs.map((ms) => Math.round(ms / 1000))
-  // TiDB Dashboard labels keys with table names where it can, and otherwise with the key itself, as is done here.
+  // TiDB Dashboard labels a key with its table name if known, and otherwise with the key itself. Here the label is
+  // always the key.
   const keyAxis = keys.map((key) => toHex(key).toLowerCase()).map((key) => ({ key, labels: [key] }))
   const gaps = columns.flatMap((column, index) => (column === undefined ? [index] : []))
   const [times, axis] = [JSON.stringify(timeAxis), JSON.stringify(keyAxis)]
   return `{"timeAxis":${times},"keyAxis":${axis},"data":{"${type}":[${lists.join(',')}]},"gaps":${JSON.stringify(gaps)}}`
 }
 
-/** Returns a function that yields to the event loop if `maxBusyMs` has passed since it last did. */
+/** Returns a function that yields to the event loop if `timeSliceMs` has passed since the last yield. */
 function createYielder(clock: Clock): () => MaybePromise<void> {
   let since = clock.now()
   return () => {

@@ -73,8 +73,8 @@ function keyspaceMessage(keyspace: Keyspace): KeyspaceMeta {
 }
 
 /**
- * The keyspace id of a request; 0 if unset, as in protobuf. The keyspace identities that API V3 uses instead of ids are
- * not supported yet.
+ * Returns the keyspace id of a request, or 0 (the protobuf default) if it is unset. API V3 refers to a keyspace by an
+ * identity instead of an id, which is not supported yet.
  */
 function parseKeyspaceId(keyspace: { readonly case: string; readonly value: unknown } | undefined): number {
   if (keyspace === undefined) return 0
@@ -83,8 +83,8 @@ function parseKeyspaceId(keyspace: { readonly case: string; readonly value: unkn
 }
 
 /**
- * Rejects requests with a namespace, which is an API V3 feature. Ignoring it could return another tenant's keyspace of
- * the same name.
+ * Rejects requests with a namespace, which is an API V3 feature. If the namespace were ignored, a lookup could return
+ * another tenant's keyspace of the same name.
  */
 function rejectNamespace(reference: NamespaceRef | undefined): void {
   if (reference?.namespace === undefined) return
@@ -99,7 +99,10 @@ function requireKeyspace(keyspace: Keyspace | undefined, nameOrId: string | numb
   return keyspace
 }
 
-/** Returns request errors in the response header. */
+/**
+ * Runs `handle` and converts keyspace errors caused by the request to {@link HeaderError}, which is sent in the
+ * response header.
+ */
 async function withHeaderErrors<T>(handle: () => T | Promise<T>): Promise<T> {
   try {
     return await handle()

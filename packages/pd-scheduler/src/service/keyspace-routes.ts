@@ -68,7 +68,7 @@ export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] 
   ]
 }
 
-/** A keyspace in PD's JSON. */
+/** Converts a keyspace to PD's JSON format. */
 function keyspaceJson({ id, name, state, createdAt, stateChangedAt, config }: Keyspace): Json {
   return {
     id,
@@ -107,7 +107,9 @@ function parseConfig(value: unknown): KeyspaceConfig {
   return Object.fromEntries(entries)
 }
 
-/** Parses entries as in a JSON merge patch: `null` means that the entry is absent. */
+/**
+ * Parses config entries. As in a JSON merge patch, `null` stands for an absent entry; it is returned as `undefined`.
+ */
 function parseConfigChanges(value: unknown, name: string): Map<string, string | undefined> {
   if (value === undefined || value === null) return new Map()
   if (typeof value !== 'object' || Array.isArray(value)) throw new HttpError(400, `${name} should be a JSON object`)

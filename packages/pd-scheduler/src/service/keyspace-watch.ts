@@ -6,8 +6,9 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkClusterId, checkForwarding, responseHeader, toStatusError } from './pd-call.ts'
 
 /**
- * Sends all keyspaces in the first message, then each keyspace that is created or changed. A slow reader may miss
- * intermediate states but always gets the latest, so at most one state per keyspace is buffered.
+ * Binds the WatchKeyspaces RPC. It sends all keyspaces in the first message, then each keyspace that is created or
+ * changed. At most one state per keyspace is buffered, so a slow client may miss intermediate states, but always gets
+ * the latest state.
  */
 export function watchKeyspacesBinding(
   pd: EmbeddedPlacementDriver,

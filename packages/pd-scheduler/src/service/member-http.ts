@@ -150,7 +150,7 @@ function membersJson(member: PlacementDriverMember): Json {
 }
 
 function memberJson({ id, name, clientUrls }: GroupMember): Json {
-  // Peer traffic uses the client URLs.
+  // Members communicate over their client URLs, so those are also reported as the peer URLs.
   return {
     name,
     member_id: id,

@@ -2,7 +2,9 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { memberJson, protocolVersion } from './http-json.ts'
 import { HttpError, type Route } from './http-routes.ts'
 
-/** Health check routes. They are also served under the legacy prefix that older tools use. */
+/**
+ * Health check routes. They are served under `/pd/api/v1` and also under `/pd`, the legacy prefix that older tools use.
+ */
 export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     {
@@ -14,7 +16,10 @@ export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-/** Routes for `pd-ctl member` and the version of a standalone PD. They also work before the cluster is bootstrapped. */
+/**
+ * Routes of a standalone PD for `pd-ctl member` and for version information. They also work before the cluster is
+ * bootstrapped.
+ */
 export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
   /**
    * A standalone PD has no other member to transfer leadership to. Upstream PD rejects a resign request in that case

@@ -196,7 +196,8 @@ function getMembers(member: PlacementDriverMember): MethodBinding {
     const isServing = leader !== undefined && (leader.id !== self.id || current !== undefined)
     const servingLeader = isServing ? pdMember(leader) : undefined
     return GetMembersResponse.create({
-      // Without the error, a client could adopt 0 as the cluster id.
+      // Report an error while the cluster id is unknown. Otherwise a client could adopt the placeholder 0 as the
+      // cluster id.
       header: {
         clusterId: clusterId ?? 0n,
         error:

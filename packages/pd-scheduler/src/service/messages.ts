@@ -19,7 +19,8 @@ export function storeMessage({ meta, lastHeartbeatMs }: StoreRecord): Store {
 }
 
 /**
- * Converts a heartbeat message. A missing region or leader gets id 0, which is later rejected with a specific error.
+ * Converts a heartbeat message. A missing region or leader is replaced by a placeholder with id 0, so that heartbeat
+ * validation later rejects it with a specific error.
  */
 export function regionHeartbeatFromMessage(message: RegionHeartbeatRequest): RegionHeartbeat {
   return {

@@ -5,8 +5,9 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { checkForwarding } from './pd-call.ts'
 
 /**
- * PD's meta storage service. Newer clients read settings from it at startup and use defaults for missing keys. Without
- * this RPC, each client would first retry for five seconds. Writes are not supported, so the response is always empty.
+ * PD's meta storage service. Newer clients read settings from it at startup and use defaults for missing keys. If the
+ * Get RPC were missing, each client would retry it for five seconds at startup. Writes are not supported, so Get never
+ * returns any keys.
  */
 export function metaStorageBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
   return [

@@ -88,7 +88,7 @@ function formatFinished(record: OperatorRecord): string {
   return `${formatOperator(record)} (finishAt:${new Date(finishedMs).toISOString()}, duration:${duration})`
 }
 
-/** Formats an operator as PD does, followed by the reason if it failed. */
+/** Formats an operator as PD does. If the operator failed, the failure reason is appended. */
 function formatOperator(record: OperatorRecord): string {
   const { reason, brief, kind, regionId, epoch, startedUnixMs, stepIndex, steps, status, failureReason } = record
   const started = new Date(startedUnixMs).toISOString()

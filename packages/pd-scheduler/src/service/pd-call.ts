@@ -19,7 +19,10 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 
 /** The preconditions of an RPC. Each level includes the preceding ones (pd v6.1.0, server/grpc_service.go). */
 export type CallPrecondition =
-  /** `open` is for clients that request the member list and do not know the cluster id yet. */
+  /**
+   * `open` checks neither the cluster id nor the bootstrap state. It is for clients that request the member list and do
+   * not know the cluster id yet.
+   */
   'open' | 'same-cluster' | 'bootstrapped'
 
 /** An error that is returned in the response header, with gRPC status OK. */
@@ -99,7 +102,8 @@ export function checkClusterId(pd: EmbeddedPlacementDriver, header: WithRequestH
 
 /**
  * Converts an error that PD reports in the response header to a {@link HeaderError}.
- * @throws RpcStatusError for other expected errors. Unexpected errors are rethrown unchanged, so that they get reported
+ * @throws RpcStatusError for other expected errors. Unexpected errors are rethrown unchanged, so that the RPC server
+ * reports them.
  */
 export function toHeaderError(error: unknown): HeaderError {
   if (error instanceof HeaderError) return error

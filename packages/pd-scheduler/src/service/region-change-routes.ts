@@ -60,8 +60,9 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 /**
- * Scatters the regions of a range, or those listed in the field `idsName`.
- * @returns the percentage of regions that are already in place or have an operator started
+ * Scatters the regions in the request's key range or, if it has no range, the regions listed in the field named by
+ * `idsField`.
+ * @returns the percentage of regions that either need no move or had a scatter operator started
  */
 export function scatterRegions(
   pd: EmbeddedPlacementDriver,

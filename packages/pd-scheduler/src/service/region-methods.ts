@@ -43,8 +43,8 @@ export function regionBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindCall(pd, pdMethods.scanRegions, ScanRegionsResponse, 'bootstrapped', ({ startKey, endKey, limit }) => {
       const found = routes.scan(startKey, endKey, Math.max(0, limit)).map((state) => regionFields(state, false))
       return {
-        // Old clients read the two parallel lists. An unknown leader is sent as an empty peer, so that the indexes
-        // still correspond.
+        // Old clients read the parallel lists `regionMetas` and `leaders`. An unknown leader is sent as an empty peer
+        // to keep the lists aligned.
         regionMetas: found.map(({ region }) => region as RegionMessage),
         leaders: found.map(({ leader }) => leader ?? Peer.create()),
         regions: found,
@@ -71,7 +71,8 @@ function scanRanges(
   const found: RegionState[] = []
   let previousEnd: Uint8Array | undefined
   for (const { startKey, endKey } of ranges) {
-    // PD rejects overlapping ranges too. A repeated range would add all its regions to the response again.
+    // Reject overlapping ranges, as upstream PD does. Otherwise a repeated range would add all its regions to the
+    // response again.
     const overlaps = previousEnd !== undefined && (previousEnd.length === 0 || compareBytes(startKey, previousEnd) < 0)
     if (overlaps || (endKey.length > 0 && compareBytes(startKey, endKey) > 0)) {
       throw new HeaderError(ErrorType.UNKNOWN, 'invalid key range: ranges must be ascending and must not overlap')
@@ -79,7 +80,8 @@ function scanRanges(
     previousEnd = endKey
     const remainingLimit = limit === 0 ? 0 : limit - found.length
     if (limit > 0 && remainingLimit === 0) break
-    // Only the last region of the previous range can appear again. It does not count against the limit.
+    // Of the regions already found, only the last can also overlap this range. Scan one extra region so that this
+    // duplicate does not count against the limit.
     const last = found.at(-1)
     const scanned = pd.routes.scan(startKey, endKey, remainingLimit === 0 ? 0 : remainingLimit + 1)
     const newRegions = scanned.filter((state) => state !== last)
@@ -96,7 +98,10 @@ function scanRanges(
   return found
 }
 
-/** True when the regions cover `start` to `end` without a gap, or as far as a limit allowed. */
+/**
+ * True if the regions cover `start` to `end` without a gap. If the limit truncated the scan (`isTruncated`), they need
+ * not reach `end`.
+ */
 function covers(states: readonly RegionState[], start: Uint8Array, end: Uint8Array, isTruncated: boolean): boolean {
   const first = states[0]
   if (first === undefined || compareBytes(first.region.startKey, start) > 0) return false
@@ -142,8 +147,8 @@ function queryRegions(pd: EmbeddedPlacementDriver, request: QueryRegionRequest):
   const included = new Map<number, RegionState>()
   /**
    * Adds a region to the response.
-   * @returns its id; 0 if there is no region, or if the response already has another part of a region that is being
-   * split
+   * @returns the region id, or 0 if there is no region. Also returns 0 if the response already has a different state
+   * with that id, which can happen while a region is being split.
    */
   const include = (state: RegionState | undefined): number => {
     if (state === undefined) return 0

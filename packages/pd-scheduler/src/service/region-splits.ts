@@ -5,7 +5,10 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 const splitPollIntervalMs = 100
 const splitTimeoutMs = 60_000
 
-/** Splits regions at `keys` and waits for completion or the timeout. `ids` are the regions that start at the keys. */
+/**
+ * Splits regions at `keys` and waits until the splits complete or time out. The returned `ids` are those of the regions
+ * that start at the keys.
+ */
 export async function splitAt(
   pd: EmbeddedPlacementDriver,
   clock: Clock,
@@ -15,15 +18,18 @@ export async function splitAt(
   for (;;) {
     const missing = keys.filter((key) => regionStartingAt(pd, key) === undefined)
     const keysByRegion = groupKeysByRegion(pd, missing)
-    // After a split, the two regions send their heartbeats separately. In between, some keys have no known region.
+    // After a split, the two regions send their heartbeats separately. Until both have arrived, some keys have no
+    // known region.
     const isAwaitingHeartbeat = missing.some((key) => pd.regions.byKey(key) === undefined)
-    // Waiting is pointless if no leader has a heartbeat stream on which it could receive the operator.
+    // Stop waiting if none of the regions to split has a leader with a heartbeat stream, because PD sends operators
+    // over that stream.
     const isStuck = !isAwaitingHeartbeat && ![...keysByRegion.keys()].some((id) => pd.coordinator.canDispatch(id))
     if (clock.now() >= deadline || isStuck) {
       const ids = keys.map((key) => regionStartingAt(pd, key)).filter((id) => id !== undefined)
       return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - missing.length, keys.length) }
     }
-    // Retry in each round: a region that was just split may contain further keys, and a busy region may be free now.
+    // Request the splits again on each poll: a region that was just split may contain more split keys, and a region's
+    // previous operator may have finished.
     for (const [id, regionKeys] of keysByRegion) pd.coordinator.split(id, 'use-keys', regionKeys)
     await sleep(clock, splitPollIntervalMs)
   }

@@ -145,7 +145,7 @@ function resetGroup(request: RouteRequest) {
   return (set: RuleSet) => withoutGroup(set, id)
 }
 
-/** Replaces all groups and their rules; with `partial`, only those of the request. */
+/** Replaces all groups and their rules. With the `partial` query parameter, replaces only the groups in the request. */
 function putBundles({ body, query }: RouteRequest) {
   const bundles = parseJsonArrayBody(body).map((each) => parseBundle(each))
   return (set: RuleSet) => withBundles(query.has('partial') ? set : withoutBundles(set, () => true), bundles)
@@ -160,7 +160,10 @@ function putBundle(request: RouteRequest) {
   return (set: RuleSet) => withBundles(set, [bundle])
 }
 
-/** Deletes a group with its rules; with `regexp`, all groups whose ids match the expression. */
+/**
+ * Deletes a group and its rules. With the `regexp` query parameter, the group id is a regular expression, and all
+ * matching groups are deleted.
+ */
 function deleteBundles(request: RouteRequest) {
   const id = nameParameter(request, 'group')
   const pattern = request.query.has('regexp') ? compileRegExp(id) : undefined

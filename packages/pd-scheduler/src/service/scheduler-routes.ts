@@ -36,7 +36,8 @@ export function schedulerRoutes({ coordinator }: EmbeddedPlacementDriver): Route
       path: '/schedulers/{name}',
       async handle(request) {
         const name = request.parameter('name')
-        // `evict-leader-scheduler-4` refers to one store of a scheduler that may cover several.
+        // A name such as `evict-leader-scheduler-4` removes only store 4 from the scheduler, which may be configured
+        // with several stores.
         const [, schedulerName, storeId] = /^((?:evict|grant)-leader-scheduler)-(\d+)$/.exec(name) ?? []
         if (schedulerName !== undefined) {
           await withSchedulerHttpErrors(schedulers.removeStore(schedulerName, Number(storeId)))

@@ -21,11 +21,11 @@ import { checkClusterId, checkForwarding, responseHeader, toStatusError } from '
 const maxQueuedRequests = 1024
 
 /**
- * The Tso stream: one response per request, in order. Most requests are served synchronously.
+ * Binds the Tso stream, which sends one response per request, in order. Most requests are served synchronously.
  *
  * client-java uses the stream like a unary call: it sends one message, half-closes, and expects one response and status
- * OK. So the stream is closed when the client has half-closed, and only then: TiKV treats any other close as a leader
- * change.
+ * OK. The server therefore ends the stream with OK once the client has half-closed. It must not do so earlier, because
+ * TiKV would treat that as a leader change.
  */
 export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry: Telemetry): MethodBinding {
   const duration = telemetry.histogram({
@@ -40,7 +40,7 @@ export function tsoBinding(pd: EmbeddedPlacementDriver, clock: Clock, telemetry:
 interface QueuedRequest {
   readonly request: TsoRequest
   readonly receivedAt: Instant
-  /** Returns the request's bytes to the server's memory quota. */
+  /** Releases the memory that the request holds in the server's memory quota. */
   readonly release: (() => void) | undefined
 }
 
@@ -50,7 +50,10 @@ class TsoStream {
   readonly #clock: Clock
   readonly #duration: Histogram
   readonly #queue: QueuedRequest[] = []
-  /** True while the request at the head of the queue waits for the disk or the clock. */
+  /**
+   * True while the request at the head of the queue waits for a TSO window to be persisted or for the physical time to
+   * advance.
+   */
   #isHeadBlocked = false
   /** True while the stream applies backpressure. */
   #isWriteBufferFull = false

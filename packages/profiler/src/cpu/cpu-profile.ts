@@ -23,9 +23,9 @@ const nsInUs = 1000
 /**
  * Adds a V8 profile to a builder with {@link cpuSampleTypes}. Each sample accounts for the time until the next sample.
  *
- * Samples of {@link beginRecording} are dropped, because V8 injects such a sample whenever any recording starts,
- * regardless of what the thread is doing. Their time is attributed to the previous sample, or to the next sample if
- * there is no previous one.
+ * Samples whose innermost frame is {@link beginRecording} are dropped: V8 injects such a sample whenever any recording
+ * starts, so they do not reflect where the thread spends its time. Their time is attributed to the previous sample, or
+ * to the next sample if there is no previous one.
  */
 export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile): void {
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile

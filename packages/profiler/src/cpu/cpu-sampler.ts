@@ -73,8 +73,8 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
 }
 
 /**
- * V8 adds a sample of the function that starts a recording to all running recordings. This function exists so that
- * those samples can be identified by name.
+ * Starts a recording. V8 then adds a sample of the calling function to all running recordings. Making the call from
+ * this dedicated function lets us identify those samples by function name.
  */
 export function beginRecording(console: Pick<Console, 'profile'>, name: string): void {
   console.profile(name)

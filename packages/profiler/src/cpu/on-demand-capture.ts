@@ -21,7 +21,8 @@ export interface CpuCaptureOptions {
   readonly frequencyHz: number
   readonly durationMs: number
   /**
-   * The recording is merged from windows of this length, because stopping one long recording would cause a long pause.
+   * The profile is recorded in windows of this length, which are then merged, because stopping one long recording would
+   * cause a long pause.
    */
   readonly windowMs: number
 }

@@ -26,8 +26,8 @@ export class WindowRecorder {
   }
 
   /**
-   * Stops the current window and starts the next. Call this every few seconds, and `mergeFinishedWindows` a little
-   * later: both block the thread, and other work can run in between.
+   * Stops the current window and starts the next. Call this every few seconds, and call `mergeFinishedWindows` a little
+   * later. Both methods block the thread, so calling them separately lets other work run in between.
    */
   rotate(): void {
     const window = this.#window
@@ -43,8 +43,8 @@ export class WindowRecorder {
   }
 
   /**
-   * Returns the windows finished since the last call as the parts of one profile with the given times, for
-   * {@link encodeParts}.
+   * Merges the windows finished since the last call into one profile with the given start time and duration. Returns
+   * that profile in parts for {@link encodeParts}.
    */
   take(times: ProfileTimes): Iterable<Profile> {
     this.mergeFinishedWindows()

@@ -55,8 +55,8 @@ export class WorkerProfiles {
   }
 
   /**
-   * Yields the profiles received since the last call, one per role. A busy worker responds late and is included in the
-   * next call.
+   * Yields the profiles received since the last call, merged per thread role. If a busy worker responds late, its
+   * profile is included in the next call.
    */
   async *collect(times: ProfileTimes): AsyncGenerator<{ readonly role: string; readonly parts: Iterable<Profile> }> {
     const received = this.#received

@@ -5,7 +5,7 @@ import { WindowRecorder } from './window-recorder.ts'
 
 /**
  * A command from the main thread to a worker. The main thread drives the timing, so that all threads have the same
- * windows and a worker needs no timer, which would keep it alive.
+ * windows and workers need no timers. A timer would keep a worker alive.
  */
 export type WorkerCommand =
   | { readonly type: 'begin'; readonly frequencyHz: number }
@@ -15,8 +15,8 @@ export type WorkerCommand =
   | { readonly type: 'end' }
 
 /**
- * The response to `take`: an uncompressed profile.proto message without times. Its buffer is transferred to the main
- * thread.
+ * The response to `take`: an uncompressed profile.proto message without a start time or duration. Its buffer is
+ * transferred to the main thread.
  */
 export interface WorkerResponse {
   readonly profile: Uint8Array

@@ -25,7 +25,8 @@ const maxStackDepth = 64
 
 /**
  * Opens the `@datadog/pprof` sampler if that optional package is installed with a binary for this platform, and Node's
- * inspector sampler otherwise. Both use the same V8 facility, but the inspector cannot read it without forcing a GC.
+ * inspector sampler otherwise. Both use the same V8 facility, but the inspector cannot read the samples without forcing
+ * a GC.
  *
  * @throws if Node has no inspector either
  */
@@ -62,7 +63,7 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
         for (const { sizeBytes, count } of allocations) builder.add(stack, [count, sizeBytes * count])
         for (const child of children) add(child, stack)
       }
-      // The package can build a profile itself, but that blocks the thread several times longer.
+      // `@datadog/pprof` can build a pprof profile itself, but that blocks the thread several times longer.
       for (const child of (heap.v8Profile() as AllocationNode).children) add(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))
       builder.add(external, [1, getHeapStatistics().external_memory])

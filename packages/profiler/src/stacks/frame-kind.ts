@@ -32,9 +32,9 @@ const wasmFile = 'WebAssembly'
 const packagesDirectory = 'node_modules/'
 
 /**
- * Returns the function of a frame. V8 names each JavaScript/WebAssembly wrapper separately, such as `js-to-wasm:i:i`;
- * all wrappers are merged under one name here. Their samples often include small WebAssembly functions that V8 has
- * inlined.
+ * Returns the function of a frame. V8 gives each wrapper between JavaScript and WebAssembly its own name, such as
+ * `js-to-wasm:i:i`. This function maps all of them to one name. The wrappers' samples often include time spent in small
+ * WebAssembly functions that V8 has inlined.
  */
 export function toCodeFunction(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
   checkArgument('frame', frame, is.anyObject)
@@ -45,8 +45,8 @@ export function toCodeFunction(frame: Pick<Frame, 'name' | 'file'>): CodeFunctio
   if (/^(js-to-wasm|wasm-to-js)\b/.test(name))
     return { name: 'call between JavaScript and WebAssembly', file: wasmFile, kind: 'wasm' }
   if (file.startsWith('wasm://')) {
-    // The file name contains a module hash that differs between versions, so it is only kept to distinguish unnamed
-    // functions.
+    // The file name contains a module hash that differs between application versions. Keep the hash only for unnamed
+    // functions, which need it to be told apart.
     const isNamed = !/^wasm-function\[\d+\]$/.test(name)
     return { name, file: isNamed ? wasmFile : `${wasmFile} ${file.slice(file.lastIndexOf('/') + 1)}`, kind: 'wasm' }
   }

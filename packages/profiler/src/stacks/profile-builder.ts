@@ -16,7 +16,7 @@ export interface Frame {
   readonly line: number
 }
 
-/** Maps a frame of generated code to its source. Must be as fast as a table lookup. */
+/** Maps a frame of generated code to its original source location. Must be as fast as a table lookup. */
 export type LocateFrame = (frame: Frame) => Frame
 
 /** The string labels of a sample, such as `thread` = `flush`. */
@@ -26,8 +26,8 @@ export type Labels = Readonly<Record<string, string>>
 export type StackId = number
 
 /**
- * Upper bound of frame and stack IDs. It is far above the count in any profile, yet small enough to pack two IDs into
- * one number.
+ * Upper bound of frame and stack IDs. It is far above the number of frames or stacks in any profile, yet small enough
+ * to pack two IDs into one number.
  */
 const idLimit = 2 ** 26
 
@@ -63,7 +63,8 @@ export class ProfileBuilder {
   }
 
   /**
-   * Returns the index of a sample type among a sample's values. A new type is appended, and is 0 in earlier samples.
+   * Returns the index of a sample type in a sample's `values`. An unknown type is appended, and samples added earlier
+   * have the value 0 for it.
    */
   sampleTypeIndex({ type, unit }: SampleType): number {
     const index = this.#sampleTypes.findIndex((existing) => existing.type === type && existing.unit === unit)

@@ -37,8 +37,8 @@ function* splitIntoParts({ sample, location, function: functions, ...rest }: Pro
 }
 
 /**
- * Pipes chunks through a stream and collects the output. `Response` could collect it, but would make Node load its
- * whole HTTP client.
+ * Pipes chunks through a stream and collects the output. `Response` could collect the output too, but using it would
+ * make Node load its whole HTTP client.
  */
 async function pipeThrough(
   { readable, writable }: CompressionStream | DecompressionStream,

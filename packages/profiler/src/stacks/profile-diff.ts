@@ -18,7 +18,7 @@ export interface DiffNode extends StackNode, ProfileDelta {
 /** A function that occurs in either profile, annotated with its baseline values. */
 export interface DiffFunction extends FunctionTotal, ProfileDelta {
   readonly selfBefore: number
-  /** The same as `isNoise`, for `self`. */
+  /** Whether the difference in `self` is within sampling noise. */
   readonly isSelfNoise: boolean
 }
 
@@ -29,26 +29,26 @@ const noiseStandardDeviations = 3
  * Whether the difference between two values is within sampling noise. A sample count's standard deviation is its square
  * root, so with n and m samples over equal durations, differences below `3 * sqrt(n + m)` are noise.
  *
- * @param now the value in the current profile
- * @param sampleNow the value of one sample in the current profile
- * @param before the value in the baseline profile
- * @param sampleBefore the value of one sample in the baseline profile
+ * @param current the value in the current profile
+ * @param currentSampleValue the value of one sample in the current profile
+ * @param baseline the value in the baseline profile
+ * @param baselineSampleValue the value of one sample in the baseline profile
  */
 export function isNoise(now: number, sampleNow: number, before: number, sampleBefore: number): boolean {
-  checkArgument('now', now, is.anyNumber)
-  checkArgument('sampleNow', sampleNow, is.anyNumber)
-  checkArgument('before', before, is.anyNumber)
-  checkArgument('sampleBefore', sampleBefore, is.anyNumber)
+  checkArgument('current', now, is.anyNumber)
+  checkArgument('currentSampleValue', sampleNow, is.anyNumber)
+  checkArgument('baseline', before, is.anyNumber)
+  checkArgument('baselineSampleValue', sampleBefore, is.anyNumber)
   return Math.abs(now - before) <= noiseStandardDeviations * Math.sqrt(now * sampleNow + before * sampleBefore)
 }
 
 /**
- * Annotates the tree of `now` with each call's difference from `before`. Both must have the same unit, such as CPU
- * cores. Calls that exist only in `before` are omitted; see {@link diffFunctions}.
+ * Annotates each node of `current` with its difference from `baseline`. Both trees must have the same unit, such as CPU
+ * cores. Nodes that exist only in `baseline` are omitted; see {@link diffFunctions}.
  */
 export function diffStacks(now: StackTree, before: StackTree): DiffNode {
-  checkArgument('now', now, stackTreeCheck)
-  checkArgument('before', before, stackTreeCheck)
+  checkArgument('current', now, stackTreeCheck)
+  checkArgument('baseline', before, stackTreeCheck)
   const change = (node: StackNode, earlier: StackNode | undefined): DiffNode => {
     const totalBefore = earlier?.total ?? 0
     return {
@@ -63,8 +63,8 @@ export function diffStacks(now: StackTree, before: StackTree): DiffNode {
 
 /** Returns all functions of two profiles, largest increase in `self` first. */
 export function diffFunctions(now: StackTree, before: StackTree): DiffFunction[] {
-  checkArgument('now', now, stackTreeCheck)
-  checkArgument('before', before, stackTreeCheck)
+  checkArgument('current', now, stackTreeCheck)
+  checkArgument('baseline', before, stackTreeCheck)
   const earlier = new Map(functionTotals(before).map((sum) => [functionKey(sum), sum]))
   const change = (sum: FunctionTotal, selfBefore: number, totalBefore: number): DiffFunction => ({
     ...sum,

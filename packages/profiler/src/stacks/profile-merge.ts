@@ -14,10 +14,11 @@ type Numeric = number | bigint
 
 /**
  * Merges profiles, such as those of several threads or intervals. Stacks are equal if their functions, files, lines and
- * labels are. A sample type that only some profiles have is 0 in the others. Native code addresses are dropped.
+ * labels are. If a profile lacks a sample type that others have, its samples get the value 0 for that type. Native code
+ * addresses are dropped.
  *
- * The result's duration is the time covered by at least one profile, so the values of concurrent threads can exceed it,
- * like the CPU time of several cores.
+ * The result's duration is the time covered by at least one profile, so the summed time of concurrent threads can
+ * exceed the duration, just as the CPU time of several cores can exceed wall time.
  *
  * @param profiles at least one; they are not modified
  */
@@ -78,7 +79,10 @@ export class ProfileMerger {
   }
 }
 
-/** Returns the frames of each location, by location ID. Inlining yields several frames, outermost first. */
+/**
+ * Returns the frames of each location, by location ID. A location with inlined calls has several frames, outermost
+ * first.
+ */
 export function framesOf(profile: Profile): Map<number, Frame[]> {
   checkArgument('profile', profile, is.anyObject)
   const {

@@ -31,8 +31,8 @@ const entriesCheck = is.arrayOf(selectableProfileCheck)
 const profileRangeCheck = is.object<ProfileRange>({ fromMs: is.anyNumber, toMs: is.anyNumber })
 
 /**
- * Selects the stored profiles that cover a time range without overlap. An hourly aggregate replaces its individual
- * profiles if the whole hour is requested or they have been deleted.
+ * Selects the stored profiles that cover a time range without overlap. An hourly aggregate is selected instead of that
+ * hour's individual profiles if the range contains the whole hour, or if the individual profiles have been deleted.
  *
  * @param entries `cpu` entries of one process; those without data are ignored
  */
@@ -58,7 +58,8 @@ export function coveringProfiles<Entry extends SelectableProfile>(
 }
 
 /**
- * Selects the snapshot profiles, such as `heap`, in a time range. If there are none, selects the last one before it.
+ * Selects the snapshot profiles, such as `heap`, in a time range. If there are none, selects the last snapshot before
+ * the range.
  *
  * @param entries as for {@link coveringProfiles}, but of a snapshot kind
  */
@@ -80,7 +81,9 @@ function isWithin(entry: SelectableProfile, hour: SelectableProfile): boolean {
   return entry.thread === hour.thread && entry.unixMs >= hour.unixMs && entry.unixMs < hour.unixMs + hourMs
 }
 
-/** Drops evenly spaced intervals until at most `maxIntervals` remain. All threads keep the same intervals. */
+/**
+ * Keeps every n-th interval, with n chosen so that at most `maxIntervals` remain. All threads keep the same intervals.
+ */
 function downsample<Entry extends SelectableProfile>(entries: readonly Entry[]): Entry[] {
   const times = [...new Set(entries.map(({ unixMs }) => unixMs))].sort((left, right) => left - right)
   const step = Math.ceil(times.length / maxIntervals)

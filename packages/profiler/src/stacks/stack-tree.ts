@@ -9,7 +9,7 @@ export interface StackNode extends CodeFunction {
   readonly self: number
   /** Value including all callees. */
   readonly total: number
-  /** The functions that it called, by {@link functionKey}. */
+  /** The functions that this function called, by {@link functionKey}. */
   readonly callees: ReadonlyMap<string, StackNode>
 }
 
@@ -29,9 +29,12 @@ interface MutableNode extends CodeFunction {
 
 export const stackTreeCheck = is.having<StackTree>({ root: is.anyObject, sampleValue: is.anyNumber })
 
-/** Identifies a function by name and file but not line, so that it stays the same when lines are added above it. */
+/**
+ * Identifies a function by name and file but not line, so that the key stays the same when lines are added above the
+ * function.
+ */
 export function functionKey(codeFunction: Pick<CodeFunction, 'name' | 'file'>): string {
-  checkArgument('codeFunction', codeFunction, is.anyObject)
+  checkArgument('functionInfo', codeFunction, is.anyObject)
   const { name, file } = codeFunction
   return `${name}\n${file}`
 }
@@ -40,7 +43,8 @@ export function functionKey(codeFunction: Pick<CodeFunction, 'name' | 'file'>): 
  * Builds the call tree of a profile.
  *
  * @param type the sample type to use, such as `cpu`; the tree is empty if the profile lacks it
- * @param divisor divides all values; with the profile's duration in nanoseconds, 1 means one fully busy core
+ * @param divisor divides all values; if it is the profile's duration in nanoseconds, a `cpu` value of 1 means one fully
+ * busy core
  */
 export function stackTree(profile: Profile, type: string, divisor = 1): StackTree {
   checkArgument('profile', profile, is.anyObject)

@@ -16,7 +16,7 @@ export interface MergeableHour {
 }
 
 /**
- * Returns the oldest finished hour that has `cpu` profiles and is not merged yet.
+ * Returns the oldest elapsed hour that has `cpu` profiles and is not merged yet.
  *
  * @param now Unix milliseconds
  * @param last the most recently merged hour. Earlier hours are ignored: if their aggregate is missing, it was deleted
@@ -48,7 +48,7 @@ export function oldestMergeableHour(
 
 /**
  * Merges the `cpu` profiles of one thread and hour into an aggregate with a longer retention. Handles one hour per
- * call, because many can be pending after a long downtime.
+ * call, because many hours can be pending after a long downtime.
  *
  * @param now Unix milliseconds
  * @param last the previous result of this function
@@ -68,7 +68,7 @@ export async function mergeOldestHour(
     store.list({ kind: 'cpu', thread, from: beginMs, to: beginMs + hourMs }),
   )
   const entry = { kind: 'cpu', thread, unixMs: beginMs, durationMs: hourMs } as const
-  // Always record an entry; otherwise the same hour would be retried forever.
+  // Store an entry even if no profile was readable. Otherwise the same hour would be retried forever.
   if (count === 0) {
     await store.put(
       { ...entry, state: 'failed', reason: 'no profile of the hour can be read' },

@@ -144,7 +144,10 @@ export class ProfileStore implements Profiles {
     findSegment()!.addInMemory(entry.state === 'finished' ? { ...entry, state: 'failed', reason, byteCount: 0 } : entry)
   }
 
-  /** Deletes expired segments. Returns a reason if there is still too little disk space. */
+  /**
+   * Deletes the segments that exceed the retention limits. Returns an error message if there is still too little disk
+   * space.
+   */
   async #reclaimSpace(): Promise<string | undefined> {
     const { fileSystem: fs, clock } = this.#deps
     const { directory, minFreeBytes } = this.#options

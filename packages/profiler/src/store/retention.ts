@@ -18,7 +18,10 @@ export interface RetentionLimits {
   readonly minFreeBytes: number
 }
 
-/** Maximum share of the size limit for hourly aggregates, which would otherwise gradually displace recent profiles. */
+/**
+ * Maximum fraction of `maxBytes` that hourly aggregates may use. Without this cap, they would gradually displace recent
+ * profiles.
+ */
 const maxMergedShare = 1 / 3
 
 /**

@@ -19,11 +19,11 @@ const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 
 /**
- * A directory with the profiles of one hour or day. `data` holds their concatenated bytes, and `index` one JSON line
- * for each. See FORMAT.md.
+ * A directory with the profiles of one hour or day. `data` holds their concatenated bytes, and `index` holds one JSON
+ * line per profile. See FORMAT.md.
  *
- * Nothing is synced, because losing a profile is harmless. After a crash the last profiles may be missing or corrupted:
- * entries without data are skipped, and corruption is detected by checksum.
+ * The files are never fsynced, because losing a profile is harmless. After a crash the last profiles may be missing or
+ * corrupted: entries without data are skipped, and corruption is detected by checksum.
  */
 export class Segment implements SegmentInfo {
   readonly tier: SegmentInfo['tier']
@@ -64,8 +64,8 @@ export class Segment implements SegmentInfo {
   }
 
   /**
-   * Calls must not overlap, and the directory must exist. @throws NoSpaceError, FileIoError; the entry is then not
-   * added
+   * Appends a profile. Calls must not overlap, and the directory must exist.
+   * @throws NoSpaceError, FileIoError; in both cases the entry is not added
    */
   async add(entry: ProfileEntry, data: Uint8Array): Promise<void> {
     let offset = 0
@@ -133,7 +133,7 @@ export function parseSegmentName(
 
 /**
  * Keeps the entries whose data exists. A crash can truncate the data file, and later appends then reuse those offsets.
- * An entry is therefore dropped if it extends past the end of the file or into a later entry.
+ * An entry is therefore dropped if it extends past the end of the file or into the data of a later entry.
  */
 function filterEntriesWithData(entries: readonly IndexedEntry[], dataBytes: number): IndexedEntry[] {
   let end = dataBytes

@@ -6,7 +6,7 @@ import { coveringProfiles, snapshotProfiles } from '../stacks/profile-selection.
 /**
  * Merges stored profiles one at a time, yielding to the event loop while each is read and decompressed.
  *
- * @returns `count`, the number of readable profiles; if it is 0, the merge has no result
+ * @returns the merger and `count`, the number of readable profiles. If `count` is 0, the merger has no result.
  */
 export async function mergeStoredProfiles(
   profiles: Pick<Profiles, 'read'>,
@@ -23,7 +23,10 @@ export async function mergeStoredProfiles(
   return { merge, count }
 }
 
-/** Duration of an hourly aggregate, which can start up to this long before the requested range. */
+/**
+ * Duration of an hourly aggregate. An aggregate that overlaps the requested range can start up to this long before the
+ * range.
+ */
 const hourMs = 3_600_000
 
 /** Implements {@link Profiles.covering}. */

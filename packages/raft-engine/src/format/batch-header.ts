@@ -28,7 +28,7 @@ export interface BatchHeader {
 
 /**
  * Decodes the batch header at offset `at` of `bytes`. Headers have no checksum, so a well-formed header may still be
- * corrupt. It is confirmed when the footer it points to passes its checksum.
+ * corrupt. A header can be trusted only after the checksum of the footer that it points to has been verified.
  */
 export function decodeBatchHeader(bytes: Uint8Array, at: number): BatchHeader | BatchDecodeError {
   const available = bytes.length - at

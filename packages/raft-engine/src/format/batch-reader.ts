@@ -22,7 +22,7 @@ export class BatchReader {
   readonly #checksum: Checksum
   readonly #cursor = new VarintCursor()
   #ends = new Uint32Array(minEndsCount)
-  /** End of the last entry that was read. */
+  /** End offset of the last decoded entry within the batch's uncompressed entries. */
   #entriesEnd = 0
   #spanBegin = 0
 
@@ -34,8 +34,8 @@ export class BatchReader {
    * Passes the items of a batch to `visitor`. The whole batch is validated first, so a malformed batch is never
    * partially applied.
    *
-   * @param footer the bytes of the batch, starting at its footer
-   * @param signature the signature of the file's batches; see `batchSignature`
+   * @param footer the bytes from the start of the batch's footer to the end of the batch
+   * @param signature the value that is XORed into the footer checksums of this file; see `batchSignature`
    * @param maxEntriesBytes the limit from the batch header
    */
   readItems(
@@ -115,7 +115,7 @@ export class BatchReader {
       return this.#createError('index', `index overflow: ${count} entries starting at ${firstIndex}`)
     }
     // Each end offset occupies at least one byte, which bounds the allocation that a corrupt count can cause.
-    if (count > cursor.end - cursor.at) return this.#truncatedError(`the ends of ${count} entries`)
+    if (count > cursor.end - cursor.at) return this.#truncatedError(`the end offsets of ${count} entries`)
     if (count > this.#ends.length) this.#ends = new Uint32Array(Math.max(count, this.#ends.length * 2))
     const ends = this.#ends
     const begin = this.#entriesEnd
@@ -123,7 +123,7 @@ export class BatchReader {
     for (let entry = 0; entry < count; entry++) {
       const end = cursor.next()
       if (end < previous || end > maxEntriesBytes) {
-        if (end < 0) return this.#varintError(end, 'entry-end', "an entry's end")
+        if (end < 0) return this.#varintError(end, 'entry-end', "an entry's end offset")
         return this.#createError('entry-end', `invalid entry range ${previous} to ${end} in ${maxEntriesBytes} bytes`)
       }
       ends[entry] = end
@@ -155,7 +155,8 @@ export class BatchReader {
 
   #decodeKeyValue(regionId: number, visitor: LogItemVisitor | undefined): BatchDecodeError | undefined {
     const operation = this.#readByte()
-    // Check this before reading a key. The Rust engine accepts the operation 0 and then ignores it.
+    // Validate the operation before reading the key. The Rust engine is more lenient: it accepts operation 0 and
+    // ignores the item.
     if (operation !== keyOperations.put && operation !== keyOperations.delete) {
       if (operation < 0) return this.#truncatedError('a key operation')
       return this.#createError('key-operation', `unknown key operation ${operation}`)
@@ -175,7 +176,7 @@ export class BatchReader {
     return undefined
   }
 
-  /** Skips a length-prefixed byte string. On success, the string occupies `[#spanBegin, cursor.at)`. */
+  /** Skips a length-prefixed byte string. On success, the string occupies `[#byteStringStart, cursor.at)`. */
   #skipBytes(what: string): BatchDecodeError | undefined {
     const cursor = this.#cursor
     const length = cursor.next()

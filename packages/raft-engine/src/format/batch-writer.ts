@@ -19,13 +19,15 @@ import {
 import { BatchItems } from './batch-items.ts'
 import type { FormatVersion } from './file-header.ts'
 
-/** WASM memory grows in steps of this size. The steps are large because each one detaches all views of the memory. */
+/**
+ * WASM memory grows in steps of this size. The steps are large because each growth detaches all views of the memory.
+ */
 const growthBytes = 1024 * 1024
 /** `reset` releases the memory if it has grown beyond this size. */
 const maxRetainedMemoryBytes = 8 * 1024 * 1024
 /**
- * Minimum input size for the native checksum. For smaller inputs the WASM kernel is faster, because the bytes are
- * already in WASM memory.
+ * Minimum input size at which the native CRC32 is used. For smaller inputs the WASM implementation is faster, because
+ * the bytes are already in WASM memory.
  */
 const minNativeChecksumBytes = 512
 /** Size of the uncompressed-length prefix of an LZ4 block. */
@@ -54,7 +56,7 @@ export interface SealedBatch {
   readonly totalBytes: number
   /** Offset of the footer from the start of the batch. */
   readonly footerOffset: number
-  /** Checksum of the footer without a signature; see `sign`. */
+  /** Checksum of the footer before the file's signature is XORed into it; see `sign`. */
   readonly unsignedCrc: number
   readonly compression: BatchCompression
   /** Size of the stored entries with their checksum, 0 if there are none. They begin 16 bytes after the start of the batch. */
@@ -165,8 +167,9 @@ export class LogBatchWriter {
   }
 
   /**
-   * Finishes the batch, which must have at least one item: compresses the entries, adds the items and the checksums. Never throws
-   * for lack of memory. The footer has no signature, as in version 1.
+   * Finishes the batch, which must have at least one item: compresses the entries, adds the items and the checksums.
+   * Never throws for lack of memory. The footer checksum does not include a file signature yet, which is correct for
+   * format version 1; see `sign`.
    */
   seal(): SealedBatch {
     assert(this.#isOpen, 'begin() must be called before seal()')
@@ -331,7 +334,10 @@ function putU32(target: Uint8Array, at: number, value: number): void {
   target[at + 3] = value >>> 24
 }
 
-/** Lengths in a writer's memory are below 2^32, so the high bytes stay zero. */
+/**
+ * Writes a batch header. WASM memory is at most 4 GiB, so both big-endian lengths fit in 32 bits and their high bytes
+ * stay zero.
+ */
 function putHeader(target: Uint8Array, at: number, totalBytes: number, type: number, footerOffset: number): void {
   target.fill(0, at, at + batchHeaderBytes)
   target[at + 3] = totalBytes >>> 24

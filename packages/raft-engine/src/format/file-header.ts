@@ -1,6 +1,9 @@
 import { checkArgument, checkBytes, is } from '@stratakv/core'
 
-/** Version 1 is what TiKV 6.1 writes. In version 2 each batch is signed with the sequence of its file, so that files can be recycled. */
+/**
+ * Version 1 is what TiKV 6.1 writes. In version 2 the file's sequence number is XORed into the footer checksum of each
+ * batch as a signature. Stale batches then fail their checksum, so files can be recycled.
+ */
 export type FormatVersion = 1 | 2
 
 export interface FileHeader {

@@ -18,7 +18,7 @@ const kinds = { raftlog: 'append', rewrite: 'rewrite', 'raftlog.reserved': 'rese
 
 export const logQueueCheck = is.keyOf<LogQueue>({ append: true, rewrite: true })
 
-/** The name of a log file. Each queue numbers its files from 1, without gaps. */
+/** Returns the name of a log file. Each queue numbers its files from 1, without gaps. */
 export function logFileName(queue: LogQueue, seq: number): string {
   checkArgument('queue', queue, logQueueCheck)
   checkArgument('seq', seq, is.anyNumber)
@@ -31,9 +31,9 @@ export function reservedFileName(seq: number): string {
 }
 
 /**
- * Parses the name of a file in a log directory. Returns `undefined` if it is not a log file: the suffix is unknown, it
- * does not have 16 digits, or its sequence is 0 or above 2^53 - 1. (The Rust engine checks only the first 16 characters
- * and the suffix. Here the whole name must match.)
+ * Parses the name of a file in a log directory. Returns `undefined` if it is not a log file: the suffix is unknown, the
+ * sequence number does not have 16 digits, or the sequence number is 0 or above 2^53 - 1. (The Rust engine checks only
+ * the first 16 characters and the suffix. Here the whole name must match.)
  */
 export function parseFileName(name: string): LogFileName | undefined {
   checkArgument('name', name, is.string)

@@ -11,9 +11,9 @@ export const keyOperations = { put: 1, delete: 2 } as const
  */
 export interface LogItemVisitor {
   /**
-   * One or more entries with consecutive indexes, starting at `firstIndex`. Within the batch's uncompressed entries,
-   * the first starts at `begin`, and `ends` holds the end offset of each. `ends` may be longer than `count` and is
-   * reused for the next call.
+   * Receives `count` (at least 1) entries with consecutive indexes, starting at `firstIndex`. The first entry starts at
+   * offset `begin` in the batch's uncompressed entries, and `ends` holds the end offset of each entry. `ends` may be
+   * longer than `count` and is reused for the next call.
    */
   entries(regionId: RegionId, firstIndex: LogIndex, count: number, begin: number, ends: Uint32Array): void
   /** Removes the region with its entries and values. */

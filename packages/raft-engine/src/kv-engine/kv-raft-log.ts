@@ -38,7 +38,10 @@ import { WritePlan } from './write-plan.ts'
 /** Maximum size of a write group (group commit). The last write added may exceed it. */
 const maxGroupBytes = MiB(4)
 
-/** Limits on the number of entries per engine read. If the caller sets a byte limit, reads start small and grow. */
+/**
+ * Maximum number of entries per engine read. A read with a byte limit starts with `initialReadCount` entries and grows
+ * up to this maximum.
+ */
 const maxReadCount = 1024
 const limitedReadCount = 16
 
@@ -54,8 +57,9 @@ export interface KvRaftLogOptions {
   /** Name used in error messages, such as the directory. Default: `Raft log`. */
   readonly name?: string
   /**
-   * Maximum number of entries that a log compaction removes with point deletes in the same write, as TiKV did. A
-   * compaction of more entries records only the new first index, and a later `deleteRange` removes them. Default: 4096.
+   * Maximum number of entries that a log compaction removes with point deletes in the same write, as TiKV's RaftDB
+   * does. A compaction of more entries records only the new first index, and a later `deleteRange` removes them.
+   * Default: 4096.
    *
    * A point delete costs about 2 us on the event loop. For 1,000 entries, point deletes take half the time of a range
    * delete on LevelDB. On RocksDB the range delete needs two thirds of the time and one third of the CPU, so set this
@@ -96,7 +100,10 @@ class KvRaftLog implements RaftLogEngine {
   readonly #engine: KvEngine
   readonly #options: Required<KvRaftLogOptions>
   readonly #regions: Map<RegionId, RegionLog>
-  /** Writes queued for the next group. The queue is unbounded here: each caller awaits its own promise. */
+  /**
+   * Writes queued for the next write group. The queue has no size limit: backpressure comes from each caller awaiting
+   * its own write.
+   */
   readonly #pendingWrites: PendingWrite[] = []
   #running: Promise<void> | undefined
   /** Readers use this snapshot while a write that overwrites data is in flight. */
@@ -212,14 +219,17 @@ class KvRaftLog implements RaftLogEngine {
     return [...this.#regions.keys()].sort((left, right) => left - right)
   }
 
-  /** Refreshes `usedBytes`. The engine compacts itself, so this never returns regions to compact. */
+  /**
+   * Refreshes `usedBytes`. The `KvEngine` reclaims space through its own compactions, so this never returns regions
+   * whose logs must be compacted.
+   */
   async purge(): Promise<RegionId[]> {
     this.#checkOpen()
     if (this.#purging) return []
     this.#purging = true
     try {
       const sizeBytes = await this.#engine.approximateSizeBytes('raft', raftKeysStart, raftKeysEnd)
-      // The engine may not count the latest writes yet.
+      // The engine's approximate size may not include the latest writes yet, so apply a lower bound.
       this.#usedBytes = Math.max(sizeBytes, this.#minLiveBytes())
     } catch (error) {
       // If the log was closed in the meantime, the caller gets a ClosedError as from any other call.
@@ -231,7 +241,10 @@ class KvRaftLog implements RaftLogEngine {
     return []
   }
 
-  /** Total size of all keys and of the region values. Entry sizes are not tracked in memory. */
+  /**
+   * Returns a lower bound on the size of the live data: all keys plus the region values. Entry payloads are excluded,
+   * because their sizes are not tracked in memory.
+   */
   #minLiveBytes(): number {
     let total = 0
     for (const log of this.#regions.values()) {
@@ -299,8 +312,8 @@ class KvRaftLog implements RaftLogEngine {
     try {
       for (const [regionId, { from, to }] of plan.drops()) await finishCompaction(this.#engine, regionId, from, to)
     } catch (error) {
-      // The floor record still hides the undeleted entries, so the log stays correct and only wastes space. Later
-      // writes fail, because the engine rejects them.
+      // The stored floor (the region's first valid index) still hides the entries that were not deleted, so the log
+      // stays correct and only wastes space. Later writes fail, because the engine rejects writes after an error.
       this.#poison = error
     }
   }

@@ -19,12 +19,18 @@ import {
 } from './raft-keys.ts'
 import type { RegionLog } from './region-log.ts'
 
-/** Read-ahead hint for the iterator, in keys. A region with at most this many values is recovered in three seeks. */
+/**
+ * Read-ahead hint for the iterator, in keys. A region with at most this many key-value pairs is recovered in three
+ * seeks.
+ */
 const expectedValueCount = 4
 
 /** The stored state of a region. */
 interface RecoveredRegion {
-  /** The engine has the entries `[firstIndex, endIndex)`. Those below `floor` are compacted. */
+  /**
+   * The engine has the entries `[firstIndex, endIndex)`. Those below `floor`, the stored first valid index, are
+   * compacted but not yet deleted.
+   */
   readonly firstIndex: LogIndex
   readonly endIndex: LogIndex
   readonly floor: LogIndex | undefined
@@ -72,7 +78,8 @@ export async function finishCompaction(
   from: LogIndex,
   floor: LogIndex,
 ): Promise<void> {
-  // The entries must be durably deleted before the floor is. Otherwise a leftover entry would become valid again.
+  // The deletion of the entries must be durable before the floor record is deleted. Otherwise a crash could leave
+  // compacted entries without a floor record, and recovery would treat them as valid.
   await engine.deleteRange('raft', entryKey(regionId, from), entryKey(regionId, floor), {
     sync: engine.supports.durable,
   })
@@ -91,7 +98,8 @@ async function readRegion(
     firstIndex = first.index
     const upperBound = entriesEnd(regionId)
     await iterator.seekForPrev(upperBound)
-    // The key of the Raft state is exactly `upperBound`.
+    // If the region has a Raft state, its key equals `upperBound`, so the seek lands on it. Step back to the last
+    // entry.
     if (iterator.valid && decodeKey(iterator.key).kind !== 'entry') await iterator.prev()
     const last = iterator.valid ? decodeKey(iterator.key) : first
     if (last.kind !== 'entry' || last.regionId !== regionId) {

@@ -13,7 +13,7 @@ import {
 import { encodeFloor, entryKey, floorKey, valueKey } from './raft-keys.ts'
 import { countEntries, emptyRegionLog, type RegionLog } from './region-log.ts'
 
-/** Maximum size of one write. LevelDB and RocksDB hold a batch in memory twice. */
+/** Maximum size of one write. LevelDB and RocksDB hold two copies of a write batch in memory. */
 const maxWriteBytes: number = MiB(512)
 
 /** Entries `[from, to)` of a region that are compacted but not yet deleted from the engine. */
@@ -134,13 +134,13 @@ class PlannedWrite {
     if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
     let { drop } = region
     if (drop !== undefined && firstIndex < drop.to) {
-      // The new entries overlap compacted ones that are still in the engine. The floor record (first valid index)
-      // cannot distinguish them, so delete the compacted entries now.
+      // The new entries overlap compacted entries that are still in the engine. The floor record (the first valid
+      // index) would hide the new entries too, so delete the compacted entries and the floor record in this batch.
       for (let index = drop.from; index < drop.to; index++) this.#delete(entryKey(regionId, index))
       this.#delete(floorKey(regionId))
       drop = undefined
     } else if (drop !== undefined && isEmpty) {
-      // Keep the floor equal to the first index, so that opening the log need not search for it.
+      // Keep the floor equal to the first index, so that recovery does not have to search for the first valid entry.
       drop = this.#putFloor(regionId, drop.from, firstIndex)
     }
     entries.forEach((entry, at) => void this.#put(entryKey(regionId, firstIndex + at), entry))

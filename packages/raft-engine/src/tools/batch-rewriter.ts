@@ -29,8 +29,8 @@ export class BatchRewriter {
   }
 
   /**
-   * Builds a batch from `items`, or returns undefined if there are none. `raw` holds the uncompressed entry payloads
-   * that the items refer to.
+   * Builds a batch from `items`, or returns undefined if there are none. `entryData` holds the uncompressed entry
+   * payloads that the items refer to.
    */
   assemble(
     items: readonly LogItem[],

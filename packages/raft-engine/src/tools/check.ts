@@ -36,7 +36,7 @@ export interface LogFinding {
   readonly severity: LogFindingSeverity
   readonly code: LogFindingCode
   readonly path: string
-  /** Offset in the file. For a batch, its start. */
+  /** Offset in the file. For a finding about a batch, this is the start of the batch. */
   readonly offset: number
   /** Human-readable description. */
   readonly detail: string
@@ -157,7 +157,8 @@ class LogChecker {
     this.#batchCount++
     const raw = scan.decodeEntries(batch)
     if ('errorKind' in raw) {
-      // A crash may have torn the last write, which recovery truncates. Anywhere else, data is lost.
+      // The last batch of a queue may be a write torn by a crash, which recovery truncates. Corruption in any other
+      // batch means data loss.
       const severity = isLastBatchOfQueue ? 'warning' : 'error'
       this.#addFinding(severity, 'entries', path, batch.offset, raw.detail)
     }

@@ -21,7 +21,10 @@ import { RaftLogConversionError } from './tool-errors.ts'
 import { ToolProgress } from './tool-progress.ts'
 
 export interface ConvertOptions extends LogToolOptions {
-  /** Directory for the converted log. It must not exist yet. During the conversion its name has the suffix `.part`. */
+  /**
+   * Directory for the converted log. It must not exist yet. The files are written to `<target>.part`, which is renamed
+   * when the conversion is complete.
+   */
   readonly target: string
   /** Format version of the new files. Choose 1 for TiKV up to 6.1. */
   readonly version: FormatVersion
@@ -32,8 +35,8 @@ export interface ConvertReport {
   readonly batchCount: number
   readonly bytes: number
   /**
-   * Number of skipped batches of incomplete atomic groups, which recovery would ignore. Always 0 for version 2, which
-   * keeps them.
+   * Number of batches that were not copied because they belong to incomplete atomic groups, which recovery would
+   * ignore. Always 0 when converting to version 2, which copies such batches.
    */
   readonly skippedCount: number
 }
@@ -47,16 +50,16 @@ const convertOptionsCheck = is.object<ConvertOptions>({
 })
 
 /**
- * Copies a log to another directory in the given format version, then reads both and compares all items. No engine may
- * have the log open. The source is not modified. Files in a spill directory are copied too; reserved files and bytes
- * after the last batch are not.
+ * Copies a log to another directory in the given format version, then reads the source and the copy and compares all
+ * items. No engine may have the log open. The source is not modified. Files in a spill directory are copied too;
+ * reserved files and bytes after the last batch are not.
  *
  * Version 1 readers, such as TiKV 6.1, do not support atomic groups and would treat their markers as region values. So
  * version 1 is written without the markers and without incomplete groups.
  *
- * @throws FileLockedError while an engine has the source open, FileExistsError for the target, RaftLogCorruptionError
- * for a source that must be repaired first, RaftLogConversionError, RaftLogNotFoundError, FileNotFoundError,
- * FileIoError, NoSpaceError
+ * @throws FileLockedError while an engine has the source open, FileExistsError if the target exists,
+ * RaftLogCorruptionError if the source must be repaired first, RaftLogConversionError, RaftLogNotFoundError,
+ * FileNotFoundError, FileIoError, NoSpaceError
  */
 export async function convertLog(deps: LogToolDeps, options: ConvertOptions): Promise<ConvertReport> {
   checkArgument('deps', deps, logToolDepsCheck)

@@ -22,7 +22,7 @@ export interface DumpLocation {
   readonly offset: number
 }
 
-/** One item of a log, in recovery order. The caller owns its bytes. */
+/** One item of a log, in recovery order. Its byte arrays are copies that the caller owns. */
 export type DumpRecord =
   | (DumpLocation & {
       readonly type: 'file'
@@ -39,7 +39,7 @@ export type DumpRecord =
       /** Total size of the payloads. */
       readonly bytes: number
       readonly compression: BatchCompression
-      /** Present only with the `payloads` option, and only if they are intact. */
+      /** Present only with the `payloads` option, and only if the payloads are intact. */
       readonly payloads?: readonly Uint8Array[]
     })
   | (DumpLocation & { readonly type: 'clean'; readonly regionId: RegionId })
@@ -52,7 +52,8 @@ export type DumpRecord =
     })
   | (DumpLocation & { readonly type: 'delete'; readonly regionId: RegionId; readonly key: Uint8Array })
   /**
-   * The batch belongs to an atomic group, which recovery applies completely or not at all. `groupId` is not a region.
+   * The batch belongs to an atomic group, which recovery applies completely or not at all. `groupId` is not a region
+   * id.
    */
   | (DumpLocation & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: GroupPart })
   /** A corrupt header, batch or entries block. After a corrupt header or batch, the rest of the file is skipped. */

@@ -51,7 +51,7 @@ class BatchSearch {
   readonly #scan: LogFileScan
   readonly #reader: BatchReader
   #budgetBytes: number
-  /** True if a batch signed for a lower sequence was found, which means that the file was recycled. */
+  /** True if a batch signed with a lower file sequence number was found, which means that the file was recycled. */
   hasStaleBatch = false
 
   constructor(deps: LogToolContext, scan: LogFileScan, offset: number) {
@@ -83,7 +83,7 @@ class BatchSearch {
   }
 }
 
-/** A fast check that rules out most offsets: the header must describe a non-empty batch below 4 GiB. */
+/** A fast check that rules out most offsets: the header must describe a non-empty batch smaller than 4 GiB. */
 function isPlausibleHeader(bytes: Uint8Array, at: number): boolean {
   return (
     bytes[at] === 0 &&

@@ -2,7 +2,7 @@ import type { LogIndex, RegionId } from '@stratakv/core'
 import { decodeGroupPart, type GroupPart, isGroupMarker } from '../atomic-group.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
 
-/** An item of a batch. Keys and values are views of the batch. */
+/** An item of a batch. Keys and values are views of the batch's bytes. */
 export type LogItem =
   | {
       readonly type: 'entries'
@@ -10,7 +10,7 @@ export type LogItem =
       readonly firstIndex: LogIndex
       readonly count: number
       /**
-       * Within the batch's uncompressed entries, the first starts at `begin`, and `ends` holds the end offset of each.
+       * Offset of the first entry within the batch's uncompressed entries. `ends` holds the end offset of each entry.
        */
       readonly begin: number
       readonly ends: Uint32Array
@@ -62,7 +62,10 @@ export function decodeGroupMarkerItem(item: LogItem): GroupPart | undefined {
   return item.type === 'put' && isGroupMarker(item.key) ? decodeGroupPart(item.value) : undefined
 }
 
-/** Payloads of the entries of an item, as views of `raw`. Entries that end beyond `raw` are omitted. */
+/**
+ * Returns the payloads of an item's entries as views of `entryData`, the batch's uncompressed entries. Entries that
+ * extend past its end are omitted.
+ */
 export function slicePayloads(item: LogItem & { readonly type: 'entries' }, raw: Uint8Array): Uint8Array[] {
   const payloads: Uint8Array[] = []
   let begin = item.begin

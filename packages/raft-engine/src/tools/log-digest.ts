@@ -17,7 +17,7 @@ export class LogDigest {
     return `${this.#itemCount} items, ${this.#crc64.toString(16).padStart(16, '0')}`
   }
 
-  /** Adds the items of a batch, except atomic group markers. `raw` holds the batch's uncompressed entries. */
+  /** Adds the items of a batch, except atomic group markers. `entryData` holds the batch's uncompressed entries. */
   addBatch(items: readonly LogItem[], raw: Uint8Array): void {
     for (const item of items) {
       if (decodeGroupMarkerItem(item) === undefined) this.#add(item, raw)
@@ -56,7 +56,7 @@ export class LogDigest {
   }
 }
 
-/** Returns `raw` if the entries of a batch were decoded successfully. Otherwise throws RaftLogCorruptionError. */
+/** Returns `entryData` if the entries of a batch were decoded successfully. Otherwise throws RaftLogCorruptionError. */
 export function unwrapEntries(raw: Uint8Array | { readonly detail: string }, path: string, offset: number): Uint8Array {
   if (raw instanceof Uint8Array) return raw
   throw new RaftLogCorruptionError(path, offset, raw.detail)

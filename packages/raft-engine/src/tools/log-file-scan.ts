@@ -9,7 +9,7 @@ import { isPadding, paddingEnd } from '../format/padding.ts'
 import type { LogFile } from './log-listing.ts'
 import type { LogToolContext } from './tool-deps.ts'
 
-/** Size of one buffered read. A batch that is larger gets a read of its own. */
+/** Size of one buffered read. A larger batch is read in a single read of its exact size. */
 const windowBytes = 1024 * 1024
 
 /** A batch of a file. `bytes` is immutable, but retains the whole read buffer that it came from. */
@@ -30,7 +30,7 @@ export class LogFileScan {
   readonly #deps: LogToolContext
   readonly #handle: File
   readonly #reader: BatchReader
-  /** The part of the file that was read last. It begins at offset `#windowAt`. */
+  /** The part of the file that was read last. It begins at offset `#windowOffset`. */
   #window: Uint8Array = emptyBytes
   #windowAt = 0
   #offset = 0
@@ -143,7 +143,7 @@ export class LogFileScan {
     return offset >= this.#windowAt && offset + length <= this.#windowAt + this.#window.length
   }
 
-  /** Like {@link read}, but keeps the current window so that the scan can continue without rereading. */
+  /** Like {@link read}, but does not replace the read buffer, so that the scan can continue without rereading. */
   async readUnbuffered(offset: number, length: number): Promise<Uint8Array> {
     if (this.isInWindow(offset, length)) return this.read(offset, length)
     const bytes = new Uint8Array(Math.min(length, Math.max(this.sizeBytes - offset, 0)))

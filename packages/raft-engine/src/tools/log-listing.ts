@@ -63,7 +63,10 @@ export function dirName(path: string): string {
   return end < 0 ? '.' : path.slice(0, Math.max(end, 1))
 }
 
-/** Splits files sorted by sequence at the last gap. For a duplicated sequence, the file from the later path wins. */
+/**
+ * Splits files, sorted by sequence number, at the last gap. If two files have the same number, the file from the later
+ * entry of `paths` is kept in the log.
+ */
 function splitAtLastGap(files: readonly LogFile[]): { run: readonly LogFile[]; before: readonly LogFile[] } {
   let start = Math.max(files.length - 1, 0)
   while (start > 0 && files[start - 1]!.seq + 1 === files[start]!.seq) start--

@@ -29,7 +29,10 @@ export class RegionSpans {
     return this.#spans.get(regionId)
   }
 
-  /** Call this before `apply`. Returns `next` if the region has no entries. */
+  /**
+   * Classifies an item against the region's existing entries, so call this before passing the item to `apply`. Returns
+   * `next` if the region has no entries.
+   */
   classifyAppend({ regionId, firstIndex }: LogItem & { readonly type: 'entries' }): AppendPosition {
     const span = this.#spans.get(regionId)
     if (span === undefined || firstIndex === span.last + 1) return 'next'

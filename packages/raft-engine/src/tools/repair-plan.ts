@@ -23,7 +23,7 @@ import { ToolProgress } from './tool-progress.ts'
  * - `skip`: remove the corrupt bytes between two batches.
  * - `drop-batch`: remove a batch whose entries are corrupt.
  * - `drop-item`: remove one item of a batch.
- * - `drop-existing`: before an item, drop all existing entries of its region.
+ * - `drop-existing`: drop all existing entries of an item's region before the item is replayed.
  */
 export type RepairAction = { readonly offset: number; readonly detail: string } & (
   | { readonly kind: 'empty' | 'cut' | 'skip' | 'drop-batch'; readonly lengthBytes: number }

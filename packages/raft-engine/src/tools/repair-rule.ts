@@ -9,13 +9,19 @@ import { RaftLogRepairRuleError } from './tool-errors.ts'
  *
  * - `hole`: entries after a gap in the indexes of their region.
  * - `overlap`: entries that replace existing ones, which is normal in Raft.
- * - `below-first`: entries that begin before the first one of their region.
+ * - `below-first`: entries that begin before the first existing entry of their region.
  * - `entries`: all entries, with or without a gap.
- * - `compact`, `clean`: these commands.
+ * - `compact`, `clean`: the commands of the same name.
  */
 export type RepairCase = 'hole' | 'overlap' | 'below-first' | 'entries' | 'compact' | 'clean'
 
-/** `drop-incoming`: ignore the item. `drop-existing`: first drop the entries that the region has so far. */
+/**
+ * What to do with a matching item.
+ *
+ * - `keep`: keep the item.
+ * - `drop-incoming`: drop the item.
+ * - `drop-existing`: drop the region's existing entries, then keep the item.
+ */
 export type RepairVerdict = 'keep' | 'drop-incoming' | 'drop-existing'
 
 /**
@@ -51,8 +57,8 @@ export const repairRuleCheck = is.having<RepairRule>({
 })
 
 /**
- * Parses a rule such as `hole:drop-incoming queue=append regions=1,2,3`: a case and a verdict, then optional filters,
- * separated by spaces.
+ * Parses a rule such as `hole:drop-incoming queue=append regions=1,2,3`: a condition and an action, then optional
+ * filters, separated by spaces.
  *
  * @throws RaftLogRepairRuleError
  */
@@ -87,7 +93,7 @@ export function assertRepairRule(rule: RepairRule): void {
 }
 
 /**
- * Returns the verdict of the first matching rule, or undefined if none matches. `appendPosition` is set only for
+ * Returns the action of the first matching rule, or undefined if none matches. `appendPosition` is set only for
  * entries.
  */
 export function findVerdict(

@@ -32,7 +32,7 @@ const optionsCheck = is.having({ signal: is.optional(is.abortSignal), onProgress
  *
  * First, a new version of every changed file is written next to the old one and synced. Then, in recovery order, each
  * old file is hard-linked to a `.bak` name and atomically replaced by the new file. So every log file exists at all
- * times, old or new.
+ * times, in either its old or its new version.
  *
  * On failure, all old files are restored. After a crash some files may be new and some old; planning again finds the
  * remaining work.

@@ -2,7 +2,9 @@ import { is, type Random, randomBelow } from '@stratakv/core'
 
 export type StressPayloads = 'unique' | 'repeated'
 
-/** Size of the random pool that entries are sliced from. It is much larger than LZ4's window and than a batch. */
+/**
+ * Size of the random pool that entries are sliced from. The pool is much larger than both the LZ4 window and a batch.
+ */
 const minPoolBytes = 4 * 1024 * 1024
 
 /** Returns a function that generates the entries for one region of a batch. The entries are never modified. */

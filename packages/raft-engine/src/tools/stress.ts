@@ -47,7 +47,10 @@ export interface StressOptions {
    * Default: `unique`.
    */
   readonly payloads?: StressPayloads
-  /** Compact each region's log to this many entries with every batch. Default: only when `purge` requests it. */
+  /**
+   * Compact each region's log to this many entries with every batch. By default, logs are compacted only when `purge`
+   * requests it.
+   */
   readonly compactCount?: number
   /** Interval between purges, or 0 to disable purging. Default: 10 s. */
   readonly purgeIntervalMs?: number
@@ -58,13 +61,13 @@ export interface StressOptions {
 }
 
 export interface StressDeps {
-  /** Need not be empty. The test writes to regions 1 and up. */
+  /** The engine under test. It need not be empty. The test writes to region ids starting at 1. */
   readonly engine: RaftLogEngine
   readonly clock: Clock
   readonly random: Random
 }
 
-/** Results of all writers, or of all readers. */
+/** Combined results of all writers, or of all readers. */
 export interface StressRoleStats {
   readonly latency: LatencySummary
   readonly perSecond: number
@@ -80,7 +83,7 @@ export interface StressReport {
   readonly read: StressRoleStats
   /** Total size of the payloads. */
   readonly payloadBytes: number
-  /** Size of the batches in the log. */
+  /** Total size of the batches as stored in the log. */
   readonly writtenBytes: number
   readonly purge: {
     readonly count: number
@@ -185,7 +188,7 @@ class StressRunner {
   readonly #writerCounts: number[]
   readonly #readerCounts: number[]
   #isStopped = false
-  /** Number of batches started. `#doneCount` is the number completed. */
+  /** Number of batches started. `#completedBatchCount` is the number completed. */
   #batchCount = 0
   #doneCount = 0
   #reportedAt = 0
@@ -242,7 +245,7 @@ class StressRunner {
     }
   }
 
-  /** Writer `w` has the regions `w + 1`, `w + 1 + writerCount`, and so on. */
+  /** Writer `w` owns the regions `w + 1`, `w + 1 + writerCount`, and so on. */
   async #write(writer: number): Promise<void> {
     const { regionCount, writerCount, batchRegionCount, sync, writeRate } = this.#options
     const payloads = stressPayloads(this.#random, this.#options)
@@ -289,7 +292,8 @@ class StressRunner {
         this.#reads.add((this.#clock.now() - startedAt) * 1000)
         this.#readerCounts[reader]!++
       }
-      // A cached entry is returned synchronously. This await lets the writers run.
+      // A cached entry is returned synchronously, so sleep or throttle here to keep this loop from starving the
+      // writers.
       await (index === undefined ? sleep(this.#clock, 1) : throttle())
     }
   }
@@ -329,8 +333,8 @@ class StressRunner {
   }
 
   /**
-   * Returns a function that waits until the next operation is due. Without a rate, it only yields to the event loop
-   * periodically.
+   * Returns a function that waits until the next operation is due. If `perSecond` is 0, the function only yields to the
+   * event loop periodically.
    */
   #throttle(perSecond: number): () => Promise<void> {
     let due = this.#elapsedMs()

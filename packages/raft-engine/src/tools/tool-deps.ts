@@ -7,7 +7,7 @@ export interface LogToolDeps {
   readonly fileSystem: FileSystem
 }
 
-/** Progress of a tool, in bytes of the files that it reads. `totalBytes` does not change during the work. */
+/** Progress of a tool, in bytes of the files that it reads. `totalBytes` does not change while the tool runs. */
 export interface LogToolProgress {
   readonly phase: 'read' | 'write' | 'verify'
   readonly doneBytes: number
@@ -22,7 +22,7 @@ export interface LogToolOptions {
    */
   readonly paths: readonly string[]
   readonly onProgress?: (progress: LogToolProgress) => void
-  /** Aborts after the current batch with the signal's reason. */
+  /** Aborts the tool after the current batch. The tool then throws the signal's reason. */
   readonly signal?: AbortSignal
 }
 

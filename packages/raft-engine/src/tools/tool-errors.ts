@@ -20,7 +20,7 @@ export class RaftLogRepairRuleError extends StrataError {
   }
 }
 
-/** Some holes need a repair rule, because the operator must decide what to drop. Nothing was changed. */
+/** Some holes need a repair rule, because the operator must decide what to drop. The repair was not applied. */
 export class RaftLogRepairUnresolvedError extends StrataError {
   readonly code = 'RAFT_ENGINE_REPAIR_UNRESOLVED'
   readonly unresolvedCount: number
@@ -30,7 +30,7 @@ export class RaftLogRepairUnresolvedError extends StrataError {
   }
 }
 
-/** A file has changed since the repair was planned. Nothing was changed. */
+/** A file has changed since the repair was planned. The repair was not applied. */
 export class RaftLogChangedError extends StrataError {
   readonly code = 'RAFT_ENGINE_LOG_CHANGED'
   readonly path: string
@@ -40,7 +40,9 @@ export class RaftLogChangedError extends StrataError {
   }
 }
 
-/** The converted log does not have the same contents as its source. It is left on disk for inspection. */
+/**
+ * The converted log does not have the same contents as its source. The converted log is left on disk for inspection.
+ */
 export class RaftLogConversionError extends StrataError {
   readonly code = 'RAFT_ENGINE_CONVERSION'
   readonly path: string

@@ -75,7 +75,7 @@ export class MemoryRaftStorage implements RaftStorage {
     const kept = entries.filter(({ index }) => index > this.#prevIndex)
     if (kept.length === 0) return
     const at = kept[0]!.index - this.#prevIndex - 1
-    assert(at <= this.#entries.length, 'a log has no hole')
+    assert(at <= this.#entries.length, 'appended entries must not leave a gap in the log')
     this.#entries = [...this.#entries.slice(0, at), ...kept]
   }
 

@@ -83,7 +83,7 @@ export class RaftLog {
     return this.#storage.term(index)
   }
 
-  /** The term of an entry, or 0 when the log does not know it. No entry has term 0. */
+  /** Returns the term of the entry at `index`, or 0 if the entry is compacted or unavailable. No entry has term 0. */
   termOrZero(index: LogIndex): Term {
     try {
       return this.term(index)
@@ -117,13 +117,14 @@ export class RaftLog {
   }
 
   /**
-   * The entries of `[from, to)` that fit into `maxBytes` together; the first is always included.
+   * Returns the longest prefix of the entries `[from, to)` whose total size is at most `maxBytes`. The first entry is
+   * always included.
    * @throws RaftCompactedError, RaftUnavailableError
    */
   slice(from: LogIndex, to: LogIndex, maxBytes: number): readonly Entry[] {
     if (from >= to) return []
     if (from < this.firstIndex) throw new RaftCompactedError(from, this.firstIndex)
-    assert(to <= this.lastIndex + 1, 'only entries that are in the log are read')
+    assert(to <= this.lastIndex + 1, 'the slice must not extend past the last index')
     const { offset } = this.unstable
     if (from >= offset) return limitEntries(this.unstable.slice(from, to), maxBytes)
     const stableTo = Math.min(to, offset)
@@ -166,7 +167,7 @@ export class RaftLog {
   /** Appends entries, overwriting the log from the first entry's index onward. */
   append(entries: readonly Entry[]): void {
     if (entries.length === 0) return
-    assert(entries[0]!.index > this.#committed, 'committed entries are never replaced')
+    assert(entries[0]!.index > this.#committed, 'committed entries must not be overwritten')
     this.unstable.append(entries)
   }
 
@@ -220,7 +221,7 @@ export class RaftLog {
    * encoded size.
    */
   acceptApplying(index: LogIndex, bytes: number, allowUnstable: boolean): void {
-    assert(index <= this.#committed, 'only committed entries are applied')
+    assert(index <= this.#committed, 'only committed entries may be applied')
     this.#applying = index
     this.#applyingBytes += bytes
     // Also pause if only some of the committed entries were returned, because the next entry did not fit into the

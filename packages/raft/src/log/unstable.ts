@@ -127,8 +127,8 @@ export class UnstableLog {
   }
 
   /**
-   * Truncates the log at the first given entry and appends the entries, which must not be empty. The appended entries
-   * are not yet in progress, even if the ones that they replace were.
+   * Truncates the log at the index of `entries[0]` and appends `entries`, which must not be empty. The appended entries
+   * are not marked as being persisted, even if the entries that they replace were.
    */
   append(entries: readonly Entry[]): void {
     const from = entries[0]!.index

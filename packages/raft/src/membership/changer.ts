@@ -82,7 +82,7 @@ export class MembershipChanger {
     return builder.build()
   }
 
-  /** Builds the members from a stored membership. @throws RaftMembershipError */
+  /** Rebuilds the membership and each member's progress from a stored `ConfState`. @throws RaftMembershipError */
   restore(state: ConfState): Members {
     checkArgument('state', state, confStateCheck)
     const add = (nodeId: NodeId): ConfChangeSingle => ({ type: 'add-node', nodeId })
@@ -145,11 +145,11 @@ class MembershipBuilder {
 
   build(): Members {
     for (const id of [...this.incoming, ...this.outgoing, ...this.#learners, ...this.#learnersNext]) {
-      assert(this.#progress.has(id), 'every member has a progress')
+      assert(this.#progress.has(id), 'every member must have a progress entry')
     }
-    for (const id of this.#learners) assert(!this.incoming.has(id) && !this.outgoing.has(id), 'a learner does not vote')
+    for (const id of this.#learners) assert(!this.incoming.has(id) && !this.outgoing.has(id), 'a learner must not also be a voter')
     for (const id of this.#learnersNext)
-      assert(this.outgoing.has(id), 'a voter that is to become a learner still votes')
+      assert(this.outgoing.has(id), 'learnersNext must be a subset of the outgoing voters')
     return {
       membership: {
         voters: { incoming: this.incoming, outgoing: this.outgoing },
@@ -179,7 +179,7 @@ class MembershipBuilder {
     if (existing.isLearner) return
     this.#remove(id)
     this.#progress.set(id, existing)
-    // A node that still votes in the outgoing half becomes a learner only when the joint configuration is left.
+    // A node that is still an outgoing voter becomes a learner only when the group leaves the joint configuration.
     if (this.outgoing.has(id)) this.#learnersNext.add(id)
     else {
       this.#mutableProgress(id).isLearner = true

@@ -7,7 +7,7 @@ import { isJoint, type JointVoters } from '../quorum/joint.ts'
 export interface Membership {
   readonly voters: JointVoters
   readonly learners: ReadonlySet<NodeId>
-  /** Voters of the outgoing half that become learners when the joint configuration is left. */
+  /** Outgoing voters that become learners when the group leaves the joint configuration. */
   readonly learnersNext: ReadonlySet<NodeId>
   readonly autoLeave: boolean
 }

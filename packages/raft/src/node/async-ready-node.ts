@@ -6,7 +6,7 @@ import { RawNode } from './raw-node.ts'
 import { type Ready, ReadyTracker, takeMessages, takeMessagesAfterAppend } from './ready.ts'
 
 export interface NumberedReady extends Ready {
-  /** The sequence number of this Ready, from 1. */
+  /** The sequence number of this Ready, starting at 1. */
   readonly number: number
   /** To be sent only when this Ready is durable. `messages` may be sent immediately. */
   readonly persistedMessages: readonly Message[]
@@ -86,7 +86,7 @@ export class AsyncReadyNode extends RawNode {
       this.#applying.push({ lastIndex: last.index, bytes, payloadBytes: payloadBytes(committedEntries) })
     }
     this.#tracker.accept({ committedEntries }, bytes)
-    // Avoid spread syntax, which took longer than the rest of this method.
+    // List the fields explicitly: copying them with spread syntax took longer than the rest of this method.
     return {
       softState,
       hardState,
@@ -104,7 +104,7 @@ export class AsyncReadyNode extends RawNode {
   /** Reports that all Readies up to this number are durable. */
   persisted(number: number): void {
     checkArgument('number', number, is.anyNumber)
-    assert(number <= this.#number, 'only a Ready that was handed out can be durable')
+    assert(number <= this.#number, 'the persisted number must not exceed the number of the last Ready')
     while (this.#unpersisted.length > 0 && this.#unpersisted[0]!.number <= number) {
       for (const message of this.#unpersisted.shift()!.messages) this.raft.step(message)
     }

@@ -51,9 +51,10 @@ export class AsyncStorageNode extends RawNode {
   }
 
   /**
-   * Builds the response that reports how far the log is durable once the append is done. It carries the current term
-   * and is ignored in a later term. This prevents an ABA problem: entries may have been replaced twice by then, and
-   * match by index and term without being durable.
+   * Builds the response that reports the last durable index once the append is done. The response carries the current
+   * term, and the node ignores that index if its term has changed by then. This prevents an ABA problem: the entries
+   * could be overwritten and then appended again in later terms, so that they match the response by index and term
+   * although the latest write is not durable yet.
    */
   #appendResponse(snapshot: Snapshot | undefined): Message[] {
     const { log, id, term } = this.raft.core

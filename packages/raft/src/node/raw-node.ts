@@ -86,8 +86,9 @@ export abstract class RawNode {
   }
 
   /**
-   * Advances a follower's election timer, because it has received nothing from its leader for at least `count` ticks.
-   * It still waits a few ticks before it campaigns, so that a live leader can respond.
+   * Advances a follower's election timer to account for `count` ticks that it skipped, during which it received nothing
+   * from its leader. The follower still waits at least `heartbeatTicks` before it campaigns, so that a live leader has
+   * time to contact it.
    */
   addMissedTicks(count: number): void {
     checkArgument('count', count, is.anyNumber)
@@ -147,8 +148,8 @@ export abstract class RawNode {
   }
 
   /**
-   * Requests the index that must be applied before a read. A later Ready returns it as a read state with this
-   * `context`. The request can be lost, so the application must retry.
+   * Requests the index that must be applied before a read can be served. A later Ready returns that index in a
+   * `ReadState` with this `context`. The request can be lost, so the application must retry.
    */
   readIndex(context: Uint8Array): void {
     checkBytes('context', context)
@@ -179,8 +180,8 @@ export abstract class RawNode {
   }
 
   /**
-   * Makes a leader step down. It can become leader again only in a later term. Use it after a failed leader transfer,
-   * whose `timeout-now` may still arrive; see {@link Lease}.
+   * Makes a leader step down. It can become leader again only in a later term. Call this after a failed leader
+   * transfer, because the `timeout-now` message may still reach the transferee; see {@link Lease}.
    */
   stepDown(): void {
     const { core } = this.raft
@@ -223,8 +224,8 @@ export abstract class RawNode {
   }
 
   /**
-   * Replication progress of every member, the leader included, ascending by id. Meaningful on a leader only. Must not
-   * be modified.
+   * Replication progress of every member, including the leader, in ascending order of id. Meaningful only on a leader.
+   * Must not be modified.
    */
   get progress(): ReadonlyMap<NodeId, Readonly<Progress>> {
     const { memberIds, members } = this.raft.core
@@ -236,7 +237,7 @@ export abstract class RawNode {
     this.raft.core.electionTimeout = ticks
   }
 
-  /** The leader assigns the term and index. */
+  /** Proposes entries. Their term and index are placeholders, which the leader replaces. */
   #propose(entries: readonly Entry[]): void {
     this.#stepLocal('propose', { entries })
   }

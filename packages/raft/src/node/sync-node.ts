@@ -26,7 +26,7 @@ export class SyncNode extends RawNode {
 
   /** Call `advance` before the next `ready`. */
   ready(): Ready {
-    assert(this.#stepsOnAdvance === undefined, 'advance is called before the next ready')
+    assert(this.#stepsOnAdvance === undefined, 'advance() must be called before the next ready()')
     const { core } = this.raft
     const changes = this.#tracker.take()
     const messagesAfterAppend = takeMessagesAfterAppend(core)
@@ -51,7 +51,7 @@ export class SyncNode extends RawNode {
 
   /** Reports that the application has processed the last Ready. */
   advance(): void {
-    assert(this.#stepsOnAdvance !== undefined, 'ready is called before advance')
+    assert(this.#stepsOnAdvance !== undefined, 'ready() must be called before advance()')
     const messages = this.#stepsOnAdvance
     this.#stepsOnAdvance = undefined
     for (const message of messages) this.raft.step(message)

@@ -9,7 +9,10 @@ export const inflightsCheck = is.implementing('Inflights', 'add', 'freeTo')
 export class Inflights {
   readonly #maxCount: number
   readonly #maxBytes: number
-  /** Two numbers for each append: its last index and its payload bytes. The first `#begin` numbers belong to acknowledged appends. */
+  /**
+   * A flat array with two elements for each append: its last index and its payload size. Elements before `#start`
+   * belong to appends that are already acknowledged.
+   */
   #items: number[] = []
   #begin = 0
   #bytes = 0
@@ -34,7 +37,7 @@ export class Inflights {
    * append.
    */
   add(lastIndex: LogIndex, bytes: number): void {
-    assert(!this.isFull, 'nothing is sent past a full window')
+    assert(!this.isFull, 'cannot add to a full in-flight window')
     this.#items.push(lastIndex, bytes)
     this.#bytes += bytes
   }

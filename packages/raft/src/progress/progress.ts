@@ -28,7 +28,10 @@ export class Progress {
   pendingSnapshot: LogIndex = 0
   /** True when a message arrived from the follower since the last quorum check. */
   isRecentlyActive: boolean
-  /** True while sending waits for a response from the follower, after a probe or because the window is full. */
+  /**
+   * True if appends are paused until the follower responds, either after a probe or because the in-flight window is
+   * full.
+   */
   isFlowPaused = false
   isLearner: boolean
   /** The last commit index sent to the follower, capped at the last entry sent to it. */
@@ -73,7 +76,7 @@ export class Progress {
 
   /** Records that an append was sent, with `count` entries starting at `next` and `payloadBytes` bytes of payload. */
   entriesSent(count: number, payloadBytes: number): void {
-    assert(this.state !== 'snapshot', 'a follower that needs a snapshot gets no appends')
+    assert(this.state !== 'snapshot', 'cannot send an append in the snapshot state')
     if (this.state === 'probe') {
       if (count > 0) this.isFlowPaused = true
       return
@@ -82,7 +85,8 @@ export class Progress {
       this.next += count
       this.inflights.add(this.next - 1, payloadBytes)
     }
-    // A full window still lets one empty append through, so that replication resumes after a lost message.
+    // When the window is full, each heartbeat response still clears this flag and triggers one empty append, so that
+    // replication resumes after a lost message.
     this.isFlowPaused = this.inflights.isFull
   }
 
@@ -108,9 +112,9 @@ export class Progress {
   }
 
   /**
-   * Handles a rejected append (etcd's `MaybeDecrTo`): the follower's entry at `rejected` differs or is missing. The
-   * logs may match up to `hint`, so the next append begins after it. Returns false, and changes nothing, if the
-   * rejection is stale.
+   * Handles a rejected append (etcd's `MaybeDecrTo`): the follower's entry at `rejectedIndex` differs or is missing.
+   * The logs may match up to `matchHint`, so the next append begins after that index. Returns false, and changes
+   * nothing, if the rejection is stale.
    */
   reject(rejected: LogIndex, hint: LogIndex): boolean {
     if (this.state === 'replicate') {

@@ -3,7 +3,10 @@ import type { NodeId } from '../conf-state.ts'
 
 export type VoteResult = 'pending' | 'lost' | 'won'
 
-/** A set of voters. An empty set wins every vote, so that the `outgoing` half of {@link JointVoters} can be empty. */
+/**
+ * A set of voters. A vote in an empty set always counts as won, so that an empty `outgoing` set in {@link JointVoters}
+ * does not affect the result.
+ */
 export type Voters = ReadonlySet<NodeId>
 
 export function majorityOf(voterCount: number): number {

@@ -49,7 +49,10 @@ export function putEntryHeader(data: Uint8Array, term: Term, index: LogIndex): v
   for (let at = 0; at < header.length; at++) target[at] = header[at]!
 }
 
-/** Returns the encoded entry as a view of existing memory, if the bytes in front of its data match its header. */
+/**
+ * Returns the encoded entry as a view of existing memory, if the bytes in front of its data match its header. Otherwise
+ * returns `undefined`.
+ */
 function encodedEntryView({ type, term, index, data, context }: Entry): Uint8Array | undefined {
   if (type !== 'normal' || context.length > 0 || data.length === 0 || data.byteOffset === 0) return undefined
   const header = encodeHeader(term, index, data.length)
@@ -75,7 +78,9 @@ function pushField(header: number[], tag: number, value: number): void {
   header.push(rest)
 }
 
-/** `data` and `context` are views of the record. @throws RaftCodecError */
+/**
+ * Decodes an eraftpb.Entry. The entry's `data` and `context` are views of `record`, not copies. @throws RaftCodecError
+ */
 export function decodeEntry(record: Uint8Array): Entry {
   checkBytes('record', record)
   let entry: eraftpb.Entry

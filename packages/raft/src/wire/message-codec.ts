@@ -76,7 +76,9 @@ export function encodeMessage(message: Message): Uint8Array {
   return eraftpb.Message.encode(messageToProto(message))
 }
 
-/** Entries are views of the record. @throws RaftCodecError */
+/**
+ * Decodes an eraftpb.Message. The byte arrays of its entries are views of `record`, not copies. @throws RaftCodecError
+ */
 export function decodeMessage(record: Uint8Array): Message {
   checkBytes('record', record)
   try {

@@ -76,7 +76,7 @@ export interface ApplyTarget {
   isMerged: boolean
   /**
    * Called when entries are staged in the write batch: their result is final, but not in the engine yet. Calls follow
-   * log order, but may skip entries.
+   * log order, but are made only for entries that may be acknowledged early.
    */
   onStaged(entries: readonly AppliedEntry[]): void
   /** Returns the decoded command of an entry if this replica proposed it and still has it in memory. */
@@ -94,7 +94,9 @@ export interface ApplyContext {
   readonly confChanges: ConfChangeCodec
   /** Looks up this store's replica of a merge source. */
   readonly getMergeSource: (regionId: RegionId) => MergeSource | undefined
-  /** See `ReplicaLifecycle.reserveSplit`. */
+  /**
+   * Returns whether a split should create this store's replica of the new region. See `ReplicaLifecycle.reserveSplit`.
+   */
   readonly reserveSplit: (created: Region) => boolean
 }
 
@@ -196,8 +198,9 @@ export function applyEntry(
 const noBytes = new Uint8Array(0)
 
 /**
- * Applies the entries that the local source replica still lacks, and extends the target over its range. The records of
- * both regions change in one write batch, so a crash leaves either both regions or only the target.
+ * Applies the entries that the local source replica has not applied yet, and extends the target region to cover the
+ * source's range. The metadata of both regions is updated in one write batch, so after a crash the store has either
+ * both unmerged regions or only the merged target.
  */
 function applyCommitMerge(
   stateAfter: RegionState,
@@ -230,7 +233,8 @@ function catchUpLogs(
   let state = local.state
   const from = state.progress.applied.index + 1
   if (from > commit) return []
-  // The local log is valid before `firstSentIndex`. From that index on it may hold entries that were never committed.
+  // Read the local log only below `firstSentIndex`, the first index that the CommitMerge command carries. From that
+  // index on, the local log may hold entries that were never committed.
   const firstSentIndex = entries[0]?.index ?? commit + 1
   const localEntries = from < firstSentIndex ? local.entries(from, firstSentIndex) : []
   const missing = [...localEntries, ...entries.filter(({ index }) => index >= Math.max(from, firstSentIndex))]

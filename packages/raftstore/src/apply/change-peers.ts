@@ -71,7 +71,8 @@ export function changePeers(region: Region, changes: readonly PeerConfChange[]):
     const list = allPeers.map(({ id, storeId }) => `${id} on store ${storeId}`).join(', ')
     throw new PeerChangeError(region, `peers and stores need distinct positive ids: ${list}`)
   }
-  // Raft would enter a joint configuration that the roles of the peers do not record, so it could never be left.
+  // If no voter changes, Raft would enter a joint configuration although no peer has a joint role. The region would
+  // not appear to be in a joint state, so it could never leave that state.
   if (entersJoint && !peers.some(({ role }) => isJointRole(role))) {
     throw new PeerChangeError(region, 'a joint change must change a voter; change learners one at a time')
   }

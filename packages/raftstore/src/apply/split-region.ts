@@ -18,10 +18,10 @@ export interface SplitRegions {
 }
 
 /**
- * Splits the region at the keys of `parts`. The original region keeps the last range if `rightDerive` is set, otherwise
- * the first. Every other range becomes a new region with peers on the same stores and in the same roles. The ranges do
- * not overlap and together cover the original range. The epoch version of all resulting regions increases by the number
- * of parts.
+ * Splits the region at the keys of `requests`. The original region keeps the last range if `rightDerive` is set,
+ * otherwise the first. Every other range becomes a new region with peers on the same stores and in the same roles. The
+ * ranges do not overlap and together cover the original range. The epoch version of all resulting regions increases by
+ * the number of new regions.
  * @throws SplitError
  */
 export function splitRegion(region: Region, parts: readonly SplitPart[], rightDerive: boolean): SplitRegions {

@@ -10,7 +10,7 @@ export interface PeerConfChange {
 
 /** One new region of a batch split (TiKV's `SplitRequest`). */
 export interface SplitPart {
-  /** The new region's end key with `rightDerive`, otherwise its start key. */
+  /** The new region's end key if `rightDerive` is set, otherwise its start key. */
   readonly splitKey: Uint8Array
   readonly regionId: RegionId
   /** Ids of the new region's peers, in the order of the peers of the region that is split. */
@@ -22,9 +22,15 @@ export type CommandBody =
   | { readonly type: 'write'; readonly changes: readonly Modify[] }
   /** Drops the log's entries up to and including `index`, whose term is `term`. */
   | { readonly type: 'compact-log'; readonly index: LogIndex; readonly term: Term }
-  /** More than one change enters a joint configuration. An empty list leaves it. */
+  /**
+   * With more than one change, the region enters a joint configuration. With an empty list, it leaves the joint
+   * configuration.
+   */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerConfChange[] }
-  /** `parts` is ordered by key. The original region keeps the last range with `rightDerive`, otherwise the first. */
+  /**
+   * `parts` has one element for each new region, ordered by key. The original region keeps the last range if
+   * `rightDerive` is set, otherwise the first.
+   */
   | { readonly type: 'split'; readonly parts: readonly SplitPart[]; readonly rightDerive: boolean }
   /** Prepares to merge the region into `target`. Every replica of the region has the entries before `minIndex`. */
   | { readonly type: 'prepare-merge'; readonly minIndex: LogIndex; readonly target: Region }

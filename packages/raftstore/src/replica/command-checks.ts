@@ -56,8 +56,8 @@ function isBytes(value: Uint8Array): boolean {
 }
 
 /**
- * True if the entries are a single RollbackMerge, the only command that followers may forward to their leader. Any
- * other command would bypass {@link checkCommand}.
+ * True if `entries` consists of a single RollbackMerge, the only command that followers may forward to their leader.
+ * Other commands must not be forwarded, because a forwarded command bypasses {@link checkCommand}.
  */
 export function isForwardable(entries: readonly Entry[]): boolean {
   const [entry] = entries

@@ -22,8 +22,8 @@ interface ActiveHandover {
 
 /**
  * Coordinates a handover, that is, a leader transfer or a merge, so that the store's observers can prepare for it. Both
- * operations may be attempted repeatedly and concurrently. Observers are called before the first attempt. They are
- * notified of an abort when all attempts have ended and the replica is still the leader.
+ * operations may be attempted repeatedly and concurrently. Observers are called before the first attempt. If all
+ * attempts have ended and the replica is still the leader, the observers are notified that the handover was aborted.
  */
 export class Handover {
   readonly #replica: HandoverContext
@@ -57,8 +57,8 @@ export class Handover {
     try {
       if (active.ready !== undefined) {
         await active.ready
-        // The replica may have lost leadership during the wait, and even regained it. The observers are then no longer
-        // ready.
+        // The replica may have lost leadership during the wait. Even if it has regained leadership since, the
+        // observers prepared for the earlier term and are no longer ready.
         if (!this.#replica.isLeader || active !== this.#active) throw this.#rejection
       }
       await action()

@@ -44,8 +44,8 @@ const noTerm = 0
 /**
  * Loads a replica from disk at startup.
  *
- * After a crash the engine may lag behind the log, because most of its writes are not synced. Raft then returns the
- * entries after `progress.applied` again, so nothing is lost. The engine is never ahead of the log, unless the log
+ * After a crash the KV engine may lag behind the Raft log, because most engine writes are not synced. Nothing is lost,
+ * because the entries after `progress.applied` are applied again. The engine is never ahead of the log, unless the log
  * itself was lost.
  * @throws StateRecordError, RaftLogLostError
  */
@@ -60,8 +60,9 @@ export async function loadReplica(
     record === undefined ? initialState : decodeApplyState(applyStateKey(region.id), record)
   const raftRecord = await logEngine.get(region.id, raftStateKey)
   const stored = raftRecord && decodeRaftState(raftRecord)
-  // Until its first entry, a region created by bootstrap or a split has no record in the log engine, or only the hard
-  // state that its peer persisted while it was uninitialized.
+  // A region created by bootstrap or by a split has no last index in the log engine until its first entry is written.
+  // It has either no Raft state record, or a record with only the hard state that its peer persisted while
+  // uninitialized.
   const { hardState, lastIndex } =
     stored !== undefined && stored.lastIndex > 0
       ? stored
@@ -133,7 +134,10 @@ export function hardStateOf(record: Uint8Array | undefined): HardState {
   return record === undefined ? { term: 0, vote: 0, commit: 0 } : decodeRaftState(record).hardState
 }
 
-/** The hard state of an empty log that begins after this position. It keeps an earlier vote. */
+/**
+ * Returns the hard state for an empty log that begins after the given position. Keeps the term and vote of
+ * `previousHardState`, unless its term is lower than the position's.
+ */
 function hardStateAt({ index: commit, term }: LogPosition, previousHardState: HardState | undefined): HardState {
   return previousHardState !== undefined && previousHardState.term >= term
     ? { ...previousHardState, commit }
@@ -141,8 +145,8 @@ function hardStateAt({ index: commit, term }: LogPosition, previousHardState: Ha
 }
 
 /**
- * Recovers this store's peer from the log. Used if the store stopped after the replica had applied its own removal but
- * before it wrote the tombstone.
+ * Finds this store's peer in the conf change entry that removed it from the region. This is needed if the store stopped
+ * after the replica had applied its own removal but before it wrote the tombstone.
  * @throws StateRecordError if the log contains no removal of this store's peer
  */
 export function findRemovedPeer({ region, entries }: LoadedReplica, storeId: StoreId): Peer {

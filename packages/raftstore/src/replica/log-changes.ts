@@ -13,7 +13,8 @@ export function readyToLogChanges(
   current: HardState,
   lastIndex: LogIndex,
 ): RaftLogChange[] {
-  // Applying a snapshot writes the hard state, but not the entries that follow the snapshot.
+  // For a Ready with a snapshot, applying the snapshot already persists the hard state. A write is needed here only if
+  // entries follow the snapshot.
   if (!mustSync || (snapshot !== undefined && entries.length === 0)) return []
   const { term, vote, commit } = changed ?? current
   const changes: RaftLogChange[] = []
@@ -21,7 +22,8 @@ export function readyToLogChanges(
   if (first !== undefined) {
     changes.push({ type: 'append', regionId, firstIndex: first.index, entries: entries.map(encodeEntry) })
   }
-  // If the commit index on disk were greater than the last index, entries would seem to be lost.
+  // Cap the persisted commit index at the last index. Otherwise, after a restart, committed entries would appear to be
+  // missing from the log.
   const hardState = { term, vote, commit: Math.min(commit, lastIndex) }
   const value = encodeRaftState({ hardState, lastIndex })
   changes.push({ type: 'put', regionId, key: raftStateKey, value })

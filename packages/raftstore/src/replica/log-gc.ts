@@ -16,7 +16,8 @@ export interface LogGcOptions {
   /** `raftstore.raft-log-gc-size-limit`: like `maxCount`, but in bytes. Only entries in the entry cache are counted. */
   readonly maxBytes: number
   /**
-   * `raftstore.raft-log-reserve-max-ticks`: after this many rounds below `threshold` the entries are compacted anyway.
+   * `raftstore.raft-log-reserve-max-ticks`: after this many GC rounds with fewer than `threshold` compactable entries,
+   * the entries are compacted anyway.
    */
   readonly maxReserveRounds: number
 }
@@ -98,8 +99,8 @@ export class RaftLogGc {
   }
 
   /**
-   * Must be called after entries are applied. Evicts early, because V8's garbage collector spends time copying
-   * longer-lived objects.
+   * Must be called after entries are applied. Evicts from a large cache without waiting for the next GC round, because
+   * V8's garbage collector has to copy entries that stay in memory longer.
    */
   applied(): void {
     if (this.#replica.log.cachedCount > maxCachedCount) this.evict()

@@ -10,7 +10,10 @@ import type { ReplicaLog } from './replica-log.ts'
 export interface MergeLimits {
   /** `raftstore.merge-max-log-gap`: maximum number of entries by which a replica of the source may lag. */
   readonly maxLogGap: number
-  /** `raftstore.raft-entry-max-size`: the entries that some replicas lack have to fit into one CommitMerge entry. */
+  /**
+   * `raftstore.raft-entry-max-size`. The source's entries that some replicas lack are carried in one CommitMerge entry,
+   * so they must fit within this size.
+   */
   readonly maxEntryBytes: number
 }
 
@@ -29,9 +32,10 @@ export interface MergeContext {
 }
 
 /**
- * Checks that the source region can be merged, and returns the first index that one of its replicas may lack. No
- * replica may lag by many entries, or lack an admin command that changes the region, because that command would have to
- * be applied during the merge. (TiKV components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
+ * Checks that the source region can be merged, and returns the first log index that one of its replicas may lack. The
+ * merge is rejected if a replica lags by too many entries. It is also rejected if a replica may lack an admin command
+ * that changes the region, because that command would have to be applied during the merge. (TiKV
+ * components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
  * @throws MergeError
  */
 function mergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
@@ -94,8 +98,8 @@ export function isSameRegion(left: Region, right: Region): boolean {
 
 /**
  * Builds the PrepareMerge command that merges the replica's region into `target`, an adjacent region with a local
- * replica. It must be proposed immediately, because it records which entries the replicas may lack. The store then
- * completes the merge.
+ * replica. The command must be proposed immediately, because its `minIndex` reflects the current replication progress.
+ * The store then completes the merge.
  * @throws MergeError if the regions are incompatible or a replica lags; NotLeaderError, MergingModeError
  */
 export function buildPrepareMerge(replica: Replica, target: Region, limits: MergeLimits): RegionCommand {

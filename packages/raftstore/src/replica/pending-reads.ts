@@ -48,7 +48,10 @@ export class PendingReads {
     this.#unsent.push(read)
   }
 
-  /** Starts a request for all unsent reads. Returns the context for Raft, which is echoed in the response. */
+  /**
+   * Groups all unsent reads into one ReadIndex request and marks it as in flight. Returns the request context to pass
+   * to Raft, which echoes it in the response.
+   */
   takeRequest(): Uint8Array {
     const id = this.#nextRequestId++
     const reads = this.#unsent
@@ -105,8 +108,8 @@ export class PendingReads {
   }
 
   /**
-   * Requeues the reads whose request was already in flight at the previous call, because the request or its response
-   * may have been lost.
+   * Requeues the reads whose request has been in flight since before the previous call of this method, because the
+   * request or its response may have been lost.
    */
   retryUnacknowledged(): void {
     this.#retryBelow(this.#retryBelowId)
@@ -130,7 +133,8 @@ export class PendingReads {
     }
     for (const [id, reads] of this.#inFlight) {
       const recent = reads.filter(keepIfRecent)
-      // Keep the list unchanged, because a response identifies rejected reads by position.
+      // Do not remove individual expired reads from an in-flight request, because its response identifies rejected
+      // reads by their position in the list.
       if (recent.length === 0) this.#inFlight.delete(id)
     }
     this.#unsent = this.#unsent.filter(keepIfRecent)

@@ -5,7 +5,10 @@ import type { LogPosition } from '../region-state.ts'
 /** A command proposed to Raft, with the position of its entry. Its outcome is not known yet. */
 export interface Proposal extends LogPosition {
   readonly proposedAt: Instant
-  /** The decoded command of a plain write, which saves decoding the entry when it is applied locally. */
+  /**
+   * The decoded command, kept so that the entry need not be decoded when it is applied locally. Set only for a write
+   * that consists of puts and deletes.
+   */
   readonly command: RegionCommand | undefined
   readonly onStage: ((stage: WriteStage) => void) | undefined
   /** Completes the proposal. Calls after the first are ignored. */
@@ -44,8 +47,8 @@ export class Proposals {
   }
 
   /**
-   * Must be called when entries up to this position are committed. Calls `onCommitted` with the proposal time of each
-   * newly committed proposal of that term, and returns the latest of those times.
+   * Must be called when entries up to the given position are committed. For each newly committed proposal whose term is
+   * `term`, calls `onCommitted` with the time at which it was proposed. Returns the latest of those times.
    */
   committed({ index, term }: LogPosition, onCommitted?: (proposedAt: Instant) => void): Instant | undefined {
     let newest: Instant | undefined
@@ -63,7 +66,8 @@ export class Proposals {
   at({ index, term }: LogPosition): Proposal | undefined {
     const pending = this.#pending
     if (pending.length === 0) return undefined
-    // Indexes ascend, so the proposal is at or before this offset, and usually exactly at it.
+    // Proposal indexes are strictly increasing but may have gaps, so the proposal is at or before this array offset.
+    // Usually it is exactly at the offset.
     let at = Math.min(index - pending[0]!.index, pending.length - 1)
     while (at >= 0 && pending[at]!.index > index) at--
     const proposal = pending[at]
@@ -99,8 +103,9 @@ export class Proposals {
   }
 
   /**
-   * Handles a snapshot that replaces all entries up to this position. Proposals that the snapshot may or may not
-   * include fail with `outcomeUnknown`.
+   * Handles a snapshot that replaces all entries up to the given position. Proposals that the snapshot proves stale
+   * fail with a StaleCommandError. Other proposals up to that position fail with `outcomeUnknown`, because the snapshot
+   * may or may not include their effects.
    */
   onSnapshotApplied(position: LogPosition, outcomeUnknown: Error): void {
     const isStillPending = (proposal: Proposal): boolean => {

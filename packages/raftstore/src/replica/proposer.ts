@@ -73,8 +73,9 @@ const proposalContexts: Partial<Record<CommandBody['type'], Uint8Array>> = {
 }
 
 /**
- * Command types whose commit is not broadcast immediately; followers learn of it from the next append or heartbeat. All
- * other commands change the region, and clients and other regions wait for those changes.
+ * Command types for which the leader does not broadcast the new commit index immediately; followers learn it from the
+ * next append or heartbeat. All other commands change the region's metadata. Their commit is broadcast at once, because
+ * clients and other regions wait for those changes.
  */
 const lazyCommitTypes: ReadonlySet<CommandBody['type']> = new Set([
   'write',
@@ -186,7 +187,7 @@ export class Proposer {
     this.#tryPropose(batch!)
   }
 
-  /** See {@link Proposals.committed}. */
+  /** See {@link Proposals.markCommitted}. */
   committed(last: LogPosition): Instant | undefined {
     // Followers have no proposals and can skip reading the clock.
     if (this.#proposals.count === 0) return undefined
@@ -196,8 +197,8 @@ export class Proposer {
   }
 
   /**
-   * Acknowledges the plain writes among staged entries, before they reach the engine. Reads wait until `ackedIndex` is
-   * applied, so clients cannot observe the difference.
+   * Acknowledges the data-only writes among `entries`, which are staged in the write batch but have not reached the
+   * engine. Reads wait until `ackedIndex` is applied, so a client never misses an acknowledged write.
    */
   onStaged(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
@@ -247,7 +248,7 @@ export class Proposer {
     const { node, clock, regionId, checkProposal } = this.#deps
     const { lastIndex: before, term } = node
     const proposedAt = clock.now()
-    // The check of the first command decides for the whole batch.
+    // Checking the first command is enough: the result applies to the whole batch.
     let rejection = checkProposal(batch.queued[0]!.command)
     // Raft drops proposals during a leader transfer, and the next leader is not known yet.
     if (rejection === undefined && !this.#tryPropose(batch)) rejection = new NotLeaderError(regionId, undefined)

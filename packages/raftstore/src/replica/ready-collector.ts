@@ -25,7 +25,10 @@ export interface ReadyCollectorDeps {
   readonly onRoleChange: (role: RaftRole) => void
 }
 
-/** Converts Raft's Readies into tasks for the store, and tracks which are not finished yet. */
+/**
+ * Converts each Ready of the Raft node into a `ReplicaReady` for the store, and tracks which Readies are not yet
+ * persisted or applied.
+ */
 export class ReadyCollector {
   readonly #replica: ReadyContext
   readonly #deps: ReadyCollectorDeps
@@ -69,7 +72,8 @@ export class ReadyCollector {
     if (this.#isApplyingSnapshot || (node.pendingSnapshot !== undefined && !isIdle())) return undefined
     const { reads, onRoleChange } = this.#deps
     const ready = node.ready()
-    // Earlier leaders may have sent a snapshot at any index in the new leader's log.
+    // A snapshot sent by an earlier leader may still be in flight. Its index is unknown, so use the new leader's last
+    // index as the upper bound.
     if (ready.softState?.role === 'leader') this.sentSnapshotIndex = log.lastIndex()
     if (ready.softState !== undefined) onRoleChange(ready.softState.role)
     for (const { index, context } of ready.readStates) reads.onReadIndex(context, index)
@@ -86,8 +90,9 @@ export class ReadyCollector {
     }
     const { regionId, meta, hardState } = this.#replica
     const changes = readyToLogChanges(regionId, ready, hardState, log.lastIndex())
-    // Persist the peer id even if the hard state is unchanged, because an uninitialized peer can repeat a vote that it
-    // inherited from an older peer.
+    // An uninitialized peer persists its peer id even if its hard state is unchanged. It may have inherited its term
+    // and vote from an older peer of this region on this store, and can grant the same vote again without changing the
+    // hard state.
     if (log.lastIndex() === 0 && hardState.term > 0 && !this.#hasWrittenPeerId) {
       this.#hasWrittenPeerId = true
       changes.push({ type: 'put', regionId, key: peerIdKey, value: encodePeerId(meta.id) })

@@ -49,10 +49,10 @@ export function canFollowerHibernate(context: FollowerIdleState): boolean {
  * The hibernation state machine of a replica. A hibernating replica ignores ticks, so it sends no messages and starts
  * no election. Requests and messages wake it up.
  *
- * Ignoring ticks is safe, because it only delays a follower's vote or a leader's step-down. A follower that is woken by
- * anything but its leader catches up on the ticks that it ignored. Reads depend on the lease, not on ticks. The lease
- * is based on the clock and expires during hibernation, so a later read needs ReadIndex, which wakes up the other
- * peers.
+ * Ignoring ticks is safe, because it only delays a follower's vote or a leader's step-down. When a follower is woken by
+ * anything other than its leader, the ticks that it ignored are counted toward its election timeout. Reads depend on
+ * the lease, not on ticks. The lease is based on the clock and expires during hibernation, so a later read needs
+ * ReadIndex, which wakes up the other peers.
  */
 export class HibernateState {
   readonly #options: HibernationOptions
@@ -82,7 +82,10 @@ export class HibernateState {
     return this.#hibernatedTicks
   }
 
-  /** Counts a tick during hibernation. Returns true if the stale check is due, which wakes up the replica. */
+  /**
+   * Counts a tick during hibernation. If the periodic stale-state check is due (see `staleCheckTicks`), wakes up the
+   * replica and returns true.
+   */
   tickHibernating(isLeader: boolean): boolean {
     this.#hibernatedTicks++
     const { staleCheckTicks } = this.#options
@@ -93,7 +96,8 @@ export class HibernateState {
 
   /**
    * Counts a tick of an awake leader. Returns true if the leader should send hibernate requests. Returns false while
-   * `isSending`, because other messages could arrive after the request and wake up the receiver.
+   * `isSending` is true, because the Raft messages being sent could arrive after the hibernate request and wake up the
+   * receiver.
    */
   tickIdle(isSending: boolean, canRequest: () => boolean): boolean {
     if (!this.#options.isEnabled) return false
@@ -204,14 +208,15 @@ export class ReplicaHibernation {
     if (!replica.isLeader) return
     const isSending = replica.node.hasReady
     if (isSending) this.#hibernation.onHeartbeatSent()
-    // With a heartbeat on every tick, there is no idle tick to wait for.
+    // Normally the leader sends hibernate requests only on a tick that sends no heartbeat. If every tick sends a
+    // heartbeat, there is no such tick, so `isSending` is ignored.
     if (this.#hibernation.tickIdle(isSending && this.#hasTicksWithoutHeartbeat, () => this.#canLeaderHibernate))
       this.#broadcastHibernateRequest()
   }
 
   /**
-   * Wakes up a hibernating follower because a client needs the leader. The follower wakes up its leader, or campaigns
-   * if there is no response.
+   * Wakes up a hibernating follower because a client needs the leader. The follower sends its leader a wake-up message,
+   * and campaigns if the leader does not respond.
    */
   wakeUp(): void {
     if (this.isHibernating) this.onActivity()
@@ -232,8 +237,9 @@ export class ReplicaHibernation {
   }
 
   /**
-   * Must be called for each request, and for each message with its sender. A leader that wakes up sends heartbeats to
-   * all peers. A follower that wakes up notifies its leader, unless the message came from it.
+   * Must be called for each request, and for each Raft message, with the message's sender as `from`. A leader that
+   * wakes up sends heartbeats to all peers. A follower that wakes up notifies its leader, unless the leader sent the
+   * message.
    */
   onActivity(from?: PeerId): void {
     if (this.#hibernation.onActivity() && (from === undefined || from !== this.#replica.node.leader)) this.#resume()
@@ -242,7 +248,7 @@ export class ReplicaHibernation {
   onExtraMessage({ from, message }: PeerMessage, extra: ExtraMessageKind): void {
     const { isLeader, term, node, hasWork } = this.#replica
     if (extra === 'wake-up') {
-      // The sender may have been down. An immediate heartbeat starts its catch-up.
+      // The sender may have been down. Send it a heartbeat immediately so that it starts catching up on the log.
       if (isLeader) this.wakeUpPeer(from.id)
       else this.wakeUp()
     } else if (extra === 'hibernate-request') {

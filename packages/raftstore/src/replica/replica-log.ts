@@ -111,7 +111,10 @@ export class ReplicaLog implements RaftStorage {
     return this.#cache.length
   }
 
-  /** Payload size of the cached entries. The per-entry overhead is bounded by their count. */
+  /**
+   * Total payload size of the cached entries. It excludes the per-entry overhead, which is proportional to
+   * `cachedCount`.
+   */
   get cachedBytes(): number {
     return this.#cacheBytes
   }
@@ -190,7 +193,8 @@ export class ReplicaLog implements RaftStorage {
     if (index > this.#lastIndex) return
     this.#fetched = []
     if (index < this.#cacheFirstIndex) {
-      // Only uncommitted entries are replaced. They are not applied, so they are cached.
+      // Raft replaces only uncommitted entries. Those have not been applied, so they cannot have been evicted from the
+      // cache.
       assert(this.#cache.length === 0 || index >= this.#cacheFirstIndex, 'entries that are replaced are in memory')
       this.#cacheFirstIndex = index
     }

@@ -82,8 +82,9 @@ export class ReplicaMembers {
   }
 
   /**
-   * True if the replica has recently received a message from its leader. Knowing a leader is not enough: a learner
-   * never campaigns, so it keeps the id of a leader that is gone. Always true for leaders and hibernating replicas.
+   * True if the replica has recently received a message from its leader. A known leader id is not sufficient, because a
+   * learner never campaigns and so keeps that id after the leader has failed. Always true for leaders and hibernating
+   * replicas.
    */
   hasLiveLeader(maxInactiveMs: number): boolean {
     const { isLeader, isHibernating, node } = this.#replica

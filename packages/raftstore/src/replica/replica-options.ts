@@ -18,9 +18,9 @@ export interface ReplicaDeps {
   readonly onFailed: (error: Error) => void
   /** Called when the replica may have a Ready, so the store should call `collect`. Not called from the constructor. */
   readonly notifyReady: () => void
-  /** Called when entries are in the engine. The store should pass them to `applied`. */
+  /** Called when entries have been applied to the engine. The store should pass them to `Replica.onApplied`. */
   readonly onApplied: (entries: readonly AppliedEntry[]) => void
-  /** Called when a read waits for staged entries to reach the engine. */
+  /** Called when a read has to wait for entries that are staged in the write batch to be written to the engine. */
   readonly onReadBlocked: () => void
   /** Sends a message that does not come from the Raft node, after the Raft messages of this poll round. */
   readonly send: (message: PeerMessage) => void
@@ -30,7 +30,10 @@ export interface ReplicaDeps {
   readonly beforeHandover: () => Promise<void> | undefined
   /** Called when a handover was aborted and the replica is still the leader. */
   readonly onHandoverAborted: () => void
-  /** Checks transactional follower reads. Returns `undefined` during startup, and on a store without transactions. */
+  /**
+   * Returns the guard that checks transactional follower reads. Returns `undefined` during startup, and on a store
+   * without transactions.
+   */
   readonly readGuard: () => ReplicaReadGuard | undefined
   /** Returns a Raft snapshot of this replica at `minIndex` or later; `undefined` while it is being generated. */
   readonly requestSnapshot: (minIndex: LogIndex) => Snapshot | undefined

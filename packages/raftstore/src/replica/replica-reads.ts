@@ -43,8 +43,9 @@ export interface ReadContext extends SenderContext {
  * A leader serves lease reads while `canReadLocally` is true. Otherwise it first confirms its leadership with a quorum
  * (ReadIndex). In both cases the read waits until every acknowledged write is in the engine.
  *
- * A follower requests the commit index from its leader, and waits until it has applied that index. The request or the
- * response can be lost, and the leader can change. The follower then retries, until the read is older than a lease.
+ * A follower requests the commit index from its leader, and waits until it has applied that index. If the request or
+ * the response is lost, or the leader changes, the follower retries. The read fails once it has waited longer than the
+ * lease duration.
  */
 export class ReplicaReads {
   readonly #replica: ReadContext
@@ -70,7 +71,8 @@ export class ReplicaReads {
     this.#lease = new Lease(leaseMs)
     this.#pending = new PendingReads(deps.random)
     this.#retryTicks = heartbeatTicks
-    // A follower that receives nothing for longer than this starts an election.
+    // Follower reads time out after one lease duration, which is close to the election timeout: a follower that hears
+    // nothing from its leader for much longer starts an election.
     this.#maxFollowerWaitMs = leaseMs
   }
 
@@ -132,8 +134,8 @@ export class ReplicaReads {
 
   /**
    * True if this region's PrepareMerge is committed but not applied locally. Another store may already have applied the
-   * merge and serve the keys from the target. Raft knows of the commit before it returns the entry, which must first be
-   * persisted locally.
+   * merge and be serving these keys from the target region. The check uses Raft's commit index, which can advance
+   * before Raft hands out the entry for applying, because the entry must first be persisted locally.
    */
   get #isMergeCommitted(): boolean {
     const { prepareMergeIndex } = this.#proposer
@@ -188,7 +190,8 @@ export class ReplicaReads {
     const entry = message.entries[0]
     const request = entry && decodeReadIndexContext(entry.data)
     const guard = this.#deps.readGuard()
-    // The follower will retry. A store has no guard yet during startup.
+    // Drop the request if it cannot be decoded, or if it needs the read guard and the store is still starting and has
+    // none. The follower will retry.
     if (request === undefined || (request.reads.length > 0 && guard === undefined)) return undefined
     // The read index is taken after the memory lock check, so it covers every write whose lock was released before the
     // check.
@@ -198,7 +201,8 @@ export class ReplicaReads {
     })
     const entries = [{ ...entry!, data: encodeReadIndexResult({ id: request.id, rejected }) }]
     const now = this.#deps.clock.now()
-    // Twice the follower's timeout, because followers check it only on a tick.
+    // Allow twice the follower's read timeout, because a follower checks for timeouts only on a tick and so may keep a
+    // read pending for longer.
     this.#followersReadUntil = now + 2 * this.#maxFollowerWaitMs
     const canReadLocally = this.canReadLocally(now)
     if (!canReadLocally || this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
@@ -217,7 +221,8 @@ export class ReplicaReads {
   /** On a follower, retries requests without a response and fails reads that have timed out. */
   onTick(): void {
     const { leaderTerm, regionId } = this.#replica
-    // Reads of a leader that was deposed in this poll round are left to `onRoleChange`.
+    // Use `leaderTerm`, not `isLeader`: if the leader was deposed in this poll round, `onRoleChange` has yet to run
+    // and will fail its pending reads.
     if (leaderTerm !== undefined || this.#pending.isEmpty) return
     this.#pending.failOlderThan(this.#deps.clock.now() - this.#maxFollowerWaitMs, () => {
       return new ReadIndexNotReadyError(regionId, "timed out waiting for the leader's read index or log entries")
@@ -249,8 +254,8 @@ export class ReplicaReads {
   }
 
   /**
-   * Must be called when entries up to `last` are committed. Renews the lease, because a quorum has responded since the
-   * entries were proposed.
+   * Must be called when entries up to `last` are committed. Renews the lease from the time at which the entries were
+   * proposed, because their commit proves that a quorum accepted this leader after that time.
    */
   committed(last: LogPosition): void {
     const { isLeader, term } = this.#replica
@@ -271,7 +276,8 @@ export class ReplicaReads {
   onRoleChange(wasLeader: boolean): void {
     this.#lease.expire()
     const { regionId, leader } = this.#replica
-    // A follower that campaigns has lost its leader, and may be partitioned from all other peers.
+    // Fail pending reads if this replica was the leader or now knows no leader. A follower that campaigns has lost its
+    // leader and may be partitioned from all other peers, so its reads may never get a response.
     if (wasLeader || !this.#knowsLeader) this.#pending.failAll(new NotLeaderError(regionId, leader))
   }
 

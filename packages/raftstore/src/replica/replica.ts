@@ -88,7 +88,10 @@ export class Replica {
   readonly #logGc = new RaftLogGc(this)
   readonly #voteGuard: RestartVoteGuard
   #needsSnapshot: boolean
-  /** A `timeout-now` that Raft ignored because of an unapplied conf change. The leader rejects writes until the transfer ends. */
+  /**
+   * A `timeout-now` message that Raft ignored because a conf change was not yet applied. It is stepped again once
+   * `index` is applied, because the leader rejects writes until the transfer ends.
+   */
   #deferredTransfer: { readonly message: Message; readonly index: LogIndex } | undefined
 
   constructor(
@@ -277,8 +280,8 @@ export class Replica {
   }
 
   /**
-   * Proposes a command. Resolves when it is applied on this store. A plain write may resolve earlier, once it is
-   * committed and staged; reads then wait until it is in the engine.
+   * Proposes a command. Resolves when it is applied on this store. A data-only write may resolve earlier, once it is
+   * committed and staged in the write batch; reads then wait until it is in the engine.
    *
    * A deposed leader keeps waiting for the outcome of commands that Raft has accepted: see `Proposals`.
    * @throws NotLeaderError, EpochNotMatchError and other region errors, PeerChangeError, SplitError, MergeError: the
@@ -301,7 +304,8 @@ export class Replica {
 
   #checkProposal({ body }: RegionCommand): Error | undefined {
     if (this.#stopped !== undefined) return this.#stopped
-    // Raft would forward the command to the leader, and this replica would never learn its outcome.
+    // Reject the command on a follower. Otherwise Raft would forward it to the leader, and this replica would never
+    // learn its outcome.
     if (!this.isLeader) return new NotLeaderError(this.regionId, this.leader)
     if (this.merging !== undefined && body.type !== 'rollback-merge') return new MergingModeError(this.regionId)
     return undefined
@@ -323,8 +327,8 @@ export class Replica {
   }
 
   /**
-   * Resolves when this replica is the leader and has applied everything committed before its term. A sole voter gets
-   * there quickly.
+   * Resolves when this replica is the leader and has applied everything committed before its term. This happens quickly
+   * if the replica is the region's only voter.
    */
   waitForLeadership(): Promise<void> {
     if (this.hasAppliedCurrentTerm) return Promise.resolve()
@@ -383,8 +387,8 @@ export class Replica {
   }
 
   /**
-   * Reports that messages to a store are being lost. A leader throttles replication to its peer there. A follower whose
-   * leader is there wakes up.
+   * Reports that a store is unreachable. If this replica is the leader, it throttles replication to the peer on that
+   * store. If it is a follower whose leader is on that store, it wakes up.
    */
   reportUnreachable(storeId: StoreId): void {
     const unreachablePeers = this.members.onStoreUnreachable(storeId)
@@ -446,7 +450,7 @@ export class Replica {
     this.reads.applied(position.index)
   }
 
-  /** Must be called, in log order, when entries are in the engine. */
+  /** Must be called, in log order, when entries have been applied to the engine. */
   applied(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
       const { progress } = entry.stateAfter
@@ -473,7 +477,10 @@ export class Replica {
     this.#deps.notifyReady()
   }
 
-  /** Raft replaces a conf change that it rejects with an empty entry. */
+  /**
+   * The error for a proposal whose entry was applied as an empty entry. Raft replaces a conf change with an empty entry
+   * when it rejects the change.
+   */
   #confChangeDroppedError(): Error {
     return new PeerChangeError(this.region, 'another conf change is in progress')
   }

@@ -18,8 +18,8 @@ export class UnpersistedReadies {
   }
 
   /**
-   * Marks a Ready as durable. Yields, in order, the numbers of the Readies that are now durable together with all
-   * earlier ones.
+   * Marks a Ready as durable. Then removes the durable Readies from the front of the queue, stopping at the first that
+   * is not durable, and yields their numbers in order.
    */
   *markDurable(number: number): IterableIterator<number> {
     const done = this.#readies.find((ready) => ready.number === number)

@@ -53,7 +53,7 @@ export class AcceptedSnapshots {
     return dropped
   }
 
-  /** True when a snapshot of another region covers keys of `region`. */
+  /** True if an accepted snapshot of another region overlaps the key range of `region`. */
   overlaps(region: Region): boolean {
     return this.#snapshots.some((accepted) => accepted.regionId !== region.id && rangesOverlap(region, accepted.region))
   }

@@ -34,7 +34,10 @@ export interface OutgoingSnapshotsDeps {
  */
 const retentionMs = 30_000
 
-/** The Raft snapshots that this store sends. Each is a snapshot of the engine, which is held for as long as it is being read. */
+/**
+ * The Raft snapshots that this store sends. Each is backed by an engine snapshot, which is not released while a sender
+ * is reading it.
+ */
 export class OutgoingSnapshots {
   readonly #deps: OutgoingSnapshotsDeps
   readonly #current = new Map<RegionId, OutgoingSnapshot>()

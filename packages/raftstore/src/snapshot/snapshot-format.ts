@@ -70,7 +70,10 @@ function withChecksum(bytes: Uint8Array, view: DataView, checksum: Checksum): Ui
   return bytes
 }
 
-/** Keys and values are views of `bytes`. @throws SnapshotCorruptionError */
+/**
+ * Decodes a chunk and verifies its checksum. The returned keys and values are views of `bytes`. @throws
+ * SnapshotCorruptionError
+ */
 export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChunk {
   if (bytes.length < 2 + crcBytes) throw new SnapshotCorruptionError(`chunk is too short (${bytes.length} bytes)`)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)

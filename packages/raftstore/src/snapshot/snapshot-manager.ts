@@ -39,7 +39,10 @@ export interface ApplySnapshotTask {
   readonly replaced: readonly ReplacedRegion[]
   readonly waitForWrites: () => Promise<void>
   readonly onApplied: () => void
-  /** Called instead of `onApplied` if the file was corrupt. `stored` is the state that is now on disk. */
+  /**
+   * Called instead of `onApplied` if the snapshot file was corrupt. `stored` is the region metadata and Raft state that
+   * were already persisted for the snapshot.
+   */
   readonly onCorrupted: (stored: IncomingSnapshot) => void
 }
 
@@ -48,8 +51,8 @@ export interface SnapshotManagerOptions {
 }
 
 /**
- * Sends and receives Raft snapshots. A snapshot initializes a new replica, or catches up one that needs entries which
- * the leader has compacted.
+ * Sends and receives Raft snapshots. A snapshot initializes a new replica, or catches up a replica that needs log
+ * entries which the leader has already compacted.
  *
  * The leader's store streams the region from an engine snapshot in chunks, which the receiver writes to a file. When
  * the file is durable, Raft accepts the snapshot and {@link applySnapshot} replaces the replica's data. Later entries
@@ -148,7 +151,10 @@ export class SnapshotManager {
       this.#remove(superseded)
   }
 
-  /** Removes the file of a received snapshot that Raft has not accepted. The file stays if Raft accepted the same snapshot before. */
+  /**
+   * Removes the file of a received snapshot that Raft has not accepted. The file is kept if this is a duplicate of a
+   * snapshot that Raft has already accepted.
+   */
   discard({ regionId, message: { snapshot } }: Pick<PeerMessage, 'regionId' | 'message'>): void {
     if (snapshot === undefined) return
     const key = snapshotKeyOf(regionId, snapshot)
@@ -170,8 +176,8 @@ export class SnapshotManager {
   }
 
   /**
-   * Returns the replicas of other regions in the snapshot's range. `canStep` has already passed, so any `blockers` are
-   * replicas whose removal has started since.
+   * Returns the replicas of other regions in the snapshot's range. `canStep` found no blockers for this snapshot, so
+   * any `blockers` in the result are replicas whose removal started after that check.
    */
   overlapsOfSnapshot({ data }: Snapshot): SnapshotOverlaps {
     return this.#deps.findOverlaps(decodeSnapshotData(data))

@@ -31,21 +31,27 @@ interface StagedTask {
   readonly staged: readonly AppliedEntry[]
 }
 
-/** True if a batch must end with this entry, because its hash must not include any later entry. */
+/**
+ * True if a batch must end with this entry. That is the case for ComputeHash, which hashes the engine's data and must
+ * not see the changes of later entries.
+ */
 function isLastOfBatch({ effect }: AppliedEntry): boolean {
   return effect?.type === 'compute-hash'
 }
 
 /**
- * Counts the deleted keys that may free significant space; Infinity for a range delete. Locks are ignored, because they
- * are small and every commit deletes some.
+ * Returns how many keys the mutation deletes, as an estimate of reclaimable space; Infinity for a range delete. The
+ * `lock` and `raft` CFs are ignored. Locks are small, and every commit deletes some.
  */
 function deletedKeyCount(mutation: EngineMutation): number {
   if (mutation.type === 'put' || mutation.cf === 'lock' || mutation.cf === 'raft') return 0
   return mutation.type === 'delete' ? 1 : Number.POSITIVE_INFINITY
 }
 
-/** Effects whose batch need not be synced. After a crash the entry is applied again, or its effect does not matter. */
+/**
+ * Effects that do not require their batch to be synced. If a crash loses the batch, either the entry is applied again
+ * or losing its effect is harmless.
+ */
 const unsyncedEffects: ReadonlySet<ApplyEffect['type']> = new Set(['compact-log', 'compute-hash', 'verify-hash'])
 
 /** A replica that may be the source of a merge. */
@@ -77,10 +83,10 @@ export interface ApplyLoopOptions {
 /**
  * Applies the committed entries of all regions, in two steps:
  *
- * 1. An entry is executed as soon as it arrives, and its changes are staged in the write batch. A plain write can be
- *    acknowledged then.
- * 2. After `start`, the staged changes are written to the engine, one batch at a time. Each batch includes the apply
- *    state of its regions.
+ * 1. An entry is executed as soon as it arrives, and its changes are staged in the write batch. A normal (non-admin)
+ *    write can already be acknowledged at this point.
+ * 2. When `flush` is called, the staged changes are written to the engine, one batch at a time. Each batch includes the
+ *    apply state of its regions.
  *
  * Most batches are not synced. After a crash the engine may lack them, and their entries are applied again: the Raft
  * log keeps an entry until its changes are durable in the engine. A batch is synced if it changes region metadata, as
@@ -101,7 +107,7 @@ export class ApplyLoop {
   #addedCount = 0
   #stagedBytes = 0
   #isFailed = false
-  /** Cumulative numbers of tasks that have been staged, submitted by `start`, and written to the engine. */
+  /** Cumulative numbers of tasks that have been staged, submitted by `flush`, and written to the engine. */
   #stagedCount = 0
   #startedCount = 0
   #appliedCount = 0
@@ -126,8 +132,8 @@ export class ApplyLoop {
   }
 
   /**
-   * Adds committed entries. They are staged before this returns, unless a full batch is already waiting. They are
-   * written after `start`.
+   * Adds committed entries. They are staged before this method returns, unless a full batch is already waiting. They
+   * are written to the engine after the next `flush`.
    */
   add({ target, entries }: ApplyTask): void {
     if (this.#isFailed) return
@@ -135,7 +141,7 @@ export class ApplyLoop {
     this.#stage()
   }
 
-  /** True if entries have been staged since the last `start`. */
+  /** True if entries have been staged since the last `flush`. */
   get hasUnflushedEntries(): boolean {
     return this.#startedCount < this.#stagedCount && this.#staged.length > 0
   }
@@ -168,23 +174,23 @@ export class ApplyLoop {
     }
   }
 
-  /** Number of the oldest task that is not done. */
+  /** Sequence number of the oldest task that is not yet in the engine. */
   get #oldestPendingNumber(): number {
     return (this.#written[0] ?? this.#staged[0] ?? this.#queue[0])?.number ?? Number.POSITIVE_INFINITY
   }
 
   /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
   async waitApplied(): Promise<void> {
-    // Read the count first, because `start` can stage additional tasks without submitting them. Waiting for those
-    // would busy-loop on a finished batch.
+    // Read the count first, because `flush` can stage additional tasks without submitting them. No batch would be
+    // started for those tasks, so waiting for them would busy-loop.
     const count = this.#stagedCount
     this.start()
     while (this.#appliedCount < count && !this.#isFailed) await this.#nextBatch()
   }
 
   /**
-   * Waits for the batch in flight. Asserts that there is one, because the caller's loop would otherwise starve the
-   * event loop.
+   * Waits for the batch in flight. Asserts that a batch is in flight: otherwise this would resolve immediately, and the
+   * caller's `while` loop would spin and starve the event loop.
    */
   #nextBatch(): Promise<void> {
     assert(this.#isRunning, 'a batch is in flight while a caller waits for the apply loop')

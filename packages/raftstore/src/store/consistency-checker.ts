@@ -44,17 +44,18 @@ interface HashState {
 }
 
 /**
- * First byte of a command's `context`: the hash covers all keys and values. (TiKV
- * components/raftstore/src/coprocessor/consistency_check.rs.)
+ * The consistency check method, stored in the first byte of a command's `context`. With the raw method, the hash covers
+ * all keys and values. (TiKV components/raftstore/src/coprocessor/consistency_check.rs.)
  */
 const rawMethod = 0
 
-/** The scan yields after this many entries, so that a large region does not block the event loop. */
+/** The scan yields after this many key-value pairs, so that a large region does not block the event loop. */
 const entriesPerYield = 2_000
 
 /**
- * In each interval, checks the least recently checked region. The leader proposes ComputeHash, at which every replica
- * hashes its data, and then VerifyHash with its own hash. A store whose replica has a different hash stops.
+ * Once per interval, checks the least recently checked region that this store leads. The leader proposes ComputeHash,
+ * and every replica hashes its data when it applies that entry. The leader then proposes VerifyHash with its own hash.
+ * A store whose replica has a different hash stops.
  */
 export class ConsistencyChecker {
   readonly #deps: ConsistencyCheckerDeps

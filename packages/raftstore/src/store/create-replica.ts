@@ -42,7 +42,7 @@ export interface StoreContext {
 
 /**
  * Creates a replica and wires it to the store's components. `isRestart` is true if the peer has run before, in which
- * case the `RestartVoteGuard` applies.
+ * case it may have renewed a leader's lease and must not vote right away (see `RestartVoteGuard`).
  */
 export function createReplica(
   loaded: LoadedReplica,
@@ -107,8 +107,8 @@ export function createReplica(
 }
 
 /**
- * Proposes an observer's write. It bypasses the disk space check, because otherwise the observer could block the
- * handover and the region could never move off a full store.
+ * Proposes a write that an observer makes before a leader transfer or a merge. The write bypasses the disk space check.
+ * Otherwise it would fail on a full store and block the leader transfer, so the region could never move off that store.
  */
 async function proposeObserverWrite(
   replica: Replica,

@@ -15,8 +15,8 @@ export interface InboxDeps {
 }
 
 /**
- * Queues messages from other stores until the next poll round, and then routes them to their replicas. Some create or
- * destroy a replica.
+ * Queues messages from other stores until the next poll round, and then routes them to their replicas. Some messages
+ * cause a replica to be created or destroyed.
  */
 export class Inbox {
   readonly #deps: InboxDeps

@@ -4,9 +4,15 @@ import type { ReplicaTable } from './replica-table.ts'
 
 /** How often to check whether the transfers have finished. A transfer takes a round trip and a log write. */
 const pollIntervalMs = 10
-/** Minimum uptime of a preferred transfer target. By then clients have reconnected to the restarted store. */
+/**
+ * A store is preferred as a transfer target once it has been reachable for this long. By then, clients have reconnected
+ * to it after its restart.
+ */
 const stableUptimeMs = 10_000
-/** Maximum log lag, in entries, at which a peer counts as caught up. It can close that gap in a message or two. */
+/**
+ * Maximum log lag, in entries, at which a peer counts as caught up. One or two append messages are enough to close such
+ * a gap.
+ */
 const maxLogLag = 1000
 
 /**
@@ -61,8 +67,9 @@ function pickTransferee(replica: Replica, now: Instant, rotation: number): PeerI
 }
 
 /**
- * True if the peer can become leader quickly, because it is reachable and its log lag is small. The region rejects
- * writes during a transfer, and a transfer to a peer that has just restarted could last until the next heartbeat.
+ * True if the peer can become leader quickly, because it is reachable and its log lag is small. This matters because
+ * the region rejects writes during a transfer. A transfer to a peer that has just restarted could stall until the next
+ * heartbeat.
  */
 export function isTransferReady(replica: Replica, id: PeerId): boolean {
   const { node } = replica

@@ -9,7 +9,7 @@ export interface LogCompactorDeps {
 
 /**
  * Removes compacted entries from the log engine, for all regions in one write. It syncs the KV engine first, because
- * unsynced changes can be recovered after a crash only from those entries.
+ * after a crash, unsynced KV changes could be recovered only from the entries that are about to be removed.
  */
 export class LogCompactor {
   readonly #deps: LogCompactorDeps

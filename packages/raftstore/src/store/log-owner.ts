@@ -12,8 +12,8 @@ const ownerKey: Uint8Array = Uint8Array.of(0x01)
 
 /**
  * Checks that the Raft log and the data belong to the same store. Another store's log might appear to continue where
- * this data ends, but its votes and entries belong to other peers. If the log has no store ident yet, writes this
- * store's. Does nothing if the engine has no store ident.
+ * this data ends, but its votes and entries belong to other peers. If the log has no store ident yet, this store's
+ * ident is written to it. Does nothing if the engine has no store ident.
  *
  * @throws RaftLogMismatchError, StateRecordError
  */

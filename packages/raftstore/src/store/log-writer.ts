@@ -2,8 +2,9 @@ import type { RaftLogChange, RaftLogEngine, RegionId } from '@stratakv/core'
 
 export interface LogWriterOptions {
   /**
-   * `raftstore.store-io-pool-size`: maximum number of writes in flight. Changes that arrive meanwhile share the next
-   * write. 0 allows one write and suspends poll rounds until it is done, without blocking the event loop.
+   * `raftstore.store-io-pool-size`: maximum number of writes in flight. Changes that arrive while the limit is reached
+   * are batched into the next write. With 0, one write may be in flight, and poll rounds are suspended until it
+   * finishes. The event loop is not blocked.
    */
   readonly poolSize: number
 }
@@ -19,8 +20,8 @@ export interface LogWriterEvents {
 }
 
 /**
- * Size at which a batch is split into several writes. Log engines reject writes above 1 GiB, which can accumulate
- * behind a slow disk.
+ * Size at which a batch is split into several writes. Log engines reject writes above 1 GiB, and a batch can grow that
+ * large while it waits for a slow disk.
  */
 const maxWriteBytes = 256 * 1024 * 1024
 
@@ -63,8 +64,8 @@ export class LogWriter {
   }
 
   /**
-   * Resolves when all changes added before this call, for one region or for all, are durable. Resolves immediately
-   * after a failure.
+   * Resolves when all changes added before this call, for one region or for all, are durable. If the writer has failed,
+   * resolves immediately.
    */
   async drained(regionId?: RegionId): Promise<void> {
     const isRelevant = ({ changes, onDurable }: Batch) =>
@@ -80,7 +81,7 @@ export class LogWriter {
   /** Adds changes to the next write. The writer owns their buffers until it calls `onDurable`. */
   add(changes: readonly RaftLogChange[], onDurable: () => void): void {
     const batch = this.#next
-    // A batch may be split only between calls, because a region's entries and its Raft state must be written
+    // A batch may be split only between `add` calls, because a region's entries and its Raft state must be written
     // atomically.
     if (batch.bytes >= maxWriteBytes) {
       batch.splitPoints.push(batch.changes.length)
@@ -105,8 +106,8 @@ export class LogWriter {
 
   /**
    * True if the next batch shares a region with a write in flight. Each region may have only one write in flight,
-   * because a log engine continues with the next write after a failure. The region's log would then have a gap, or a
-   * Raft state that describes entries which were never written.
+   * because a log engine still executes a later write when an earlier one fails. The region's log would then have a
+   * gap, or a Raft state that describes entries which were never written.
    */
   #dependsOnWriteInFlight(): boolean {
     if (this.#inFlight.length === 0) return false
@@ -134,7 +135,10 @@ export class LogWriter {
     }
   }
 
-  /** Calls back in submission order: a finished write waits for earlier ones. */
+  /**
+   * Invokes the `onDurable` callbacks in submission order: the callbacks of a finished write are delayed until all
+   * earlier writes have finished.
+   */
   #notifyDurable(): void {
     while (!this.#hasFailed && this.#inFlight[0]?.isWritten) {
       for (const onDurable of this.#inFlight.shift()!.onDurable) onDurable()

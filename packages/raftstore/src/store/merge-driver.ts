@@ -118,11 +118,13 @@ export class MergeDriver {
   }
 
   /**
-   * Handles a source that was merged on other stores. Its local replica is destroyed once no local target can commit
-   * the merge. That is the case if this store has no target replica and will not get one, or if the target replica has
-   * skipped the merge. A target skips the merge when it applies a Raft snapshot taken after a later split, which lacks
-   * the source's keys. The leftover source would then prevent the region that now owns those keys from moving to this
-   * store.
+   * Handles a merge source that is known to have been merged on other stores. Its local replica is destroyed once no
+   * local replica of the target can commit the merge. That is the case if this store has no target replica and will not
+   * get one, or if the target replica has skipped the merge.
+   *
+   * The target replica skips the merge if it applies a Raft snapshot that was taken after both the merge and a later
+   * split, so that the snapshot does not cover the source's keys. If the source replica were kept, it would prevent the
+   * region that now owns those keys from moving to this store.
    */
   #destroyOrphan(source: Replica, { id, peers, epoch }: Region): void {
     const { replicas, storeId } = this.#deps

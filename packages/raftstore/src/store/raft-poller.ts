@@ -28,8 +28,8 @@ export interface RaftPollerDeps {
 
 /**
  * The store's poll loop. Messages, commands and ticks mark replicas as dirty, and a poll round collects the Ready of
- * each. It sends the messages that need not wait for persistence, submits all log changes to the log engine in one
- * write, and passes committed entries to the apply loop.
+ * each dirty replica. It sends the messages that need not wait for persistence, submits all log changes to the log
+ * engine in one write, and passes committed entries to the apply loop.
  */
 export class RaftPoller {
   readonly #deps: RaftPollerDeps
@@ -77,7 +77,10 @@ export class RaftPoller {
     this.schedule()
   }
 
-  /** Ticks replicas in the next round. Missed ticks are not replayed, because elections would then start too soon. */
+  /**
+   * Ticks replicas in the next round. Missed ticks are not replayed, because a burst of ticks would make election
+   * timeouts expire too early.
+   */
   tick(): void {
     this.#isTickDue = true
     this.schedule()

@@ -86,8 +86,8 @@ export interface RaftStoreOptions extends ReplicaOptions {
 }
 
 /**
- * TiKV 6.1's defaults, except for `storeIoPoolSize`: the log is written asynchronously. Some options have no TiKV
- * config key.
+ * The defaults match TiKV 6.1, except that `storeIoPoolSize` is 1, so the log is written asynchronously. Some options
+ * have no TiKV config key.
  */
 export const defaultRaftStoreOptions: Omit<RaftStoreOptions, 'storeId' | 'snapshotDirectory'> = {
   baseTickMs: 1000,

@@ -62,7 +62,7 @@ const guardCheck = is.implementing('ReplicaReadGuard', 'check', 'toError')
  *
  * This class wires the store's components together and provides its public API. The work is done in `RaftPoller`. A
  * poll round is synchronous and does no disk I/O, so the callbacks that it invokes must be fast: the transport's
- * `send`, a write's `onStage`, and the methods of a `RegionObserver`.
+ * `send`, a write's `onStage` callback, and the methods of a `RegionObserver`.
  */
 export class RaftStore {
   readonly storeId: StoreId
@@ -271,7 +271,10 @@ export class RaftStore {
     return replica?.hasData ? replicaView(replica, this.clock.now()) : undefined
   }
 
-  /** Resolves when every region whose only voter is local has a leader and has applied all acknowledged writes. */
+  /**
+   * Resolves when every single-voter region whose voter is on this store has a leader and has applied all acknowledged
+   * writes.
+   */
   async waitForSoleVoterLeaders(): Promise<void> {
     for (const replica of this.replicas.values())
       if (isSoleVoter(replica.region, replica.meta)) await replica.waitForLeadership()
@@ -290,8 +293,8 @@ export class RaftStore {
   }
 
   /**
-   * Installs the guard that checks transactional follower reads of the regions that this store leads. Until then such
-   * reads wait. Non-transactional reads need no guard.
+   * Installs the guard that checks transactional follower reads of the regions that this store leads. Such reads wait
+   * until a guard is installed. Non-transactional reads need no guard.
    */
   setReadGuard(guard: ReplicaReadGuard): void {
     checkArgument('guard', guard, guardCheck)
@@ -316,7 +319,10 @@ export class RaftStore {
     return this.#applyLoop.waitApplied()
   }
 
-  /** Resolves when everything submitted to the Raft log before this call is durable; immediately after a failure. */
+  /**
+   * Resolves when everything submitted to the Raft log before this call is durable. If the log writer has failed,
+   * resolves immediately.
+   */
   waitForLogSync(): Promise<void> {
     return this.#writer.drained()
   }
@@ -394,7 +400,10 @@ export class RaftStore {
     return this.#merges.start(regionId, target)
   }
 
-  /** Destroys the local replica if `region`, as PD knows it, has a newer epoch and no longer contains the peer. */
+  /**
+   * Destroys the local replica if it is stale: `region`, which is the metadata from PD, has a newer epoch and no longer
+   * contains the local peer.
+   */
   removeIfStale(region: Region): void {
     checkArgument('region', region, regionCheck)
     if (!this.#isStopped) this.#lifecycle.destroyIfStale(region)
@@ -407,8 +416,8 @@ export class RaftStore {
 
   /**
    * Notifies the leaders of all regions that this store is up, so that they replicate the missing entries immediately.
-   * Call it once the store is reachable. Otherwise leaders notice only with their next heartbeat, and a region loses
-   * its quorum if another store fails before that.
+   * Call it once the store is reachable. Without this call, a leader notices the store only at its next heartbeat, and
+   * its region loses quorum if another store fails in the meantime.
    */
   broadcastWakeUp(): void {
     for (const replica of this.replicas.values()) if (!replica.isLeader) replica.members.wakeUpLeader()
@@ -431,8 +440,8 @@ export class RaftStore {
   }
 
   /**
-   * Stops all replicas and waits for the store's disk writes to finish. It does not wait for other stores: writes
-   * without an outcome fail with a WriteOutcomeUnknownError. The caller closes the engines afterwards. Idempotent.
+   * Stops all replicas and waits for the store's disk writes to finish. It does not wait for other stores: writes that
+   * are still pending fail with a WriteOutcomeUnknownError. The caller closes the engines afterwards. Idempotent.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close()

@@ -36,7 +36,10 @@ export class RegionObservers {
     this.notify((observer) => observer.onWrite?.(region, write))
   }
 
-  /** Resolves when all observers are ready for the handover; `undefined` if none implements the hook. */
+  /**
+   * Resolves when all observers are ready for a leader transfer or a merge. Returns `undefined` if no observer
+   * implements the hook.
+   */
   beforeHandover(region: Region, write: WriteBeforeHandover): Promise<void> | undefined {
     const participants = this.#observers.filter(({ beforeHandover }) => beforeHandover !== undefined)
     if (participants.length === 0) return undefined

@@ -55,8 +55,8 @@ export interface ReplicaLifecycleHost {
 /**
  * Creates and destroys the replicas of a store.
  *
- * A store never decides on its own to destroy a replica. The Raft group does, through a log entry that removes the peer
- * or merges the region. The store learns of it in one of these ways:
+ * A store never decides on its own to destroy a replica. The Raft group makes that decision, through a log entry that
+ * removes the peer or merges the region. The store learns of it in one of these ways:
  * - The replica applies the entry that removes its peer.
  * - Another peer sends a tombstone message, or a message addressed to a newer peer on this store.
  * - The replica has had no leader for a long time, and PD has a newer epoch of the region without the peer
@@ -101,8 +101,8 @@ export class ReplicaLifecycle {
       // Region 0 holds the identity of the store.
       if (id === 0 || replicas.getIncludingInactive(id) !== undefined) continue
       this.#uninitializedHardStates.set(id, hardStateOf(await logEngine.get(id, raftStateKey)))
-      // A late split or message must not create an older peer, because destroying that peer would erase the term and
-      // vote of the recorded peer.
+      // Mark all older peer ids as removed. Otherwise a delayed split or message could create an older peer, and
+      // destroying it would erase the term and vote that are persisted for `peerId`.
       const peerId = await logEngine.get(id, peerIdKey)
       if (peerId !== undefined) replicas.markRemovedUpTo(id, decodePeerId(peerId) - 1)
     }
@@ -132,8 +132,8 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * Creates an uninitialized replica for a message. A snapshot later provides its region and data. It may have voted
-   * before a restart, so its hard state is read first.
+   * Creates an uninitialized replica for a message. A snapshot later provides the replica's region metadata and data.
+   * The peer may have voted before a restart, so its hard state is read first.
    */
   create(message: PeerMessage): void {
     const { regionId, to } = message
@@ -141,7 +141,8 @@ export class ReplicaLifecycle {
       // A split may have created the replica during the log engine read.
       if (this.#host.isStopped() || this.#deps.replicas.getIncludingInactive(regionId) !== undefined) return
       if (this.#pendingSplits.has(regionId)) return
-      // A peer with a term may have renewed a leader's lease just before a restart.
+      // A peer with a nonzero term has run before, and may have renewed a leader's lease just before the restart. It
+      // is therefore created with `isRestart`, so that it does not vote right away.
       const replica = this.#host.addReplica(createUninitializedState(regionId, hardState), to, hardState.term > 0)
       replica.step(message)
     }
@@ -161,8 +162,8 @@ export class ReplicaLifecycle {
   addSplit(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
     const replicas = created.map((each) => this.#addSplitReplica(each))
     this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
-    // Replicas on other stores wait for an election timeout, because until then the old region's leader may still read
-    // these keys under its lease.
+    // Only the replicas on the parent leader's store campaign immediately. Those on other stores wait for an election
+    // timeout, because until then the parent region's leader may still read these keys under its lease.
     if (shouldCampaign) for (const replica of replicas) replica?.campaign()
   }
 
@@ -172,12 +173,14 @@ export class ReplicaLifecycle {
     if (reserved === undefined) return undefined
     this.#pendingSplits.delete(region.id)
     const meta = region.peers.find(({ storeId }) => storeId === this.#host.storeId)!
-    // A message from a faster store may already have created the replica, and it may have voted.
+    // A message from a store that applied the split earlier may already have created an uninitialized replica, which
+    // may have voted.
     const existing = this.#deps.replicas.getIncludingInactive(region.id)
     const hardState = existing?.hardState ?? this.#uninitializedHardStates.get(region.id)
     existing?.stop(new RegionNotFoundError(region.id), 'replica-gone')
     if (existing !== undefined) this.#host.onRemoved(existing)
-    // The uninitialized replica may also have renewed the lease of a leader that the new replica does not know.
+    // The uninitialized replica may also have renewed a leader's lease by responding to that leader. The new replica
+    // does not know of that lease, so it must not campaign or vote right away.
     const mayHaveRenewedLease = (existing?.node.leader ?? 0) !== 0 || this.#uninitializedHardStates.has(region.id)
     const replica = this.#host.addReplica(replicaFromSplit(region, hardState), meta, mayHaveRenewedLease)
     if (!reserved.mustDestroy) return mayHaveRenewedLease ? undefined : replica
@@ -229,7 +232,7 @@ export class ReplicaLifecycle {
   }
 
   /**
-   * Removes the replica of a merge source. In the engine, the source has already been merged into the region `into`.
+   * Removes the replica of a merge source. In the engine, the source has already been merged into the region `target`.
    */
   finishMerge({ source, catchUpEntries }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
     const { observers } = this.#host

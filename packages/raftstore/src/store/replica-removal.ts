@@ -45,8 +45,9 @@ export async function recoverInterruptedOperations(
   for (const { state, region } of records) {
     const { id } = region
     if (state === 'tombstone') {
-      // Other regions may own the tombstone's range by now, so its data is left to `deleteStaleData`. A hard state without a log may
-      // hold the vote of a newer, uninitialized peer.
+      // Other regions may own the tombstone's range by now, so its data is left to `deleteStaleData`. The log engine
+      // is cleaned only if the region has a log there: a hard state without a log may hold the vote of a newer,
+      // uninitialized peer.
       const raftRecord = await logEngine.get(id, raftStateKey)
       if (
         logEngine.lastIndex(id) !== undefined ||

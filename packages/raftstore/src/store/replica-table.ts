@@ -57,7 +57,7 @@ export class ReplicaTable {
 
   /**
    * Returns up to `maxCount` regions that precede the given start key, nearest first. A client with a stale epoch needs
-   * them, because a split region keeps its last range and the new regions precede it.
+   * them: in a split, the original region keeps the rightmost range (right derive), so the new regions precede it.
    */
   regionsBefore({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
     const ordered = this.#sortedReplicas()

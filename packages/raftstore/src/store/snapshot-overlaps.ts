@@ -22,9 +22,9 @@ export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): Sn
 }
 
 /**
- * A replica that overlaps `region` and so prevents creating a replica of it; `undefined` if there is none. Replicas
- * that the new replica's snapshot will replace do not count, because the snapshot cannot arrive before the new replica
- * exists.
+ * Returns a replica that overlaps `region` and therefore prevents this store from creating a replica of `region`;
+ * `undefined` if there is none. Replicas that the new replica's snapshot will replace are not blockers. Otherwise they
+ * would never be replaced, because the snapshot cannot be received until the new replica exists.
  */
 export function findCreationBlocker(
   region: Pick<Region, 'id' | 'startKey' | 'endKey'>,

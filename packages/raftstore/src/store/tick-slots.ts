@@ -31,8 +31,8 @@ export class TickSlots {
   }
 
   /**
-   * Ticks the slots that are due.
-   * @returns a predicate for the regions in those slots; `undefined` if none is due
+   * Marks the slots that are due as ticked.
+   * @returns a predicate that selects the regions in those slots; `undefined` if no slot is due
    */
   take(now: Instant): ((id: RegionId) => boolean) | undefined {
     const due = new Set<number>()
@@ -46,8 +46,9 @@ export class TickSlots {
   }
 
   /**
-   * Adds slots if the replica count requires it. Every slot then waits at least a full interval, which delays some
-   * ticks once. Slots are never removed, because a fluctuating count would delay ticks each time.
+   * Adds slots if the replica count requires it. After a resize, every slot waits at least a full interval for its next
+   * tick, so some ticks are delayed once. Slots are never removed, because a fluctuating replica count would then cause
+   * that delay repeatedly.
    */
   growSlots(replicaCount: number, now: Instant): void {
     let slotCount = 1

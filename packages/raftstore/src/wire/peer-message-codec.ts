@@ -34,8 +34,8 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       isTombstone,
       mergeTarget: mergedInto && regionToMessage(mergedInto),
       ...(range && { startKey: range.startKey, endKey: range.endKey }),
-      // The full key range has two empty bounds and is indistinguishable from no range, so a marker flags its
-      // presence.
+      // The full key range has two empty bounds, so on the wire it is indistinguishable from a missing range. A marker
+      // in `extraCtx` therefore indicates that the message has a range.
       extraCtx: range === undefined ? noBytes : rangeMarker,
       extraMsg: extra && ExtraMessage.create({ type: extraTypes[extra] }),
       message: messageToProto(message.message),

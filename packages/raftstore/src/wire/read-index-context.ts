@@ -73,8 +73,8 @@ export function encodeReadIndexResult({ id, rejected }: ReadIndexResult): Uint8A
 }
 
 /**
- * Returns `undefined` for malformed input. A leader's own context is echoed unchanged, and decodes as a result without
- * rejections.
+ * Returns `undefined` for malformed input. For a read on the leader itself, Raft returns the request context unchanged;
+ * that context decodes as a result without rejections.
  */
 export function decodeReadIndexResult(bytes: Uint8Array): ReadIndexResult | undefined {
   const record = decode(bytes)

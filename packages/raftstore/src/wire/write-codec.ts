@@ -34,8 +34,8 @@ export interface EncodedCommand {
  */
 export function encodeWrite(epoch: RegionEpoch, changes: readonly Modify[]): EncodedCommand | undefined {
   if (!changes.every(isKeyChange)) return undefined
-  // The number of bytes after each key and value. The writer works backwards, so absolute offsets are known only at
-  // the end.
+  // For each key and value, the number of encoded bytes that follow it. The writer fills its buffer back to front, so
+  // offsets from the start are known only when encoding has finished.
   const keyOffsetsFromEnd: number[] = []
   const valueOffsetsFromEnd: number[] = []
   let dataBytes = 0

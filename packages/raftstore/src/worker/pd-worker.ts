@@ -67,8 +67,8 @@ export interface PdWorkerOptions {
 }
 
 /**
- * Region heartbeats are spread over the interval in batches. These are the maximum number of batches and the minimum
- * batch size.
+ * Region heartbeats are sent in batches spread over the heartbeat interval. The next two constants limit the number and
+ * size of the batches.
  */
 const maxHeartbeatBatches = 100
 const minHeartbeatBatchSize = 50
@@ -163,7 +163,10 @@ export class PdWorker {
 
   // Heartbeats.
 
-  /** Reports all regions within `roundMs`, and then once per interval. Replaces the round in progress. */
+  /**
+   * Sends a heartbeat for every region within `roundMs`, and then once per heartbeat interval. Cancels the round in
+   * progress.
+   */
   #scheduleHeartbeats(roundMs = this.#options.heartbeatIntervalMs): void {
     this.#heartbeatTimer?.cancel()
     if (this.#isClosed) return
@@ -217,8 +220,8 @@ export class PdWorker {
   #buildHeartbeat(replica: Replica): RegionHeartbeat {
     const { region, pendingPeers } = replica
     const downPeers = replica.downPeers(this.#options.maxPeerDownMs)
-    // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart, so report a
-    // recovery immediately.
+    // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart. So send an
+    // extra heartbeat as soon as a down or pending peer recovers.
     replica.members.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
       this.#scheduleReport(region),
     )
@@ -272,8 +275,8 @@ export class PdWorker {
   }
 
   /**
-   * Proposes a conf change unless it would cost the region its quorum. PD cannot ensure that, because it learns of a
-   * failed store later than the leader does.
+   * Proposes a conf change, unless the healthy voters would not form a quorum afterwards. PD cannot check this
+   * reliably, because it learns of a failed store later than the leader does.
    */
   async #changePeers(replica: Replica, changes: readonly PeerConfChange[]): Promise<void> {
     const { clock } = this.#deps
@@ -378,7 +381,8 @@ export class PdWorker {
     for (const replica of [...this.#deps.store.replicas.values()]) {
       if (this.#isClosed || !replica.isLeader) continue
       const bytesSinceMeasurement = this.#stats.bytesSinceMeasurement(replica)
-      // A previous leader would have split an oversized region, so only writes since the replica was opened count.
+      // If the region was never measured here, count the writes since the replica was opened. Earlier writes can be
+      // ignored, because a previous leader would have split the region if they had made it too large.
       const hasGrown = (bytesSinceMeasurement ?? replica.bytesWritten) >= this.#options.splitCheckDiffBytes
       if (bytesSinceMeasurement !== undefined && !hasGrown) continue
       try {

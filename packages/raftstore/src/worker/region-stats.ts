@@ -55,7 +55,7 @@ export class RegionStats {
   readonly #measurements = new WeakMap<RegionStatsSource, Measurement>()
   readonly #intervals = new WeakMap<RegionStatsSource, Interval>()
 
-  /** @param atBytesWritten the replica's `bytesWritten` when the measurement started */
+  /** @param bytesWrittenAtStart the replica's `bytesWritten` when the measurement started */
   recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, atBytesWritten: number): void {
     const { region, snapshotEpoch } = replica
     const regionVersion = region.epoch.version
@@ -93,7 +93,7 @@ export class RegionStats {
       keysRead: keysRead - last.keysRead,
       intervalStart: last.startUnixSeconds,
       intervalEnd: nowUnixSeconds,
-      // Zero means unknown and makes PD keep the previous size, so an empty region reports one byte.
+      // PD treats a size of zero as unknown and keeps the previous size, so an empty region reports one byte.
       approximateSizeBytes: measurement
         ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.atBytesWritten)
         : 0,
@@ -101,7 +101,10 @@ export class RegionStats {
     }
   }
 
-  /** A split, a merge or a snapshot invalidates the measurement, because `bytesWritten` does not reflect them. */
+  /**
+   * Returns the last measurement, unless a split, a merge or a Raft snapshot has happened since. Those change the
+   * region's size without changing `bytesWritten`.
+   */
   #validMeasurement(replica: RegionStatsSource): Measurement | undefined {
     const measurement = this.#measurements.get(replica)
     const isCurrent =

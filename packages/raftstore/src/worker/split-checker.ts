@@ -37,8 +37,8 @@ interface SplitPoint {
 const entriesPerYield = 2_000
 
 /**
- * Scans a region and picks its split keys. The largest column family determines the keys, but all families count
- * towards the region's size. `yieldToEventLoop` is awaited periodically. (TiKV
+ * Scans a region and picks its split keys. The largest column family determines the split keys, but all column families
+ * count towards the region's size. `yieldToEventLoop` is awaited periodically. (TiKV
  * components/raftstore/src/coprocessor/split_check/size.rs, keys.rs.)
  */
 export async function scanForSplit(
@@ -103,8 +103,9 @@ function chooseSplitKeys(
     kept.pop()
   }
   const keys: Uint8Array[] = []
-  // Skip keys that are not past the previous boundary. A region may start between two versions of a key, because a
-  // boundary can be any bytes; without its timestamp, that key sorts before the region.
+  // Skip split keys that are not greater than the previous boundary. This can happen because a region boundary can be
+  // any byte string, so a region may start between two MVCC versions of a key. With its timestamp stripped, that key
+  // sorts before the region's start key.
   for (const { key } of kept) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
   return keys
 }

@@ -21,9 +21,9 @@ export interface StalePeerCheckerOptions {
  * Finds stale peers: replicas that were removed from their region while they were unreachable. A stale peer holds back
  * the store's resolved timestamp.
  *
- * At every check, each leaderless replica contacts the other peers, which would report a removal or a merge. Those
- * peers may be gone too, so after `maxLeaderMissingMs` the checker queries PD. It destroys the replica if the region
- * has a newer epoch without that peer.
+ * At every check, each leaderless replica contacts the other peers of its region, which tell it if it has been removed
+ * or the region has been merged. Those peers may no longer exist either, so after `maxLeaderMissingMs` the checker
+ * queries PD. It destroys the replica if PD has a newer epoch of the region that does not include the replica.
  */
 export class StalePeerChecker {
   readonly #deps: StalePeerCheckerDeps

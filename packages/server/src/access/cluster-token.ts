@@ -1,8 +1,8 @@
 import { type Clock, type ClusterRecords, checkArgument, type Instant, is, type Random, sleep } from '@stratakv/core'
 
 /**
- * Name of the PD record that holds the cluster token. This leaks nothing: a client that can read the record can also
- * read all data.
+ * Name of the PD record that holds the cluster token. Storing the token in PD grants no extra access, because a client
+ * that can read the record can also read all data.
  */
 const recordName = 'stratakv/dashboard-token'
 
@@ -27,7 +27,7 @@ function generateToken(random: Random): string {
 
 /**
  * Returns the cluster token, creating it on first use.
- * @param random must be the system RNG, because seeded ones are predictable
+ * @param random must be the system RNG, because seeded generators are predictable
  */
 export async function readToken(records: ClusterRecords, random: Random): Promise<string> {
   checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
@@ -47,7 +47,7 @@ export async function rotateToken(records: ClusterRecords, random: Random): Prom
   const next = generateToken(random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
-    // The response to an earlier attempt may have been lost.
+    // If the record already holds the new token, an earlier attempt succeeded but its response was lost.
     if (found?.text === next || (await records.replace(recordName, found?.revision ?? 0, next))) return next
   }
 }
@@ -56,7 +56,7 @@ export interface ClusterTokenDeps {
   /** Stores the token for all nodes. */
   readonly records: ClusterRecords
   readonly clock: Clock
-  /** Must be the system RNG, because seeded ones are predictable. */
+  /** Must be the system RNG, because seeded generators are predictable. */
   readonly random: Random
 }
 

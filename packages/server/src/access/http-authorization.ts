@@ -28,8 +28,8 @@ export interface PortAccessPolicy {
    */
   readonly certificates: 'none' | 'signed' | 'selected' | undefined
   /**
-   * Host names of this node, without ports. Names that cannot exist in public DNS are always accepted and need not be
-   * listed.
+   * Host names of this node, without ports. Names that cannot be registered in public DNS, such as `localhost`, are
+   * always accepted and need not be listed.
    */
   readonly hostNames: ReadonlySet<string>
 }
@@ -89,7 +89,8 @@ const formType = /^(application\/x-www-form-urlencoded|multipart\/form-data|text
 function crossSiteReason({ method, path, headers }: HttpAuthRequest): string | undefined {
   const { host = '', origin } = headers
   const site = headers['sec-fetch-site']
-  // A cross-site link may open the response as a top-level document, which the linking site cannot read.
+  // Following a link from another site is allowed: the response opens as a top-level document, which the linking site
+  // cannot read.
   const isLink = !isMutation(method) && headers['sec-fetch-dest'] === 'document'
   if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isLink)
     return 'cross-site requests are not allowed'
@@ -107,13 +108,14 @@ function crossSiteReason({ method, path, headers }: HttpAuthRequest): string | u
 }
 
 /**
- * Host names that cannot be registered in public DNS, so no public web page has them: RFC 6761, RFC 6762 and Kubernetes
- * names.
+ * Matches host names that cannot be registered in public DNS, so no public web page can be served from them: RFC 6761,
+ * RFC 6762 and Kubernetes names.
  */
 const privateName = /^[^.]+$|\.(localhost|local|internal|svc)$/
 
 /**
- * Checks the Host header against DNS rebinding. IP addresses are always trusted, because the attack needs a host name.
+ * Validates the Host header to prevent DNS rebinding attacks. IP addresses are always trusted, because the attack needs
+ * a host name.
  */
 function isTrustedHost(host: string, hostNames: ReadonlySet<string>): boolean {
   if (!URL.canParse(`http://${host}`)) return false

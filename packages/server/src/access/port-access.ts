@@ -58,7 +58,7 @@ const wildcardHosts: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
  * Returns the address that clients use for a port: the advertise address, or else the listen address. A wildcard host
  * is replaced by the store's host.
  *
- * @param bound the `host:port` that the listener is bound to
+ * @param boundAddress the `host:port` that the listener is bound to
  */
 export function reachableAddress(config: Config, port: HttpPort, bound: string): string {
   const advertised = config[port === 'status' ? 'server.advertise-status-addr' : 'embedded-pd.advertise-addr']
@@ -73,7 +73,7 @@ export function reachableAddress(config: Config, port: HttpPort, bound: string):
 /**
  * Returns the dashboard URL, including the token if one is required.
  *
- * @param bound the `host:port` that the listener is bound to
+ * @param boundAddress the `host:port` that the listener is bound to
  * @throws if the token is required and PD is unreachable
  */
 export async function dashboardUrl(

@@ -67,8 +67,8 @@ interface CopySession {
 }
 
 /**
- * Store-side state of the API V1 to V2 migration. It serves clients of both versions and copies the keys of the regions
- * that it leads.
+ * Store-side state of the API V1 to V2 migration. It serves clients of both API versions and copies the keys of the
+ * regions that this store leads.
  */
 export class ApiMigration implements MigratingStore {
   /** Serves all raw requests of the store. */
@@ -119,8 +119,8 @@ export class ApiMigration implements MigratingStore {
     // A newer state may have been entered during any await.
     if (this.#step !== state.step) return
     await this.#router.enter(state)
-    // The router does not track transactions or requests that started before the migration, but the scan for blocking
-    // keys must see their writes.
+    // The router does not track transactional requests, or raw requests that started before the migration. Wait for
+    // their writes here, because the scan for blocking keys must see them.
     if (phase === 'preparing') await this.#deps.awaitWritesInFlight()
     if (!hasCopies && this.#step === state.step) await this.#endCopying()
   }
@@ -132,7 +132,7 @@ export class ApiMigration implements MigratingStore {
       if (await copier.copyBatch()) return 'worked'
       if (phase === 'copying') return 'idle'
       // A write may be acknowledged before it is applied, and the tracker sees only applied writes. Taking a snapshot
-      // waits for them.
+      // waits until all acknowledged writes are applied.
       for (const { id } of leaderRegions()) (await kv.snapshot({ regionId: id })).release()
       if (tracker.dirtyCount > 0) return 'worked'
       for (const range of this.#comparedRanges()) this.#finished.add(range)

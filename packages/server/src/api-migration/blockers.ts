@@ -43,9 +43,9 @@ export async function isTxnValue(snapshot: EngineReader, key: Uint8Array): Promi
 }
 
 /**
- * Scans one page of `range` for keys that the migration would make unreadable. The returned `end` is where the page
- * ends. All column families are read from one snapshot, because a commit can turn a lock into a write record at any
- * time.
+ * Scans one page of `range` for keys that the migration would make unreadable. The returned `end` is the exclusive end
+ * key of the page. All column families are read from one snapshot, because a commit can turn a lock into a write record
+ * at any time.
  */
 export async function findBlockers(
   snapshot: EngineReader,

@@ -25,9 +25,9 @@ const versions = v2().rawVersions!
 /**
  * Returns the raw handler through which stores write the API V2 copies of API V1 keys.
  *
- * A write from a former leader may still be in flight when the new leader verifies the key, and would then restore an
- * old value. To prevent this, each region has a fence timestamp below which copies are rejected. The new leader raises
- * the fence by sending a `batchDelete` first.
+ * A copy sent by a former leader of the source region may still be in flight when the new leader verifies the key, and
+ * would then restore an old value. To prevent this, each destination region has a fence timestamp below which copies
+ * are rejected. The new leader raises the fence by sending a `batchDelete` first.
  */
 export function createFencedCopyHandler({
   kv,

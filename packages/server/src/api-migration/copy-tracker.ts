@@ -12,7 +12,10 @@ import {
 
 const emptyRange: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) }
 
-/** Maximum number of dirty keys. Beyond it, the region is compared again from the start. */
+/**
+ * Maximum number of dirty keys. When the limit is exceeded, the region being written to is compared again from the
+ * start.
+ */
 const maxDirtyKeys = 200_000
 
 /**
@@ -26,12 +29,16 @@ export class CopyTracker implements RegionObserver {
   readonly #started = new KeyRangeSet()
   /** Dirty keys, as Latin-1 strings: keys in compared ranges that were written after the comparison. */
   readonly #dirtyKeys = new Set<string>()
-  /** The range being compared. Reset to `undefined` if the store loses leadership of it or has too many dirty keys. */
+  /**
+   * The range being compared. Reset to `undefined` if the store loses leadership of its region or has too many dirty
+   * keys.
+   */
   #comparing: KeyRange | undefined
 
   onBecomeLeader(region: Region, _term: Term, isFirstLeader: boolean): void {
     this.#leaderRegionIds.add(region.id)
-    // Another store led the region until now. A newly split region was already reset at the split.
+    // Another store may have led the region until now, so earlier comparisons are no longer valid. The first leader of
+    // a newly split region can skip this, because the range was already invalidated at the split.
     if (!isFirstLeader) this.invalidate(rangeOf(region))
   }
 
@@ -41,7 +48,8 @@ export class CopyTracker implements RegionObserver {
   }
 
   onRegionChange(change: RegionChange): void {
-    // Another store may win a new region's first election, and this store would get no `onLoseLeadership` event.
+    // Invalidate the new regions now: if another store wins their first election, this store gets no
+    // `onLoseLeadership` event for them.
     if (change.type === 'split') for (const created of change.created) this.invalidate(rangeOf(created))
     if (change.type === 'merge') this.invalidate(rangeOf(change.source))
   }

@@ -20,8 +20,8 @@ export interface EffectiveVersion {
 }
 
 /**
- * Returns the API version of this store's data. This is the configured version unless the cluster has since migrated to
- * API V2, in which case a store restarted with its old config would otherwise misread its data.
+ * Returns the API version of this store's data. This is the configured version, unless the cluster has migrated to API
+ * V2. Without this override, a store restarted with its old config after the migration would misread its data.
  */
 export async function resolveEffectiveVersion(
   { engine, records, logger }: EffectiveVersionDeps,
@@ -86,8 +86,8 @@ export function sourceApiVersion(configured: ApiVersion): ApiVersion {
 
 /**
  * Returns the API version that GC uses. Until a migration finishes, API V1 raw keys are interleaved with API V2 MVCC
- * versions and could be mistaken for them, so GC handles only transactional data, which both API versions encode
- * identically.
+ * versions and GC could mistake the former for the latter. So until then GC handles only transactional data, which both
+ * API versions encode identically.
  */
 export function gcApiVersion(
   configured: ApiVersion,

@@ -57,8 +57,8 @@ export class TxnDuringMigrationError extends StrataError {
 }
 
 /**
- * A migration write carries a value that was read before a leader or epoch change. The sender reads the key again and
- * retries.
+ * A migration write carries a value that was read before a leader or epoch change. The sending store reads the key
+ * again and retries.
  */
 export class StaleCopyError extends StrataError {
   readonly code = 'API_MIGRATION_STALE_COPY'

@@ -34,7 +34,8 @@ export interface KeyCopierDeps {
 /** Maximum number of dirty keys copied in one batch. */
 const dirtyBatchSize = 1000
 /**
- * Page size for scanning copies. Larger than a page of source keys, because recently written keys have several copies.
+ * Page size for scanning copies. Larger than a page of source keys, because recently written keys have several versions
+ * of their copy.
  */
 const copiesPageSize = 2048
 
@@ -44,10 +45,10 @@ const versions = target.rawVersions!
 /**
  * Copies the raw keys of this store's regions to their API V2 keys, and keeps the copies up to date.
  *
- * **Delayed copies are harmless.** A copy is a version of its key. Its timestamp is allocated after this store became
- * the region's leader and before the value is read. Timestamps are monotonic and a region has one leader at a time, so
- * the copy with the newer value always has the greater timestamp, regardless of which store wrote it or which arrives
- * last.
+ * **Delayed copies are harmless.** Each copy is written as a new MVCC version of the API V2 key. Its timestamp is
+ * allocated after this store became the region's leader and before the value is read. Timestamps are monotonic and a
+ * region has one leader at a time, so the copy with the newer value always has the greater timestamp, regardless of
+ * which store wrote it or which arrives last.
  */
 export class KeyCopier {
   readonly #deps: KeyCopierDeps
@@ -95,7 +96,8 @@ export class KeyCopier {
         }
       }
       await this.#write(copies)
-      // The regions of these keys changed during the call. If this store still leads them, the next call copies them.
+      // The remaining keys belong to regions that changed during this call. If this store still leads those regions,
+      // the next call copies the keys.
       tracker.requeue(rest)
       return true
     } catch (error) {
@@ -172,7 +174,8 @@ export class KeyCopier {
     const starts = regions.map(({ region }) =>
       compareBytes(region.startKey, destination.start) > 0 ? region.startKey : destination.start,
     )
-    // The appended byte ensures that these keys match no copy, so nothing is actually deleted.
+    // The `batchDelete` only serves to raise the fences. The appended byte ensures that its keys match no copy, so
+    // nothing is deleted.
     await client.batchDelete(starts.map((start) => concatBytes(start, Uint8Array.of(0))))
   }
 

@@ -179,7 +179,8 @@ export class MigrationRunner {
       this.#reportedStep = report.step
     }
     if (state.phase === 'finished') return
-    // Read after the state, so a store that joins later sees this state or a newer one.
+    // The store list is read after the state, so a store that joins too late to be listed will see this state or a
+    // newer one.
     const storeIds = (await placementDriver.stores({ includeTombstones: false })).map(({ id }) => id)
     const view: MigrationView = { state, storeIds, reports }
     if (laggingStores(view).length === 0 && state.step === this.#state.step) this.#onAppliedByAll()
@@ -209,8 +210,8 @@ export class MigrationRunner {
   }
 
   /**
-   * Applies a new state. The running batch finishes first, because reporting the new step promises that no work of the
-   * old step is running.
+   * Applies a new state. The running batch finishes first, because other stores assume that a store which reports the
+   * new step runs no more work of the old step.
    */
   async #enter(state: MigrationState): Promise<void> {
     const { clock, store, onState } = this.#deps
@@ -250,7 +251,8 @@ export class MigrationRunner {
       let pauseMs: number
       try {
         const outcome = await store.runBatch(state.phase)
-        // Batches take longer on a busy store, so it also pauses longer.
+        // The pause is proportional to the batch's duration, so a busy store, whose batches take longer, pauses
+        // longer.
         pauseMs = outcome === 'idle' ? this.#options.activePollIntervalMs : (clock.now() - startedAt) * pauseFactor
       } catch (error) {
         if (!isCurrent()) return

@@ -30,7 +30,9 @@ export interface ApiMigrationHandle extends RawInterceptor {
   readonly isCommitted: boolean
   /** True once the cluster uses API V2 and all API V1 data is deleted. */
   readonly isFinished: boolean
-  /** True while API V2 copies may be stored among the API V1 data. They must not be interpreted as API V1 data. */
+  /**
+   * True while API V2 copies may be stored among the API V1 data. The copies must not be interpreted as API V1 data.
+   */
   readonly hasCopies: boolean
   /** True from the start of a migration until its commit or rollback. */
   readonly isMigrating: boolean
@@ -59,7 +61,8 @@ export function openApiMigration(deps: OpenApiMigrationDeps): ApiMigrationHandle
     ...deps,
     v1,
     rawV1: isMigrated ? storage.rawStoreFor(v1) : storage.raw,
-    // A copy's key is longer than the original, so the usual limit would reject the longest keys.
+    // No key size limit: a copy's key is longer than the original key, so the usual limit would reject the copies of
+    // the longest keys.
     rawStored: storage.rawStoreFor(plainV1(), Number.POSITIVE_INFINITY),
     rawV2: isMigrated ? storage.raw : storage.rawStoreFor(v2()),
     advanceTimestampFloor: (timestamp) => storage.rawWritesInFlight.advanceMinTs(timestamp),

@@ -40,7 +40,7 @@ export class RawRequestRouter implements RawRequests {
   #phase: MigrationPhase = 'none'
   #migrationId = 0
   #inFlight: InFlightRequests = { count: 0, onDrained: undefined }
-  /** Resolves when the requests of all earlier states have finished. The state can change again before then. */
+  /** Resolves when the requests of all earlier states have finished. The state can change again before it resolves. */
   #drained: Promise<void> = Promise.resolve()
   readonly #waiting = new Set<() => void>()
 
@@ -117,8 +117,8 @@ export class RawRequestRouter implements RawRequests {
     if (this.#phase === 'stopping') return 'wait'
     if (this.#phase === 'committed') return v2
     if (apiVersion !== 2) return v1WithoutCopies
-    // The API V1 handler rejects the request with a version mismatch, which takes precedence over any error about the
-    // key.
+    // Without a migration in progress, pass this API V2 request to the API V1 handler. That handler rejects it with an
+    // API version mismatch, which must take precedence over any error about the key.
     if (!hasCopies) return v1
     // Until all stores have entered `preparing`, some of them would reject forwarded requests.
     return this.#phase === 'preparing' ? 'wait' : v2OnV1

@@ -3,7 +3,7 @@ import type { Clock, Instant } from '@stratakv/core'
 
 /** Maximum number of addresses tracked. The least recently seen one is evicted first. */
 const maxCallerCount = 100
-/** Resolution of a caller's last-seen time. Every API V1 raw request is recorded, so the common case must be cheap. */
+/** Resolution of a client's last-seen time. Every API V1 raw request is recorded, so the common case must be cheap. */
 const precisionMs = 100
 
 /** Tracks the clients that send API V1 raw requests. */
@@ -35,7 +35,7 @@ export class V1ClientTracker {
     return this.#secondsSince(this.#since)
   }
 
-  /** Returns the most recently seen callers first. */
+  /** Returns the most recently seen clients first. */
   latest(maxCount: number): readonly V1Caller[] {
     const latest = [...this.#lastCalls].reverse().slice(0, maxCount)
     return latest.map(([address, at]) => ({ address, silentSeconds: this.#secondsSince(at) }))

@@ -17,8 +17,8 @@ export interface V1WithoutCopiesDeps {
  */
 export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
   /**
-   * Runs `serve` on the subranges of `range` that are within the region and contain no copies. Nearly all regions have
-   * no copies, and use `serveNormally`.
+   * Calls `serve` with the subranges of `range` that are within the region and contain no copies. If the region cannot
+   * contain copies, which is true of nearly all regions, calls `serveNormally` instead.
    */
   const forSubranges = <T>(
     { kv: context }: RequestContext,

@@ -31,9 +31,9 @@ const version = v2()
 const kind: CommandKind = 'raw'
 
 /**
- * Creates the handler that serves API V2 raw requests from API V1 data. A key's API V2 encoding and its API V1 data are
- * in different regions, so every request is forwarded. Only keyspace `DEFAULT` exists. A TTL is rejected unless the
- * source version supports it.
+ * Creates the handler that serves API V2 raw requests from API V1 data. A request arrives at the region of its API V2
+ * key, but the data is stored under the API V1 key in a different region, so every request is forwarded. Only keyspace
+ * `DEFAULT` exists. A TTL is rejected unless the API version being migrated from supports TTL.
  */
 export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRequests {
   /** Validates the request as API V2 does, and returns its keys in API V1 form. */
@@ -47,7 +47,10 @@ export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRe
     return keys.map(v1Key)
   }
 
-  /** The part of an API V2 range within the request's region, as API V1 keys; `undefined` if it is empty. */
+  /**
+   * Returns the intersection of an API V2 range and the request's region as API V1 keys, or `undefined` if the
+   * intersection is empty.
+   */
   const clampToRegion = async (
     command: string,
     { kv: context, apiVersion = 0 }: RequestContext,
@@ -219,7 +222,10 @@ async function* rawPairsOnly(pairs: AsyncIterable<KeyValue>): AsyncGenerator<Key
   for await (const pair of pairs) if (v1KeyKindOf(pair.key) === 'raw') yield pair
 }
 
-/** Converts client errors into storage errors, so that the original client handles them correctly. */
+/**
+ * Converts errors of the forwarding client into storage errors, so that the client that sent the original request
+ * handles them correctly.
+ */
 async function withStorageErrors<T>({ kv }: RequestContext, call: () => Promise<T>): Promise<T> {
   try {
     return await call()
@@ -234,8 +240,8 @@ async function withStorageErrors<T>({ kv }: RequestContext, call: () => Promise<
 }
 
 /**
- * The store that holds the key rejected the forwarded request. Its message is kept verbatim, because clients match on
- * some messages.
+ * The store that holds the key rejected the forwarded request. That store's error message is kept verbatim, because
+ * clients match on some messages.
  */
 class ForwardedRequestError extends StrataError {
   readonly code = 'API_MIGRATION_FORWARDED'

@@ -120,7 +120,7 @@ async function handleComponents(cluster: NodeClusterAccess, { signal }: HttpRequ
   return jsonResponse(200, components)
 }
 
-/** Estimates the size of one day of profiles from those of the last hour. */
+/** Estimates the total size of one day of profiles by extrapolating from the profiles of the last hour. */
 async function handleEstimateSize(
   cluster: NodeClusterAccess,
   { signal }: HttpRequest,

@@ -5,7 +5,7 @@ import type { PdStore, PdStores } from '../pd-http/pd-responses.ts'
 import type { ProfilesReport } from '../profiles-http.ts'
 import { type StoreProfileList, type TargetProfile, targetKinds } from './profile-groups.ts'
 
-/** A time range in Unix seconds, including its end. */
+/** A time range in Unix seconds. Both bounds are inclusive. */
 export interface SecondsRange {
   readonly begin: number
   readonly end: number

@@ -10,8 +10,8 @@ speedscope and Pyroscope read them, too. Files that end with .txt are text.
 `
 
 /**
- * Writes profiles to a zip archive with NgMonitoring's file names. Profiles are added one at a time, so the event loop
- * is not blocked.
+ * Writes profiles to a zip archive with NgMonitoring's file names. Profiles are added one at a time, so that a large
+ * archive does not block the event loop.
  */
 export async function createProfileArchive(
   profiles: AsyncIterable<{ readonly target: TargetProfile; readonly data: Uint8Array }>,
@@ -21,7 +21,7 @@ export async function createProfileArchive(
     if (error) throw error
     chunks.push(chunk)
   })
-  // Profiles are compressed already.
+  // Files are added without compression, because the profiles are already compressed.
   const add = (name: string, data: Uint8Array, unixSeconds?: number) => {
     const file = new ZipPassThrough(name)
     if (unixSeconds !== undefined) file.mtime = unixSeconds * 1000

@@ -11,14 +11,14 @@ export type TargetKind = keyof typeof targetKinds
 /** The profiles of one store in a time range. */
 export interface StoreProfileList {
   readonly id: number
-  /** The store's client address. */
+  /** The address at which the store serves clients. */
   readonly address: string
   readonly profiles: readonly ProfileEntry[]
   /** The error, if the request to the store failed. */
   readonly failure?: string
 }
 
-/** The profile of one kind, store and interval, with all threads combined. */
+/** One store's profile of one kind for one interval, with all threads combined. */
 export interface TargetProfile {
   /** Start of the interval, in Unix seconds. */
   readonly ts: number
@@ -64,7 +64,7 @@ export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetP
   return [...found, ...missing].sort(byTimeAndAddress)
 }
 
-/** Omits an hourly rollup while the profiles that it was merged from still exist. */
+/** Omits each hourly rollup (the merged profile of one hour) whose source profiles still exist. */
 function dropRedundantRollups(entries: readonly ProfileEntry[]): readonly ProfileEntry[] {
   const hourOf = ({ unixMs }: ProfileEntry) => Math.floor(unixMs / hourMs)
   const hours = new Set(entries.filter(({ durationMs }) => durationMs !== hourMs).map(hourOf))

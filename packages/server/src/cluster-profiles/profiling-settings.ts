@@ -2,7 +2,7 @@ import { bodyText, type NodeClusterAccess } from '../cluster-access.ts'
 import { formatDuration, parseDuration } from '../config/quantities.ts'
 import { listClusterStores } from './cluster-profiles.ts'
 
-/** The subset of NgMonitoring's settings that applies here. */
+/** The subset of NgMonitoring's settings that StrataKV supports. */
 export interface ProfilingSettings {
   readonly continuous_profiling: {
     readonly enable: boolean
@@ -17,14 +17,14 @@ export interface ProfilingSettings {
 
 const timeoutSeconds = 120
 
-/** Part of `GET /config` of a store. */
+/** The profiling section of a store's `GET /config` response. */
 interface StoreConfig {
   readonly 'continuous-profiling': { readonly enable: boolean; readonly interval: string; readonly retention: string }
 }
 
 /**
- * Returns the settings of the first store that responds. They are the same on all stores if set with
- * {@link updateProfilingSettings}.
+ * Returns the settings of the first store that responds. All stores have the same settings, provided that they were
+ * changed only through {@link updateProfilingSettings}.
  */
 export async function getProfilingSettings(
   cluster: NodeClusterAccess,
@@ -56,8 +56,10 @@ export async function getProfilingSettings(
 /**
  * Changes the settings of all stores.
  *
- * @param body JSON such as `{"continuous_profiling": {"enable": false}}`; settings that do not apply here are ignored
- * @throws if the body is invalid or a store rejects the change; other stores may have applied it
+ * @param body JSON such as `{"continuous_profiling": {"enable": false}}`; `profile_seconds` and `timeout_seconds` are
+ * ignored
+ * @throws if the body is invalid or a store rejects the change; in the latter case, other stores may have applied the
+ * change
  */
 export async function updateProfilingSettings(
   cluster: NodeClusterAccess,

@@ -28,7 +28,7 @@ export const causalTsKeys = {
   'causal-ts.alloc-ahead-buffer': duration(
     '3s',
     '1ms',
-    'How long the prefetched timestamps should last for raw writes if PD is unreachable. TiKV has had this key since 6.5.',
+    'Enough timestamps are prefetched to serve raw writes for this long if PD is unreachable. TiKV has had this key since 6.5.',
   ),
   'causal-ts.renew-batch-min-size': integer(
     100,

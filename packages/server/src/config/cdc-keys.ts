@@ -5,7 +5,7 @@ export const cdcKeys = {
   'cdc.min-ts-interval': duration(
     '1s',
     '1ms',
-    'Interval between resolved timestamps sent to CDC subscribers while there are no writes. After a write, one is sent within milliseconds, so ordered streams are not delayed. TiKV always waits for the full interval.',
+    'Interval between resolved timestamps sent to CDC subscribers while there are no writes. After a write, a resolved timestamp is sent within milliseconds, so ordered streams are not delayed. TiKV always waits for the full interval.',
   ),
   'cdc.incremental-scan-concurrency': integer(
     6,
@@ -25,6 +25,6 @@ export const cdcKeys = {
   'cdc.sink-memory-quota': size(
     '64MiB',
     { min: '1MiB' },
-    'Memory quota for unsent CDC events. A single subscriber may use half of it. When it is exceeded, the subscription to the region ends and the subscriber resumes from its checkpoint. TiKV defaults to 512MiB; this default suits a small machine.',
+    'Memory quota for unsent CDC events. A single subscriber may use half of it. When the quota is exceeded, the affected region subscription is terminated and the subscriber resumes from its checkpoint. TiKV defaults to 512MiB; this default suits a small machine.',
   ),
 } as const

@@ -76,14 +76,17 @@ export function completeConfig(overrides: Partial<Config>): Config {
   const config: Record<string, unknown> = { ...defaultConfig() }
   for (const [name, value] of Object.entries(overrides)) {
     checkValue(name, value)
-    // Lists and tables are copied, so that the caller cannot change them after the check.
+    // Lists and tables are copied, so that the caller cannot mutate them after validation.
     if (typeof value === 'object') config[name] = Array.isArray(value) ? [...value] : { ...value }
     else if (value !== undefined) config[name] = value
   }
   return resolveDependentKeys(config as unknown as Config, (key) => overrides[key] !== undefined)
 }
 
-/** Also matches security settings in the wrong section, which would otherwise leave TLS off with only a warning. */
+/**
+ * Matches security settings, including those placed in the wrong section. A misplaced setting would otherwise cause
+ * only an unknown-key warning, and the node would run without TLS.
+ */
 const securityKey = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cert-allowed-cn$)/i
 
 /**
@@ -108,8 +111,9 @@ function unsupportedSecurityError(key: string): ConfigValueError {
 }
 
 /**
- * Validates the keys and types of a complete configuration. Unlike {@link completeConfig} it accepts any non-negative quantity, because
- * simulations compose nodes with limits far below the supported ranges.
+ * Validates the keys and types of a complete configuration. Unlike {@link completeConfig}, this accepts any
+ * non-negative number for a size, duration or count, because simulations run nodes with limits far below the supported
+ * ranges.
  *
  * @throws InvalidArgumentError, ConfigValueError
  */
@@ -130,13 +134,16 @@ function checkValue(name: string, value: unknown): void {
   if (!isKnown(name)) throw new ConfigValueError(name, value, `no value (unknown key${suggestion(nearestKey(name))})`)
   if (value === undefined) return
   const key = keyDefinition(name)
-  // A duration is a number in `Config` and a string in the file. `parse` validates the string form.
+  // A duration is a number in `Config` but a string in the file. `parse` expects the file format, so the value is
+  // formatted first.
   const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
   if (parsed !== value)
     throw new ConfigValueError(name, value, `an integer number of bytes or milliseconds, such as ${parsed}`)
 }
 
-/** Sets and checks the keys that depend on others. @throws ConfigValueError */
+/**
+ * Fills in the defaults that depend on other keys, and validates the constraints between keys. @throws ConfigValueError
+ */
 function resolveDependentKeys(config: Config, isSet: (key: ConfigKeyName) => boolean): Config {
   const resolved = { ...config, ...dependentDefaults(config, isSet) }
   checkRelatedKeys(resolved)

@@ -24,7 +24,7 @@ export const dashboardKeys = {
   'dashboard.access': oneOf(
     'auto',
     ['auto', 'token', 'open'],
-    'Who may access /dashboard/ and the HTTP endpoints that expose keys or modify state. "auto": anyone if the port is reachable only from this machine; otherwise a token or client certificate is required. "token": required even on this machine, for example behind a proxy. "open": no authentication, as in TiKV.',
+    'Who may access /dashboard/ and the HTTP endpoints that expose keys or modify state. "auto": anyone if the port is reachable only from this machine; otherwise a token or client certificate is required. "token": authentication is required even on this machine, for example behind a proxy. "open": no authentication, as in TiKV.',
   ),
   'dashboard.token': token,
   'dashboard.data-changes': flag(
@@ -34,7 +34,7 @@ export const dashboardKeys = {
   'dashboard.slow-command-threshold': duration(
     '200ms',
     '0s',
-    'Commands that take at least this long are recorded in the slow log, with the stage in which a write waited. The last 500 are kept.',
+    'Commands that take at least this long are recorded in the slow log, including, for a write, the stage in which it waited. The last 500 are kept.',
   ),
   'dashboard.loop-stall-threshold': duration(
     '100ms',
@@ -42,6 +42,6 @@ export const dashboardKeys = {
     'Event loop stalls of at least this duration are recorded in the slow log. The last 500 are kept.',
   ),
   'dashboard.host-names': hostNames(
-    'Additional host names of this node for HTTP requests, such as ["tikv.example.com"]. Requests without a token or certificate are rejected for other names, to prevent DNS rebinding attacks.',
+    'Additional host names of this node for HTTP requests, such as ["tikv.example.com"]. A request for any other host name is rejected unless it has a token or certificate, to prevent DNS rebinding attacks.',
   ),
 } as const

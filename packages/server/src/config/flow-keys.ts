@@ -7,7 +7,7 @@ export type FlowPolicyName = 'adaptive' | 'tikv-6.1'
 export const flowKeys = {
   'storage.flow-control.enable': flag(
     true,
-    'Throttles writes when compaction falls behind. Without it, the engine stalls all writes, sometimes for minutes.',
+    'Throttles writes when compaction falls behind. Without throttling, the engine stalls all writes, sometimes for minutes.',
   ),
   'storage.flow-control.policy': oneOf<FlowPolicyName>(
     'adaptive',

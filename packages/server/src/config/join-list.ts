@@ -38,8 +38,8 @@ export async function resolveNodeConfig(given: Partial<Config>): Promise<Config>
  * works on every machine. It finds the node's own address in the list and makes the node listen on an address that the
  * other nodes can reach. Configured addresses are kept unless they are loopback addresses.
  *
- * A node listed by host name listens on all interfaces, because a name can resolve to several of them, or locally to a
- * loopback address.
+ * A node listed by host name listens on all interfaces, because the name may resolve to several interfaces, or may
+ * resolve to a loopback address on the node's own machine.
  *
  * @throws JoinAddressError, ConfigValueError
  */
@@ -103,7 +103,7 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
   }
   if (own.length === 0)
     throw new JoinAddressError(join, `this machine has the addresses ${[...machine.own].join(', ')}`)
-  // Several nodes on one machine differ by their ports.
+  // If several listed nodes are on this machine, the port identifies this node.
   const { port } = parseAddress(config['embedded-pd.addr'])!
   const [ownAddress, ...others] = own.length === 1 ? own : own.filter((address) => parseAddress(address)!.port === port)
   if (ownAddress === undefined || others.length > 0)
@@ -124,7 +124,7 @@ function localMachineAddresses(): MachineAddresses {
       try {
         return (await lookup(host, { all: true })).map(({ address }) => address)
       } catch {
-        // An unknown name belongs to another machine, which may not be in the DNS yet.
+        // A name that does not resolve is assumed to belong to another machine, which may not be in DNS yet.
         return []
       }
     },

@@ -6,7 +6,7 @@ import { formatDuration, formatSize, parseDuration, parseSize } from './quantiti
 /** A config key: its default, its description, and how its values are parsed and formatted. */
 export interface ConfigKey<T> {
   readonly default: T
-  /** Description for operators. If the default differs from TiKV's, it explains why. */
+  /** Description for operators. If the default differs from TiKV's, the description explains why. */
   readonly doc: string
   /** True if the value must be redacted. */
   readonly isSecret?: boolean
@@ -53,7 +53,10 @@ function isAddress(value: unknown): value is string {
   return typeof value === 'string' && parseAddress(value) !== undefined && URL.canParse(`http://${value}`)
 }
 
-/** An address, `host:port`. With `optional` it may be `""`, and `whenEmpty` describes what that means. */
+/**
+ * An address, `host:port`. If `optional` is given, the value may be `""`, and `optional.whenEmpty` describes what that
+ * means.
+ */
 export function address(
   defaultValue: string,
   doc: string,
@@ -213,7 +216,7 @@ export function addresses(doc: string): ConfigKey<readonly string[]> {
   }
 }
 
-// Both patterns match PD's (server/config/util.go), which rejects a store with invalid labels.
+// Both patterns are the same as PD's (server/config/util.go), because PD rejects a store with invalid labels.
 const labelName = /^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/
 const labelValue = /^[-A-Za-z0-9_./]+$/
 

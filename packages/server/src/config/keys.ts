@@ -26,8 +26,8 @@ import { resolvedTsKeys } from './resolved-ts-keys.ts'
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
 
 /**
- * All config keys, in the order of docs/configuration.md. Where TiKV has the key, the name and usually the default are
- * TiKV's.
+ * All config keys, in the order of docs/configuration.md. Keys that also exist in TiKV have the same name and usually
+ * the same default.
  */
 export const configKeys = {
   'memory-usage-limit': size(
@@ -97,7 +97,7 @@ export const configKeys = {
   'server.grpc-receive-size-max': size(
     '160MiB',
     { min: '1MiB', max: '1GiB' },
-    'Maximum size of a request. TiKV has no limit; this one keeps a client from exhausting memory.',
+    'Maximum size of a request. TiKV has no limit; this limit keeps a client from exhausting memory.',
   ),
   'server.batch-in-flight-max': integer(
     8192,
@@ -174,7 +174,7 @@ export const configKeys = {
   ),
   'pessimistic-txn.pipelined': flag(
     true,
-    'Acknowledges pessimistic locks before they are replicated. In rare cases a lock is lost, and its transaction then fails if another one has written the key.',
+    'Acknowledges pessimistic locks before they are replicated. In rare cases a lock is lost, and its transaction then fails if another transaction has written the key.',
   ),
   'pessimistic-txn.in-memory': flag(
     true,
@@ -185,7 +185,7 @@ export const configKeys = {
 
   'gc.enable': flag(
     true,
-    'Lets this node advance the GC safe point, so that stores delete old versions. The node does not advance it while another process, such as TiDB, does. Corresponds to tidb_gc_enable in TiDB.',
+    'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone while another process, such as TiDB, is advancing it. Corresponds to tidb_gc_enable in TiDB.',
   ),
   'gc.run-interval': duration(
     '10m',
@@ -195,7 +195,7 @@ export const configKeys = {
   'gc.life-time': duration(
     '10m',
     '1s',
-    'How long an overwritten version, and thus a snapshot, stays readable. Corresponds to tidb_gc_life_time in TiDB, where the minimum is 10m.',
+    'How long an overwritten version is retained, and therefore how long a snapshot stays readable. Corresponds to tidb_gc_life_time in TiDB, where the minimum is 10m.',
   ),
 
   ...cdcKeys,
@@ -236,7 +236,7 @@ export const configKeys = {
     },
   ),
   'embedded-pd.join': addresses(
-    'Embedded PD addresses of all nodes of the cluster, including this one. Use the same list on every node. The members form one PD cluster, which is available while a majority of them is. [] = the embedded PD has a single member.',
+    'Embedded PD addresses of all nodes of the cluster, including this one. Use the same list on every node. The members form one PD cluster, which is available while a majority of the members is up. [] = the embedded PD has a single member.',
   ),
   'embedded-pd.key-visualizer-interval': duration(
     '1m',

@@ -32,7 +32,7 @@ export const onlineKeys = [
 
 type OnlineKey = (typeof onlineKeys)[number]
 
-/** A config change was rejected. None of it was applied. */
+/** A config change was rejected. None of the requested values were applied. */
 export class ConfigChangeError extends StrataError {
   readonly code = 'SERVER_CONFIG_CHANGE'
 }
@@ -71,7 +71,9 @@ export class LiveConfig {
     this.#load = load
   }
 
-  /** The current values. Do not cache this object if you read any of the {@link onlineKeys}. */
+  /**
+   * The current values. A change replaces this object, so do not cache it if you read any of the {@link onlineKeys}.
+   */
   get current(): Config {
     return this.#current
   }

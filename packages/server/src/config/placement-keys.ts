@@ -8,8 +8,8 @@ type Options = typeof placementOptions
 const limit = placementOptions.leaderScheduleLimit
 
 /**
- * Defaults to `auto` instead of PD's 4, because `leader-balance = "adaptive"` applies a limit only if one is set
- * explicitly.
+ * Defaults to `auto` instead of PD's 4, so that the default can be distinguished from an explicit value:
+ * `leader-balance = "adaptive"` applies a limit only if the operator has set one.
  */
 const leaderScheduleLimit: ConfigKey<number | 'auto'> = {
   default: 'auto',

@@ -18,12 +18,12 @@ export const profilingKeys = {
   'continuous-profiling.frequency': integer(
     23,
     { min: 1, max: 1000 },
-    'CPU samples per second. Sampling is continuous, so this yields more samples than the usual 99 Hz for 10 seconds per minute.',
+    'CPU samples per second. Sampling is continuous, so the default yields more samples than the usual 99 Hz for 10 seconds per minute.',
   ),
   'continuous-profiling.overload-delay': duration(
     '1s',
     '10ms',
-    'Event loop delay above which the process is considered overloaded. The first profile of an overload is stored, and later ones are dropped until it ends.',
+    'Event loop delay above which the process is considered overloaded. The first profile of an overload is stored, and later profiles are dropped until the overload ends.',
   ),
   'continuous-profiling.retention': duration('72h', '1h', 'Retention period of profiles.'),
   'continuous-profiling.merged-retention': duration(

@@ -45,7 +45,7 @@ export const raftKeys = {
   'raftstore.raft-log-gc-count-limit': integer(
     73_728,
     { min: 1, max: 100_000_000 },
-    'Maximum number of entries retained for a lagging follower. Beyond it, the follower receives a Raft snapshot instead.',
+    'Maximum number of entries retained for a lagging follower. A follower that lags further behind receives a Raft snapshot instead.',
   ),
   'raftstore.raft-log-gc-size-limit': size(
     '72MiB',
@@ -55,7 +55,7 @@ export const raftKeys = {
   'raftstore.raft-log-reserve-max-ticks': integer(
     6,
     { min: 1, max: 1_000_000 },
-    'Number of checks after which the log is truncated even if raft-log-gc-threshold is not reached.',
+    'Number of log GC ticks after which the log is truncated even if raft-log-gc-threshold is not reached.',
   ),
   'raftstore.merge-max-log-gap': integer(
     10,
@@ -70,12 +70,12 @@ export const raftKeys = {
   'raftstore.consistency-check-interval': duration(
     '0s',
     '0s',
-    'Interval between consistency checks. Each check compares the replicas of one region, and a store whose data differs from that of the leader stops. 0 = disabled.',
+    'Interval between consistency checks. Each check compares the replicas of one region, and a store stops if its data differs from that of the leader. 0 = disabled.',
   ),
   'raftstore.disk-hang-timeout': duration(
     '1m',
     '0s',
-    'Time after which a probe write to the data or Raft log disk counts as hung. The server then kills itself, so that other stores take over; an embedded node only resolves `failed`. 0 = no probes. TiKV added this key after 6.1.',
+    'Time after which a probe write to the data or Raft log disk is considered hung. The server then kills itself, so that other stores take over; a node embedded in an application only resolves its `failed` promise. 0 = no probes. TiKV added this key after 6.1.',
   ),
   'raftstore.raft-log-compact-sync-interval': duration(
     '2s',
@@ -90,7 +90,7 @@ export const raftKeys = {
   'raftstore.store-io-pool-size': integer(
     1,
     { min: 0, max: 16 },
-    'Number of Raft log writes that can run asynchronously. 0 = the store waits for each write, the default in TiKV 6.1. The default here is 1, because a single event loop serves everything.',
+    'Number of Raft log writes that can run asynchronously. 0 = the store waits for each write, which is the default in TiKV 6.1. The default here is 1, because all work shares a single event loop.',
   ),
   'raftstore.hibernate-regions': flag(
     true,
@@ -109,7 +109,7 @@ export const raftKeys = {
   'raftstore.peer-stale-state-check-interval': duration(
     '5m',
     '10ms',
-    'Interval between checks for peers without a leader. The leader of a hibernated region also sends a heartbeat at this interval, and its followers start an election after twice this time without one.',
+    'Interval between checks for peers without a leader. The leader of a hibernated region also sends a heartbeat at this interval, and its followers start an election if they receive no heartbeat for twice this interval.',
   ),
   'raftstore.split-region-check-tick-interval': duration('10s', '10ms', 'Interval between split checks.'),
   'raftstore.region-split-check-diff': size(

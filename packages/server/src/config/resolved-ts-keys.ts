@@ -4,12 +4,12 @@ import { duration, flag } from './key-types.ts'
 export const resolvedTsKeys = {
   'resolved-ts.enable': flag(
     true,
-    'Lets replicas serve stale reads. When false, such reads are rejected, and the store tracks locks and resolves abandoned ones only after its first CDC subscription.',
+    'Lets replicas serve stale reads. When false, such reads are rejected, and the store does not start tracking locks or resolving abandoned locks until it receives its first CDC subscription.',
   ),
   'resolved-ts.advance-ts-interval': duration(
     '5s',
     '10ms',
-    'Interval at which leaders advance the resolved timestamp and send it to their followers. Stale reads that are more recent than about this interval are rejected. TiKV defaults to 20s.',
+    'Interval at which leaders advance the resolved timestamp and send it to their followers. A stale read is rejected if its timestamp is less than about one interval old. TiKV defaults to 20s.',
   ),
   'raftstore.report-min-resolved-ts-interval': duration(
     '0s',

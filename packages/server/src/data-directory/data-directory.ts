@@ -74,8 +74,8 @@ export interface DataDirectoryOptions {
   /** True if PD runs in another process. Any `pd/` directory is then ignored. */
   readonly usesExternalPd?: boolean
   /**
-   * True if the embedded PD has several members. Its directory may then be missing, because it is restored from the
-   * other members. Default: false.
+   * True if the embedded PD has several members. The `pd/` directory may then be missing, because its contents are
+   * restored from the other members. Default: false.
    */
   readonly isMultiMemberPd?: boolean
 }
@@ -89,7 +89,7 @@ export interface DataDirectory {
   readonly snapshotPath: string
   /** May be missing. Its contents are safe to delete. */
   readonly profilesPath: string
-  /** A file that may be missing. */
+  /** Path of the metric history file, which may not exist. */
   readonly historyPath: string
   /** The cluster that the data belongs to; `undefined` until `bindToCluster` is first called. */
   readonly clusterId: ClusterId | undefined
@@ -107,11 +107,12 @@ export interface DataDirectory {
 
 /**
  * Opens or creates a data directory, locks it, and upgrades an older format. The lock is acquired before anything is
- * written. The marker is written first, so a directory without one is either empty or not a data directory. The
- * directory and its marker are durable on return. A rejected directory is left unchanged.
+ * written. The marker file is written before any data, so a directory without a marker is either empty or not a data
+ * directory. The directory and its marker are durable on return. A directory that fails validation is left unchanged.
  *
  * @throws DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError,
- * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, MetadataCorruptionError, FileIoError
+ * EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, MetadataCorruptionError,
+ * FileIoError
  */
 export async function openDataDirectory(
   deps: DataDirectoryDeps,
@@ -211,7 +212,7 @@ async function loadOrCreateMarker(
 
 /**
  * Checks that all directories listed in the marker exist and that `pd/` belongs to the same cluster. This must run
- * before any of them is opened, because opening would recreate missing ones.
+ * before any engine or the embedded PD is opened, because they would recreate a missing directory.
  *
  * @throws DataDirectoryIncompleteError, DataDirectoryClusterMismatchError, or an error from reading PD's metadata file
  */
@@ -240,9 +241,9 @@ async function checkRequiredDirectories(
 }
 
 /**
- * Returns the marker, or throws the error for a marker that cannot be used.
+ * Returns the marker if it is usable, and otherwise throws the corresponding error.
  *
- * @param replacement suggested in the error for a corrupted marker
+ * @param replacement the marker that the error message suggests as a replacement if the existing marker is corrupted
  * @throws DataDirectoryTooNewError, ForeignDataDirectoryError, MarkerCorruptionError
  */
 export function validateMarker(path: string, readResult: MarkerReadResult, replacement: Marker): Marker {

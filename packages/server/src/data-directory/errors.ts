@@ -75,7 +75,10 @@ export class EngineMismatchError extends StrataError {
   }
 }
 
-/** A required subdirectory is missing. The node does not start, because it would replace it with an empty one. */
+/**
+ * A required subdirectory is missing. The node refuses to start, because starting would recreate the subdirectory
+ * without its data.
+ */
 export class DataDirectoryIncompleteError extends StrataError {
   readonly code = 'SERVER_DATA_DIRECTORY_INCOMPLETE'
   readonly directory: string

@@ -25,7 +25,10 @@ export interface Marker {
   readonly engine: string
   /** `undefined` until the first start has created or joined the cluster. */
   readonly clusterId: ClusterId | undefined
-  /** Names of the directories that must exist. Empty until the first start has created or joined the cluster. Stored since format 3. */
+  /**
+   * Names of the subdirectories that must exist. Empty until the first start has created or joined the cluster. Stored
+   * since format 3.
+   */
   readonly parts: readonly string[]
   /** Version of the software that created the directory. Stored since format 2. */
   readonly createdBy: string | undefined
@@ -37,7 +40,7 @@ export type MarkerReadResult =
   | { readonly kind: 'marker'; readonly marker: Marker }
   /** A valid marker of a newer format. */
   | { readonly kind: 'too-new'; readonly format: number; readonly lastOpenedBy: string | undefined }
-  /** JSON of another product. */
+  /** The file is valid JSON, but its `product` field is not `stratakv`. */
   | { readonly kind: 'foreign' }
   | { readonly kind: 'corrupted'; readonly reason: string }
 
@@ -61,7 +64,7 @@ export function encodeMarker(marker: Marker): string {
 
 const checksumPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
 
-/** Decodes a marker. Pure. From format 2 on, every single flipped bit is detected. */
+/** Decodes a marker without doing any I/O. In format 2 and later, any single-bit error is detected. */
 export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   const text = new TextDecoder().decode(bytes)
   const trailer = checksumPattern.exec(text)

@@ -17,9 +17,9 @@ import { describeKey, listKeys, readValue, writeKey } from './stored-data.ts'
 
 /** Node properties that every data API response includes. */
 interface DataCapabilities {
-  /** Clusters with API V2 have keyspaces. */
+  /** The API version, which tells the page whether the cluster has keyspaces (API V2 only). */
   readonly api_version: string
-  /** `dashboard.data-changes` */
+  /** Whether the page may modify data (`dashboard.data-changes`). */
   readonly can_change: boolean
 }
 
@@ -85,7 +85,7 @@ async function handleDownload(
 ): Promise<HttpResponse> {
   const value = await readValue(client, target, parseKey(query), signal)
   if (value === undefined) return textResponse(404, 'the key has no value\n')
-  // Always a download, because the value could be HTML with scripts.
+  // Always served as an attachment, because the value could be HTML with scripts that the browser would run.
   const headers = { 'content-disposition': 'attachment; filename="value.bin"' }
   return { status: 200, contentType: 'application/octet-stream', body: value, headers }
 }

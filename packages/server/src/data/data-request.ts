@@ -5,7 +5,7 @@ import { DataRequestError } from './errors.ts'
 export interface DataRequest {
   /** Selects RawKV (`raw`) or transactional (`txn`) data. */
   readonly mode: 'raw' | 'txn'
-  /** `undefined` selects the node's default keyspace, or none with API V1. */
+  /** If `undefined`, the node's default keyspace is used. With API V1 there are no keyspaces. */
   readonly keyspace: string | undefined
 }
 

@@ -74,7 +74,7 @@ export async function listKeys(client: EmbeddedClientApi, request: ListRequest, 
   for (const key of found) {
     const value = readBytes < maxReadBytes ? await reader.get(key, { signal }) : undefined
     readBytes += value?.length ?? 0
-    // A key that was deleted after it was found stays in the list, without a value.
+    // A key that was deleted after the scan returned it stays in the list, without a value.
     keys.push({ key: toHex(key), value: toValueReport(value, maxPreviewBytes) })
   }
   return { keys, next: next === undefined ? null : toHex(next) }

@@ -62,7 +62,7 @@ export interface DirectoryInfo {
   readonly format: number | undefined
   readonly createdBy: string | undefined
   readonly lastOpenedBy: string | undefined
-  /** The cluster id according to the marker, `pd/` and `kv/`. All three should agree. */
+  /** The cluster id according to the marker file, `pd/` and `kv/`. All three should agree. */
   readonly clusterIds: Readonly<Record<'marker' | 'pd' | 'kv', ClusterId | undefined>>
   readonly storeId: number | undefined
   readonly regionCount: number | undefined
@@ -84,7 +84,7 @@ export class DirectoryInspection {
 
   async run(): Promise<DoctorReport> {
     const marker = await this.#checkMarker()
-    // If the marker does not list pd/, the store uses an external PD.
+    // If the marker file does not list pd/ among its subdirectories, the store uses an external PD.
     const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
     const pd = await this.#checkPlacementDriver(isPdExpected)
     const { store, records } = await this.#checkEngine()
@@ -216,7 +216,8 @@ export class DirectoryInspection {
       engine = await openLevelCopy(location, join(tempPath, 'kv'))
       return await inspect(engine, tempPath)
     } catch (error) {
-      // The files were readable earlier, so any error other than a failed copy is about their contents.
+      // The file check above already read these files successfully. So unless copying them failed, the error means
+      // that their contents are corrupted.
       const isCopying = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
       if (!(error instanceof StrataError) || isCopying) throw error
       this.#findings.add({
@@ -261,8 +262,8 @@ export class DirectoryInspection {
 const restorePdAdvice =
   'restore pd/ from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory: an empty pd/ would reissue timestamps and ids'
 /**
- * After a power failure, a log can contain a later page but lack an earlier one. LevelDB still starts, skipping the
- * corrupted part.
+ * Advice for a corrupted LevelDB write-ahead log. After a power failure, a later page of the log may have reached the
+ * disk while an earlier page did not. LevelDB still starts, skipping the corrupted part.
  */
 const logAdvice =
   'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'

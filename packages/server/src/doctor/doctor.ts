@@ -70,8 +70,9 @@ export class DataDirectoryNotFoundError extends StrataError {
 }
 
 /**
- * Rejects a path that is not a data directory. It runs before locking, which would leave a file in an unrelated
- * directory. A directory with a corrupted or missing marker may still be a data directory.
+ * Throws if `path` is not a data directory. This check runs before the lock is taken, because locking would leave a
+ * `LOCK` file in an unrelated directory. A directory with a corrupted or missing marker file may still be a data
+ * directory.
  */
 async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void> {
   const status = await fs.stat(path)

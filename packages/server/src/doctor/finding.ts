@@ -41,7 +41,7 @@ export type FindingCode =
   | 'VALUE_ORPHANED'
   | 'LOCK_WITHOUT_PRIMARY'
 
-/** Number of findings with the same code that are listed. Further ones are only counted. */
+/** Maximum number of findings that are listed per code. Further findings with that code are only counted. */
 const maxListedPerCode = 20
 
 /** Collects findings. For each code, it keeps the first {@link maxListedPerCode} and only counts the rest. */

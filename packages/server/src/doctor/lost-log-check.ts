@@ -72,15 +72,16 @@ const skipLostLogAdvice =
   'restore the whole Raft log from a copy taken after the last clean shutdown. Without one, rerun with --repair to continue from the data in kv/. After a clean shutdown, kv/ holds all data; after a crash, the last writes may be missing'
 
 /**
- * Repairs regions whose Raft log is missing entries, where possible, by restarting the log after the applied index. The
- * data and the log are first backed up to directories whose names end in `stamp`. Returns one line for each action.
+ * Repairs regions whose Raft log ends before their applied index, where possible, by resetting the log so that it
+ * continues after that index. The KV engine and the log are first backed up to directories whose names end in
+ * `backupSuffix`. Returns one line of text for each action taken.
  */
 export async function skipLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
   const logDirectory = await findLogDirectory(deps.fs, directory)
   if (logDirectory === undefined) return []
   const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${logDirectory}`]
   const [dataBackup, logBackup] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
-  // If this repair also rebuilt the engine, a backup copy already exists.
+  // If this `--repair` run has also rebuilt the engine, that step already made the backup.
   if ((await deps.fs.stat(dataBackup)) === undefined) await backUpLevelDatabase(data, dataBackup)
   await copyDirectory(log, logBackup)
   const engine = await openLevelEngine({ path: data })

@@ -63,7 +63,8 @@ export class MvccRecordChecker {
     const locks = this.#scan('lock', (key, value) => ({ key, ts: 0n, record: decodeLock(value) }))
     const writes = this.#scan('write', (key, value) => ({ ...splitVersionedKey(key), record: decodeWrite(value) }))
     const hasRawVersions = this.#apiVersion === 'V2'
-    // Raw key versions resemble transactional values, but have no lock or write records.
+    // With API V2, RawKV keys also end in a timestamp, like the keys of transactional values. Skip them, because they
+    // have no lock or write records.
     const values = this.#scan('default', (key) =>
       hasRawVersions && keyModeOf(key) === 'raw' ? undefined : valueEntry(key),
     )
@@ -76,7 +77,9 @@ export class MvccRecordChecker {
         await this.#checkPrimary(key, heldLock)
         lock = await locks.next()
       }
-      /** Start timestamps of values that must be in the default column family, with the kind of record that refers to them. */
+      /**
+       * Maps the `start_ts` of each value that must exist in the default CF to the kind of record that refers to it.
+       */
       const expected = new Map<bigint, string>()
       if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) expected.set(heldLock.startTs, 'lock')
       for (; hasKey(write.value, key); write = await writes.next()) {
@@ -92,7 +95,7 @@ export class MvccRecordChecker {
     return { locks: this.#locks, writes: this.#writes, values: this.#values }
   }
 
-  /** Yields the entries of a column family. Those that cannot be decoded become findings. */
+  /** Yields the entries of a column family. Entries that cannot be decoded are skipped and reported as findings. */
   async *#scan<T>(
     cf: 'lock' | 'write' | 'default',
     decode: (key: Uint8Array, value: Uint8Array) => Entry<T> | undefined,
@@ -149,7 +152,8 @@ export class MvccRecordChecker {
   }
 
   async #hasWriteOf(primary: Uint8Array, startTs: bigint): Promise<boolean> {
-    // Newer versions come first in key order, and a commit timestamp is greater than the start timestamp. So the search ends at startTs.
+    // Versions are sorted newest first, and a transaction's write record is never older than its `start_ts`, so the
+    // scan can stop at `startTs`.
     const cursor = this.#engine.iterate('write', {
       lowerBound: dataKey(primary),
       upperBound: dataKey(appendTs(primary, startTs > 0n ? startTs - 1n : 0n)),
@@ -170,8 +174,8 @@ function splitVersionedKey(versionedKey: Uint8Array): { readonly key: Uint8Array
 }
 
 /**
- * Splits the key of a transactional value. Returns `undefined` for a key in any other form, which is a raw key and
- * cannot be checked.
+ * Splits a default CF key into user key and timestamp. Returns `undefined` if the key does not have this form, in which
+ * case it is a RawKV key and cannot be checked.
  */
 function valueEntry(key: Uint8Array): Entry<undefined> | undefined {
   try {

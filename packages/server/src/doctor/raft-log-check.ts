@@ -7,7 +7,10 @@ import type { FindingList } from './finding.ts'
 export const restoreLogAdvice =
   'restore it from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
 
-/** Checks the Raft log, if the marker lists one, and reports corruption as findings. */
+/**
+ * Checks the Raft log if its directory is among `subdirectories`, the list in the marker file. Reports corruption as
+ * findings.
+ */
 export async function checkRaftLog(
   deps: { readonly fs: FileSystem; readonly checksum: Checksum },
   directory: string,

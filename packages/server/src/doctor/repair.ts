@@ -46,9 +46,9 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
   const { pd, kv } = report.facts.clusterIds
   const clusterId = pd === kv ? pd : undefined
   const readResult = await readMarker(deps.fs, path)
-  // A lost marker is recreated with the newest format. This is correct as long as upgrades change only the marker and
-  // the Raft log is detected by its directory. An upgrade that changes more must let this function detect older
-  // directories.
+  // The rebuilt marker always claims the newest format version. This is correct only because format upgrades so far
+  // change nothing but the marker, and the type of Raft log is detected from its directory name. If a future upgrade
+  // changes other files, this function must detect which format the directory has.
   if (readResult?.kind === 'marker') return { ...readResult.marker, format: formatVersion, clusterId }
   const parts: string[] = []
   for (const directory of [engineDirectory, placementDriverDirectory, raftEngineDirectory, levelLogDirectory]) {

@@ -4,8 +4,8 @@ import type { Clock } from '@stratakv/core'
 const iterationsPerRound = 20_000
 
 /**
- * Upper bound on rounds per millisecond, higher than any CPU achieves. It ends the loop under a simulated clock, which
- * does not advance.
+ * Upper bound on rounds per millisecond, higher than any CPU achieves. Without this bound, the loop would never end
+ * under a simulated clock, which does not advance while the loop runs.
  */
 const maxRoundsPerMs = 200
 

@@ -33,8 +33,9 @@ export type PickDiskFault = (operation: 'read' | 'write') => DiskFault | undefin
 const path = 'engine'
 
 /**
- * Wraps a {@link Kv} and fails its reads and writes with the disk errors that `pickFault` returns. The wrapped Kv is
- * unaffected: a real disk error stops a store until it restarts, but an injected one ends with `heal`.
+ * Wraps a {@link Kv} and fails its reads and writes with the disk errors that `pickFault` returns. The wrapped Kv never
+ * sees these errors. So unlike a real disk error, which stops the store until it restarts, an injected error can be
+ * cleared with `clearWriteError`.
  */
 export class FaultInjectingKv implements Kv {
   readonly #kv: Kv
@@ -119,7 +120,7 @@ class FaultInjectingSnapshot implements KvSnapshot {
   }
 }
 
-/** Only seeks can fail. `next` and `prev` mostly stay within a block that is in memory already. */
+/** Injects faults only into seeks, because `next` and `prev` mostly stay within a block that is already in memory. */
 class FaultInjectingIterator implements EngineIterator {
   readonly #iterator: EngineIterator
   readonly #pickFault: PickDiskFault

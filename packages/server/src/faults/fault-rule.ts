@@ -33,9 +33,9 @@ export interface FaultTrigger {
 /** The calls that a rule applies to. */
 export interface CallFilter {
   /**
-   * The name of a method, such as `KvGet` or `Tso`, or a pattern such as `Raw*`. With a slash it must match the full
-   * name, as in `pdpb.PD/*`. Default: all methods. Commands inside BatchCommands are matched by their own names, and
-   * BatchCommands itself never matches.
+   * The name of a method, such as `KvGet` or `Tso`, or a pattern such as `Raw*`. A value that contains a slash is
+   * matched against the full name, as in `pdpb.PD/*`. Default: all methods. Commands inside BatchCommands are matched
+   * by their own names, and BatchCommands itself never matches.
    */
   readonly method?: string
   /** Only commands for this region match. Default: commands for any region. */

@@ -63,8 +63,9 @@ const maxRules = 1000
 /**
  * Decides which calls and disk operations fail. Rules are evaluated in insertion order, and the first that fires wins.
  *
- * The same sequence of calls gets the same faults, because each rule has its own RNG. It is derived from the seed and
- * the number of rules added before it since the last `clear`, and is independent of time and of other rules.
+ * The same sequence of calls always gets the same faults, because each rule has its own RNG. That RNG is seeded from
+ * the table's seed and the rule's position among the rules added since the last `clear`, so it depends neither on time
+ * nor on the random numbers that other rules draw.
  */
 export class FaultTable {
   readonly seed: number

@@ -46,7 +46,9 @@ export function formatFaultRule(rule: FaultRule): string {
   return words.join(' ')
 }
 
-/** Removes rounding errors of percentages: 0.07 * 100 is 7.000000000000001. */
+/**
+ * Removes floating-point error from a percentage conversion. For example, 0.07 * 100 evaluates to 7.000000000000001.
+ */
 function roundPercentage(value: number): number {
   return Number(value.toPrecision(12))
 }

@@ -7,9 +7,9 @@ import type { Faults, FrozenPart } from './node-faults.ts'
  * Controls faults over HTTP:
  *
  * - `GET /faults` shows the seed, the frozen components, and the rules with the number of times that each fired.
- * - `POST /faults` adds a rule, given as a JSON object or a JSON string, or an array of rules. If one is invalid, none
- *   is added.
- * - `DELETE /faults/ID` removes a rule. `DELETE /faults` removes all and thaws the node.
+ * - `POST /faults` adds a rule, given as a JSON object or a JSON string, or an array of rules. If any rule is invalid,
+ *   none is added.
+ * - `DELETE /faults/ID` removes a rule. `DELETE /faults` removes all rules and thaws the node.
  * - `POST /faults/freeze` and `POST /faults/thaw` freeze and thaw the node, or one component with `?part=store` or
  *   `?part=pd`.
  */

@@ -54,7 +54,10 @@ export interface NodeFaultsOptions {
   readonly methods: readonly FaultableMethod[]
 }
 
-/** A node's {@link Faults}, plus the hooks through which its services and engine inject them. */
+/**
+ * Implements a node's {@link Faults}, and provides the hooks that the node's RPC services and engine call to inject
+ * faults.
+ */
 export class NodeFaults implements Faults {
   readonly seed: number
   readonly gates: Readonly<Record<'store' | 'pd', FreezeGate>> = { store: new FreezeGate(), pd: new FreezeGate() }
@@ -134,7 +137,7 @@ export class NodeFaults implements Faults {
     return action
   }
 
-  /** Ends all faults and thaws the node. Called when the node closes. */
+  /** Stops injecting faults and thaws the node. Called when the node closes. */
   close(): void {
     this.#isClosed = true
     for (const name of partsOf('node')) this.gates[name].close()

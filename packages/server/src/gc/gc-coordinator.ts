@@ -25,15 +25,15 @@ export interface GcCoordinatorDeps {
   readonly clock: Clock
   readonly placementDriver: PlacementDriver
   /**
-   * PD records, used to check whether an application manages the safe point. If omitted, external GC is detected only
-   * when the application advances the safe point.
+   * The cluster records in PD, which show whether an application manages the safe point (external GC). If omitted,
+   * external GC is detected only when the application advances the safe point.
    */
   readonly records?: ClusterRecords | undefined
   readonly logger: Logger
   readonly telemetry: Telemetry
   /**
-   * True if this store coordinates GC for the cluster. Only one does, because each run scans every region for locks. A
-   * brief overlap of two coordinators is harmless.
+   * True if this store coordinates GC for the cluster. Only one store does so, because each run scans every region for
+   * locks. It is harmless if two stores briefly coordinate at the same time.
    */
   readonly isGcLeader: () => boolean
   /**
@@ -67,9 +67,9 @@ export const safePointCacheIntervalMs = 100_000
 const recheckIntervalMs = 60_000
 
 /**
- * Advances the GC safe point, so that stores can delete old versions. One store does this for the cluster; in a TiDB
- * cluster, TiDB does. Two concurrent coordinators are harmless, but the built-in coordinator stops once an application
- * has set the safe point.
+ * Advances the GC safe point, so that stores can delete old versions. One store does this for the whole cluster, like
+ * TiDB's GC worker. Two concurrent coordinators are harmless, but this built-in coordinator stops advancing the safe
+ * point once an application such as TiDB has set it.
  *
  * Safety depends on the order of the steps. Old locks are resolved first, because a transaction's status may be
  * recorded in a version that is about to be deleted. Then the safe point is published to clients, which reject older
@@ -118,7 +118,8 @@ export class GcCoordinator {
   async run(): Promise<GcRunResult> {
     const { placementDriver } = this.#deps
     const current = await placementDriver.gcSafePoint()
-    // Upstream PD does not record external GC, so a safe point that has advanced is the only sign of it.
+    // Upstream PD does not record that an application manages the safe point. The only sign of external GC is then
+    // that the safe point has advanced since this coordinator last saw it.
     const isAdvancedExternally = this.#lastSafePoint !== undefined && current > this.#lastSafePoint
     this.#lastSafePoint = current
     if (isAdvancedExternally || (await this.#isExternal())) return { type: 'external', safePoint: current }
@@ -129,9 +130,11 @@ export class GcCoordinator {
     const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
     if (candidate <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
-    // Resolving locks can take long, and the next steps cannot be undone.
+    // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
+    // cannot be undone.
     if (await this.#isExternal()) return { type: 'external', safePoint: current }
-    // `gc_worker` is the service id that TiDB uses. After this call, PD ignores service safe points below it.
+    // `gc_worker` is the service id that TiDB uses. After this call, PD ignores attempts to set a service safe point
+    // below that of `gc_worker`.
     const lowest = await placementDriver.updateServiceSafePoint('gc_worker', candidate, Number.POSITIVE_INFINITY)
     const safePoint = lowest.safePoint < candidate ? lowest.safePoint : candidate
     if (safePoint <= current) return { type: 'blocked', safePoint: current, blockedBy: `service ${lowest.serviceId}` }
@@ -160,8 +163,8 @@ export class GcCoordinator {
     const { logger, isGcLeader } = this.#deps
     const { runIntervalMs } = this.#options
     if (!isGcLeader()) {
-      // The current GC leader advances the safe point, which must not be mistaken for external GC if this store takes
-      // over.
+      // Another store is advancing the safe point. Forget the last value, so that this store does not mistake that
+      // progress for external GC if it later becomes the GC leader.
       this.#lastSafePoint = undefined
       return Math.min(recheckIntervalMs, runIntervalMs)
     }

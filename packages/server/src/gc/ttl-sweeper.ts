@@ -2,7 +2,10 @@ import { TtlChecker, type TtlCheckerDeps } from '@stratakv/storage'
 import type { LiveConfig } from '../config/live-config.ts'
 import type { Logger } from '../log/logger.ts'
 
-/** Creates the TTL sweeper. Returns `undefined` if the API version has no TTL, or if GC deletes expired values. */
+/**
+ * Creates the TTL checker. Returns `undefined` if the API version has no TTL, or if raw keys are versioned (API V2), in
+ * which case GC deletes expired values.
+ */
 export function openTtlSweeper(
   deps: Omit<TtlCheckerDeps, 'onEvent'>,
   { logger, config }: { readonly logger: Logger; readonly config: LiveConfig },
@@ -16,7 +19,7 @@ export function openTtlSweeper(
         if (event.type === 'finished') {
           logger.info('deleted expired values', { count: event.deletedCount, durationMs: Math.round(event.durationMs) })
         } else {
-          logger.warn('TTL sweep was interrupted', { error: String(event.error) })
+          logger.warn('TTL check was interrupted', { error: String(event.error) })
         }
       },
     },

@@ -33,7 +33,8 @@ export function commandMetrics(before: CommandCounts, after: CommandCounts, seco
 /**
  * Estimates a quantile by linear interpolation within its bucket, like Prometheus' `histogram_quantile`.
  *
- * @param counts has one more element than `bounds`: the overflow bucket, whose observations count as the highest bound
+ * @param counts the number of observations per bucket. It has one more element than `bounds`, for the `+Inf` bucket. If
+ * the quantile falls into that bucket, the highest bound is returned.
  */
 export function quantile(q: number, bounds: readonly number[], counts: ArrayLike<number>): number {
   let remaining = 0

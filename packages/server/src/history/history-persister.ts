@@ -45,7 +45,7 @@ export class HistoryPersister {
 
   /** Saves the history for the last time. */
   async close(): Promise<void> {
-    // A save reschedules the timer when it finishes.
+    // Wait for a save in progress before cancelling the timer, because that save sets a new timer when it finishes.
     await this.#saving
     this.#timer?.cancel()
     await this.#save()

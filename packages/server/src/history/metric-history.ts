@@ -4,7 +4,7 @@ export const shortIntervalMs = 10_000
 const shortCount = 1080
 const longIntervalMs = 5 * 60_000
 const longCount = 864
-/** Maximum number of time series, at which the history uses 750 KB. A busy node has about 50. */
+/** Maximum number of time series. With this many, the history uses 750 KB. A busy node has about 50 series. */
 const maxSeries = 96
 
 /** True for metrics that are downsampled to their maximum, so that latency spikes stay visible. Others are averaged. */
@@ -38,7 +38,7 @@ export class MetricHistory {
     return ring.read(from, to)
   }
 
-  /** The live contents of both rings, which change with the next `add`. */
+  /** The contents of both ring buffers. They are not copied, so the next `add` modifies them. */
   get content(): HistoryContent {
     return { short: this.#short.content, long: this.#long.content }
   }

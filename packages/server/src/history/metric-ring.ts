@@ -81,7 +81,7 @@ export class MetricRing {
     return { from: start * this.intervalMs, intervalMs: this.intervalMs, metrics }
   }
 
-  /** The ring's own arrays, which change with the next `set`. */
+  /** The ring's internal arrays. They are not copied, so the next `set` modifies them. */
   get content(): RingContent {
     return { intervals: this.#intervals, columns: this.#columns }
   }
@@ -91,7 +91,7 @@ export class MetricRing {
     const hasSameSize = [intervals, ...columns.values()].every(({ length }) => length === this.#intervalCount)
     if (!hasSameSize) return
     this.#intervals = intervals
-    // Empty series are left over from an older version and would count against the limit.
+    // Drop series without any value. They are left over from an older version and would count against `maxSeries`.
     this.#columns = new Map([...columns].filter(([, values]) => values.some((value) => !Number.isNaN(value))))
   }
 

@@ -83,7 +83,7 @@ export class NodeHistory {
   #metricsSince(before: CounterSample, after: CounterSample): MetricValues {
     const { store, loopDelay } = this.#deps
     const { regionCount, leaderCount, diskSpace, isThrottled } = store()
-    // Two samples can coincide only if the machine was suspended.
+    // Avoid dividing by zero. Two samples can have the same monotonic time only if the machine was suspended.
     const seconds = Math.max(0.001, (after.at - before.at) / 1000)
     const delay = loopDelay.take()
     return new Map([

@@ -20,7 +20,8 @@ export interface HistoryLocation {
 }
 
 /**
- * Starts recording a node's metric history. Process metrics cover all nodes in the process.
+ * Starts recording a node's metric history. If several nodes run in one process, process-level metrics such as CPU and
+ * memory include all of them.
  *
  * @param location if `undefined`, the history is not persisted
  */

@@ -32,8 +32,8 @@ export interface LogOutput {
 }
 
 /**
- * Maximum number of buffered characters. After a failed write, lines are buffered and retried with the next line;
- * beyond this limit they are dropped.
+ * Maximum number of buffered characters. After a failed write, lines are buffered, and writing them is retried when the
+ * next line is logged. Lines that would exceed this limit are dropped.
  */
 const maxBufferedChars = 64 * 1024
 const dayMs = 86_400_000
@@ -56,8 +56,9 @@ export function createFdOutput(fd: number): LogOutput {
 
 /**
  * Writes to a file and rotates it by size, as TiKV does: `tikv.log` is renamed to `tikv-2026-11-25T22-28-14.123.log`
- * (UTC) and a new `tikv.log` is created. The maintained rotation libraries are unsuitable: some write asynchronously
- * and lose the last lines in a crash, and others number the current file, which breaks `tail -F`.
+ * (UTC) and a new `tikv.log` is created. The actively maintained log rotation libraries are unsuitable: some write
+ * asynchronously and lose the last lines in a crash, and others put a sequence number in the name of the active file,
+ * which breaks `tail -F`.
  *
  * @throws LogFileError
  */

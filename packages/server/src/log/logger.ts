@@ -50,7 +50,7 @@ const validOptions = is.object<LogOptions>({
   output: (value) => ('fd' in Object(value) ? validDescriptor(value) : validFile(value)),
 })
 
-/** Drops every message. It is the default of an embedded node. */
+/** Drops every message. It is the default logger of an embedded node. */
 export function silentLogger(): Logger {
   return { debug() {}, info() {}, warn() {}, error() {} }
 }

@@ -34,7 +34,7 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
     // PD has had this endpoint since 6.3, and only for some schedulers.
     const diagnosis = await undefinedIfRejected(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
     const reason = name.replace(/-scheduler$/, '')
-    // Some schedulers include running operators in their waiting count.
+    // For some schedulers `waiting_moves` already includes the running operators, so take the maximum, not the sum.
     const remainingCount = Math.max(diagnosis?.waiting_moves ?? 0, operatorCounts.get(reason) ?? 0)
     const seconds = estimateRemainingSeconds(remainingCount, finishTimes(finished ?? [], reason))
     return {
@@ -124,7 +124,7 @@ function finishTimes(finished: readonly string[], reason: string): number[] {
   return finished
     .filter((operator) => operator.startsWith(`${reason} `) && operator.includes(') finished'))
     .flatMap((operator) => {
-      // As in RFC 3339, or as Go prints a time: `2026-12-23 13:06:02.825898336 +0000 UTC m=+0.5`.
+      // The time is in RFC 3339 format or in Go's default format: `2026-12-23 13:06:02.825898336 +0000 UTC m=+0.5`.
       const found = /\(finishAt:(\S+?)[T ]([\d:]+(?:\.\d{1,3})?)\d* ?(Z|[+-]\d\d:?\d\d)/.exec(operator)
       return found === null ? [] : [Date.parse(`${found[1]}T${found[2]}${found[3]!.replace(/(\d\d)(\d\d)$/, '$1:$2')}`)]
     })

@@ -43,7 +43,8 @@ const apiV1Prefix = '/pd/api/v1'
 export type HttpTransport = (call: HttpRequestOptions) => Promise<Pick<HttpReply, 'status' | 'text'>>
 
 /**
- * A client for the HTTP API of StrataKV's or upstream PD. Any member accepts a request and forwards it to the leader.
+ * A client for PD's HTTP API, compatible with both StrataKV's PD and upstream PD. Any member accepts a request and
+ * forwards it to the leader.
  */
 export class PdHttpClient {
   readonly #addresses: readonly string[]
@@ -114,7 +115,7 @@ export class PdHttpClient {
       try {
         return await this.#send({ ...call, address })
       } catch (error) {
-        // A transport that tries several members itself has already listed them in its error.
+        // The transport has already tried several members itself if it throws PdHttpUnreachableError.
         if (call.signal?.aborted || error instanceof PdHttpUnreachableError) throw error
         cause = error
       }

@@ -8,7 +8,10 @@ export interface StoreDrain {
   readonly startTimestamp: number
   /** Timeout in seconds, after which the drain ends even if the store has not restarted. */
   readonly timeoutSeconds: number
-  /** The label value, `START-SECONDS-REQUESTED_AT`. A repeated drain has a different value. */
+  /**
+   * The value of the drain label, `<startTimestamp>-<timeoutSeconds>-<request time>`. The request time distinguishes
+   * repeated drains of the same store.
+   */
   readonly labelValue: string
 }
 
@@ -29,9 +32,9 @@ export function getStoreDrain(pdStore: PdStore): StoreDrain | undefined {
 }
 
 /**
- * Starts and ends drains. PD's `evict-leader-scheduler` evicts leaders indefinitely, so the store also gets a label,
- * which tells it to remove itself from the scheduler later: see `DrainWatcher`. Both are stored in PD, so nothing depends
- * on the process that requested the drain.
+ * Starts and ends drains. PD's `evict-leader-scheduler` evicts leaders indefinitely, so the store also gets a label
+ * that tells the store to remove itself from the scheduler later (see `DrainWatcher`). The scheduler config and the
+ * label are both stored in PD, so the drain ends even if the process that requested it has exited.
  */
 export class StoreDrainClient {
   readonly #pd: PdHttpClient
@@ -50,22 +53,26 @@ export class StoreDrainClient {
       )
       return settings?.['store-id-ranges']?.[storeId] !== undefined
     } catch (error) {
-      // The scheduler exists only while it has at least one store.
+      // PD returns 404 if no store is being evicted, because the scheduler does not exist then.
       if (error instanceof PdHttpStatusError && error.status === 404) return false
       throw error
     }
   }
 
-  /** @param unixSeconds the current time */
+  /**
+   * Starts draining a store.
+   * @param unixSeconds the current time
+   */
   async begin(pdStore: PdStore, timeoutSeconds: number, unixSeconds: number): Promise<void> {
     checkArgument('pdStore', pdStore, validStore)
     checkArgument('timeoutSeconds', timeoutSeconds, is.integer(0))
     checkArgument('unixSeconds', unixSeconds, is.integer(0))
     const { store } = pdStore
-    // Set the label first, so that a crash in between leaves a harmless label instead of a permanent eviction.
+    // Set the label before adding the scheduler, so that a crash between the two requests leaves a harmless label
+    // instead of a permanent eviction.
     await this.#setLabel(store.id, `${store.start_timestamp ?? 0}-${timeoutSeconds}-${unixSeconds}`)
-    // StrataKV's PD also ends the eviction after a restart, even for stores that ignore the label. Upstream PD ignores
-    // the field.
+    // With `until-restart`, StrataKV's PD ends the eviction itself when the store restarts, even if the store ignores
+    // the label. Upstream PD ignores `until-restart`.
     await this.#pd.change('POST', '/schedulers', { name: scheduler, store_id: store.id, 'until-restart': true })
   }
 

@@ -26,7 +26,7 @@ export function buildWaitProfile(telemetry: Pick<PrometheusTelemetry, 'distribut
         .reduce((caller, name) => {
           return builder.stack(caller, builder.frame({ name, file: '', line: 0 }))
         }, 0)
-      // The first bucket is mostly commands that did not wait at all.
+      // Skip the first bucket, which mostly counts commands that did not wait at all.
       const count = counts.subarray(1).reduce((all, each) => all + each, 0)
       builder.add(stack, [count, sum * 1e9])
     }
@@ -37,7 +37,7 @@ export function buildWaitProfile(telemetry: Pick<PrometheusTelemetry, 'distribut
 /**
  * Builds a profile of active resources, such as sockets and timers, in the format of Go's `goroutine` profile.
  *
- * @param resources their names, from `process.getActiveResourcesInfo`
+ * @param resources the resource names, from `process.getActiveResourcesInfo`
  * @param unixMs the current time
  */
 export function buildResourceProfile(resources: readonly string[], unixMs: number): Profile {

@@ -23,8 +23,8 @@ export interface PprofHttpDeps {
 
 export interface PprofHttpOptions {
   /**
-   * The format of `profile` for clients that accept any type, such as curl. TiKV sends them an SVG, and PD a pprof
-   * protobuf.
+   * The format of `/debug/pprof/profile` for clients that accept any content type, such as curl. TiKV sends such
+   * clients an SVG, whereas PD sends a pprof protobuf.
    */
   readonly defaultFormat: ProfileFormat
 }
@@ -64,8 +64,8 @@ const paths: Readonly<Record<string, PprofRoute>> = {
 
 /**
  * Serves this process's profiles under `/debug/pprof/`, as Go programs and TiKV do, for `go tool pprof`, Pyroscope,
- * NgMonitoring and browsers. Each request has its own capture: captures can run concurrently, and one is aborted when
- * its client disconnects.
+ * NgMonitoring and browsers. Each request has its own capture: captures can run concurrently, and a capture is aborted
+ * when its client disconnects.
  */
 export function createPprofHandler(deps: PprofHttpDeps, { defaultFormat }: PprofHttpOptions): HttpHandler {
   return (request) => {
@@ -93,7 +93,9 @@ export function createPprofHandler(deps: PprofHttpDeps, { defaultFormat }: Pprof
   }
 }
 
-/** `go tool pprof` shows the text of an error only with this header. */
+/**
+ * Creates an error response with the `x-go-pprof` header, without which `go tool pprof` does not show the error text.
+ */
 export function pprofError(status: number, text: string): HttpResponse {
   return { ...textResponse(status, `${text}\n`), headers: { 'x-go-pprof': '1' } }
 }
@@ -140,7 +142,10 @@ function handleHeapList({ activeProfiler }: PprofContext): HttpResponse {
   return textResponse(200, stored.map(({ unixMs }) => `heap-${unixMs}\t\t${new Date(unixMs).toISOString()}`).join('\n'))
 }
 
-/** A no-op for compatibility: TiKV stores heap profiles only between `heap_activate` and `heap_deactivate`. */
+/**
+ * Handles `heap_activate` and `heap_deactivate` as no-ops, for compatibility. TiKV stores heap profiles only between
+ * these two calls, whereas StrataKV stores them continuously.
+ */
 function handleHeapToggle(): HttpResponse {
   return textResponse(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
 }

@@ -57,8 +57,8 @@ export function createBatchCommandsHandler(
 const flushBytes = MiB(1)
 
 /**
- * Maximum number of commands per message. It is needed because all commands of a message start together, regardless of
- * `maxInFlight`. Clients send at most 128 by default.
+ * Maximum number of commands per message. This limit is needed because all commands of a message start together,
+ * regardless of `maxInFlight`. Clients send at most 128 by default.
  */
 const maxCommandsPerMessage = 16_384
 
@@ -196,12 +196,12 @@ class BatchSession {
   }
 
   /**
-   * Handles an error thrown by a command; expected failures are responses and never get here. The error terminates the
-   * stream, so the client retries its commands on a new one.
+   * Handles an error thrown by a command. Expected failures are returned as responses and never get here. The error
+   * terminates the stream, so the client retries its commands on a new stream.
    *
-   * The exception is a command that exceeded its deadline: it gets no response and the stream continues. Its client
-   * times out soon (client-go waits 10 s longer than the deadline it sends), whereas terminating the stream would leave
-   * all its other commands undetermined.
+   * The exception is a command that exceeded its deadline: it gets no response and the stream continues. The client
+   * times out on that command soon (client-go waits 10 s longer than the deadline it sends), whereas terminating the
+   * stream would leave the outcome of all other in-flight commands undetermined.
    */
   #onCommandError(name: string, error: unknown): void {
     this.#deps.metrics.recordFailure(name)

@@ -9,7 +9,10 @@ export interface CheckLeaderClientDeps {
   readonly placementDriver: Pick<PlacementDriver, 'store'>
   /** If `undefined`, other stores are unreachable. */
   readonly rpc: Rpc | undefined
-  /** `resolved-ts.advance-ts-interval`. It caps the timeout, because a region without a quorum delays the next round of all regions. */
+  /**
+   * `resolved-ts.advance-ts-interval`. It caps the RPC timeout, because a region without a quorum delays the next
+   * advance round for all regions until the calls time out.
+   */
   readonly advanceIntervalMs: number
 }
 
@@ -83,7 +86,10 @@ export class CheckLeaderClient {
     return infos
   }
 
-  /** Returns the regions for which the store agrees on the leader; none if it is unreachable. */
+  /**
+   * Calls `CheckLeader` on a store and returns the regions for which that store confirms the leader. Returns an empty
+   * list if the store is unreachable.
+   */
   async #call(storeId: StoreId, regions: LeaderInfo[]): Promise<readonly RegionId[]> {
     const { rpc, advanceIntervalMs } = this.#deps
     const timeoutMs = Math.min(maxTimeoutMs, Math.max(minTimeoutMs, advanceIntervalMs))

@@ -24,8 +24,8 @@ export function checkLeaderService({ store, safe }: CheckLeaderServiceDeps): rea
       CheckLeaderResponse.create({ regions: regions.filter(hasSameLeader).map(({ regionId }) => regionId), ts }),
     ),
     unary(tikvMethods.getStoreSafeTS, ({ keyRange }) => {
-      // As in TiKV, replicas without a safe timestamp are skipped. A stale read there fails and is retried on the
-      // leader.
+      // As in TiKV, replicas without a safe timestamp are skipped. A stale read on such a replica fails and is retried
+      // on the leader.
       const known = store
         .views()
         .filter(({ region }) => overlaps(region, keyRange))

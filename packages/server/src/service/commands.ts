@@ -2,8 +2,8 @@ import type { MaybePromise, RpcCall } from '@stratakv/core'
 import type { BatchCommandsRequest_Request_Cmd } from '@stratakv/proto/tikvpb'
 
 /**
- * A command handler, used for unary calls and in BatchCommands. `call` is the RPC that carries the command, possibly
- * with others.
+ * A command handler, used for unary calls and in BatchCommands. `call` is the RPC that carries the command; in
+ * BatchCommands, many commands share it.
  */
 export type Command<Req, Res> = (request: Req, call: RpcCall) => MaybePromise<Res>
 

@@ -10,7 +10,7 @@ export interface DeadlockLinkDeps {
   readonly rpc: Rpc | undefined
 }
 
-/** Connects to the deadlock detector leader over `deadlock.Deadlock/Detect`, as TiKV does. */
+/** Creates a client that connects to the deadlock detector leader over `deadlock.Deadlock/Detect`, as TiKV does. */
 export function createDeadlockLink({ placementDriver, rpc }: DeadlockLinkDeps): DeadlockLink {
   return {
     async connect(listener) {

@@ -39,8 +39,8 @@ export function stringErrorResponses<Res extends { regionError: errorpb.Error | 
 }
 
 /**
- * Runs a command and maps its errors to responses. The gRPC call itself fails only if any response would mislead the
- * client.
+ * Runs a command and maps its errors to responses. The gRPC call itself fails only for errors that no response can
+ * represent without misleading the client.
  */
 export type RunCommand = <Res>(errorResponses: ErrorResponses<Res>, run: () => MaybePromise<Res>) => MaybePromise<Res>
 
@@ -74,8 +74,9 @@ export function createCommandRunner(onInternalError: InternalErrorHandler): RunC
 }
 
 /**
- * The gRPC status for a write with an undetermined outcome. The call must fail, because client-go treats a key error as
- * a failed commit and a region error as an unprocessed one (client-go `txnkv/transaction/commit.go`).
+ * The gRPC status for a write with an undetermined outcome. The call must fail, because client-go takes a key error to
+ * mean that the commit failed, and a region error to mean that the request was not processed (client-go
+ * `txnkv/transaction/commit.go`).
  */
 function undeterminedStatus(error: WriteOutcomeUnknownError): RpcStatusError {
   const status = error.reason === 'deadline' ? rpcStatus.deadlineExceeded : rpcStatus.unknown

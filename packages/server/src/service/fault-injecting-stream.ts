@@ -19,15 +19,16 @@ export interface FaultInjectingStreamDeps {
 
 /**
  * A stream that can be frozen and whose messages are subject to fault rules. Order is preserved, so a delayed message
- * blocks later ones. Clients match responses to requests by position on these streams, so no more responses are sent
- * after a dropped request or response.
+ * blocks later ones. On these streams, clients match responses to requests by their order, so no more responses are
+ * sent after a dropped request or response.
  */
 export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
   readonly #stream: RpcStream<Req, Res>
   readonly #gate: FreezeGate
   readonly #rules: StreamRules | undefined
   /**
-   * Messages received while the stream was blocked. The transport is paused then, but may still deliver buffered ones.
+   * Messages received while delivery was blocked. The transport is paused during that time, but may still deliver
+   * messages that it has already buffered.
    */
   #inbox: (() => DeliveryResult)[] = []
   /** Messages that the handler wrote while the stream was frozen. `write` returns false then, so that the handler pauses. */
@@ -130,7 +131,10 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
     this.#pump()
   }
 
-  /** Delivers messages until one is blocked, then pauses the transport until it can continue. */
+  /**
+   * Delivers queued messages to the handler. If a freeze or an injected delay blocks delivery, pauses the transport
+   * until delivery can continue.
+   */
   #pump(): void {
     if (this.#isPumping) return
     this.#isPumping = true

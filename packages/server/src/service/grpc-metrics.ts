@@ -33,7 +33,10 @@ export class GrpcMetrics {
     })
   }
 
-  /** @param request the message that the client has sent */
+  /**
+   * Records a command's duration, and adds the command to the slow log if it was slow.
+   * @param request the client's request message
+   */
   observe(command: string, startedAt: number, request: unknown): void {
     const durationMs = this.#clock.now() - startedAt
     const label = this.#labelOf(command)
@@ -51,7 +54,8 @@ export class GrpcMetrics {
     let label = this.#labels.get(command)
     if (label === undefined) {
       const snake = command.replace(/[A-Z]+/g, (capitals) => `_${capitals.toLowerCase()}`)
-      // In BatchCommands transactional commands have no prefix. TiKV counts `get` as kv_get.
+      // In BatchCommands, the names of transactional commands lack the `kv` prefix of TiKV's labels: `get` is counted
+      // as `kv_get`.
       label = /^(raw|kv|mvcc|unsafe|split|coprocessor|batch_commands|empty)/.test(snake) ? snake : `kv_${snake}`
       this.#labels.set(command, label)
     }

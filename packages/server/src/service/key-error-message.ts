@@ -108,8 +108,8 @@ function waitToMessage({ startTs, waitsForTs, key, keyHash, tag }: WaitForEdge):
 }
 
 /**
- * Formats an error as TiKV's debug output does, including the wrapping variants. TiDB's client matches the inner names,
- * and TiKV's own tests match the leading `Error(`.
+ * Formats an error like TiKV's `Debug` output, including the enclosing Rust enum variants. TiDB's client matches on the
+ * inner variant names, and TiKV's own tests match on the leading `Error(`.
  */
 function formatDebugString(error: unknown): string {
   if (error instanceof MvccError) return `Error(Txn(Error(Mvcc(Error(${error.message})))))`

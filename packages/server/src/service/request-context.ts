@@ -10,7 +10,7 @@ const isolationOf: Record<number, IsolationLevel> = {
   [kvrpcpb.IsolationLevel.RCCheckTS]: 'rc-check-ts',
 }
 
-/** Replaces a missing context. Its region id 0 does not exist, so the client gets a region error. */
+/** Used when a request has no context. No region has id 0, so the client gets a region error. */
 const emptyContext = kvrpcpb.Context.create()
 
 function kvContext(context: kvrpcpb.Context): KvContext {
@@ -55,7 +55,8 @@ export function rawReadContext(context: kvrpcpb.Context = emptyContext): Request
 
 /** Converts the protobuf context of a transactional read at `readTs` to a storage context. */
 export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Timestamp): ReadContext {
-  // In a stale read locks are ignored, because their transactions commit above `readTs`: see KvContext.staleReadTs.
+  // A stale read ignores locks, because their transactions can only commit with a `commit_ts` greater than `readTs`.
+  // See `KvContext.staleReadTs`.
   if (context.staleRead) {
     const request = requestContext(context)
     return { ...request, kv: { ...request.kv, staleReadTs: readTs }, isolation: 'rc' }

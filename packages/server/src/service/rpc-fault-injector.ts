@@ -45,7 +45,10 @@ export class RpcFaultInjector {
   readonly #faults: NodeFaults
   readonly #clock: Clock
   readonly #node: FaultNodeInfo
-  /** Pending delays. The transport limits the number of calls, and so the size of this map. */
+  /**
+   * Maps the timer of each pending delay to its resolver. The map is bounded because the transport limits the number of
+   * concurrent calls.
+   */
   readonly #delays = new Map<Timer, () => void>()
 
   constructor(deps: RpcFaultInjectorDeps) {
@@ -55,7 +58,8 @@ export class RpcFaultInjector {
   }
 
   /**
-   * Wraps a command so that the rules for `method` apply to it. The result serves unary calls and BatchCommands alike.
+   * Wraps a command so that the rules for `method` apply to it. The wrapped command is used for both unary calls and
+   * BatchCommands.
    */
   wrapCommand<Req, Res>(method: MethodDefinition<Req, Res>, run: Command<Req, Res>): Command<Req, Res> {
     const path = method.path.slice(1)
@@ -133,7 +137,7 @@ export class RpcFaultInjector {
     })
   }
 
-  /** Cancels all delays, because shutdown waits for in-flight calls. */
+  /** Ends all pending delays early. Shutdown waits for in-flight calls, so a delayed call would otherwise block it. */
   close(): void {
     for (const [timer, resolve] of this.#delays) {
       timer.cancel()
@@ -177,6 +181,6 @@ async function runIgnoringErrors(run: () => MaybePromise<unknown>): Promise<void
     const result = run()
     if (isPromise(result)) await result
   } catch {
-    // The error would have been the response, which is dropped.
+    // The caller discards the command's response, so its error is discarded too.
   }
 }

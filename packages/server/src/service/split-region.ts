@@ -14,7 +14,7 @@ export type SplitRegion = (context: KvContext, keys: readonly Uint8Array[]) => P
 
 const errorResponses: ErrorResponses<SplitRegionResponse> = {
   region: (regionError) => SplitRegionResponse.create({ regionError }),
-  // TiKV 6.1 clients check only `region_error`.
+  // Other errors are also reported as region errors, because TiKV 6.1 clients check only `region_error`.
   command: (error) =>
     SplitRegionResponse.create({
       regionError: errorpb.Error.create({ message: error instanceof Error ? error.message : String(error) }),

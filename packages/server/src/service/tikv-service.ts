@@ -27,7 +27,7 @@ import { type SplitRegion, splitRegionCommand } from './split-region.ts'
 import { createTxnCommands } from './txn-commands.ts'
 import { unsupportedCommands } from './unsupported-commands.ts'
 
-/** The parts of a node that its commands use. */
+/** The components of a node that the RPC handlers use. */
 export interface TikvServiceNode {
   readonly clusterId: ClusterId
   readonly storage: Storage
@@ -46,7 +46,10 @@ export interface TikvServiceNode {
 
 export interface TikvServiceDeps {
   readonly node: TikvServiceNode
-  /** Use `call` for in-process calls, which are excluded from the gRPC metrics. Default: `message`. */
+  /**
+   * `message` (the default) is for network requests. `call` is for in-process calls, which are excluded from the gRPC
+   * metrics.
+   */
   readonly transport?: 'message' | 'call'
   /** If `undefined`, no faults are injected. */
   readonly rpcFaultInjector: RpcFaultInjector | undefined

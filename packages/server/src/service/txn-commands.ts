@@ -59,8 +59,8 @@ function keyErrorListResponses<Res extends HasRegionError & { errors: kvrpcpb.Ke
 }
 
 /**
- * Error responses for a message with pairs. As in TiKV, the error is repeated in one pair, because old clients check
- * only there.
+ * Error responses for a message with key-value pairs. As in TiKV, a key error is set both in `error` and in a single
+ * entry of `pairs`, because old clients check only `pairs`.
  */
 function pairErrorResponses<
   Res extends HasRegionError & { error: kvrpcpb.KeyError | undefined; pairs: kvrpcpb.KvPair[] },
@@ -94,7 +94,7 @@ const mvccByKeyErrors = stringErrorResponses(() => kvrpcpb.MvccGetByKeyResponse.
 const mvccByStartTsErrors = stringErrorResponses(() => kvrpcpb.MvccGetByStartTsResponse.create())
 
 function pairToMessage(pair: KvPair): kvrpcpb.KvPair {
-  // A pair with an error has no key of its own. The error names the key.
+  // The `key` field is left empty on error, because the error already contains the key.
   if (pair.error !== undefined) return kvrpcpb.KvPair.create({ error: keyErrorToMessage(pair.error) })
   return kvrpcpb.KvPair.create({ key: pair.key, value: pair.value })
 }

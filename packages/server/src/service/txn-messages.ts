@@ -32,8 +32,8 @@ export function toPrewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReq
     primary: request.primaryLock,
     startTs: request.startVersion,
     lockTtlMs: request.lockTtl,
-    // client-rust sends the maximum uint64, which a number cannot hold. Either value marks a large transaction to lock
-    // resolvers.
+    // client-rust sends the maximum uint64, which a JavaScript number cannot represent exactly. The clamped value
+    // still tells lock resolvers that the transaction is large.
     txnSize: Math.min(Number(request.txnSize), Number.MAX_SAFE_INTEGER),
     minCommitTs: request.minCommitTs,
     forUpdateTs: request.forUpdateTs,
@@ -42,14 +42,14 @@ export function toPrewriteRequest(request: kvrpcpb.PrewriteRequest): PrewriteReq
     assertionLevel: enumValue('assertion_level', request.assertionLevel, assertionLevels),
     tryOnePhase: request.tryOnePc,
     maxCommitTs: request.maxCommitTs,
-    // Only the flag counts, because some clients send secondaries without requesting async commit.
+    // `use_async_commit` alone decides, because some clients send secondaries without requesting async commit.
     ...(request.useAsyncCommit ? { asyncCommitSecondaries: request.secondaries } : {}),
   }
 }
 
 /**
- * In TiKV 6.1, this field is the boolean list `is_pessimistic_lock`. `false` and `true` have the same wire encoding as
- * the first two enum values.
+ * Maps the values of `pessimistic_actions`. In TiKV 6.1, that field is the boolean list `is_pessimistic_lock`. `false`
+ * and `true` have the same wire encoding as the first two enum values.
  */
 const pessimisticChecks = {
   [kvrpcpb.PrewriteRequest_PessimisticAction.SKIP_PESSIMISTIC_CHECK]: 'none',

@@ -8,7 +8,10 @@ export interface LoopStall {
   readonly durationMs: number
 }
 
-/** Interval of the timer whose lateness measures stalls. It costs less than 0.1% of a CPU. */
+/**
+ * Interval of the check timer. A stall is measured by how late this timer fires. The timer uses less than 0.1% of a
+ * CPU.
+ */
 const checkIntervalMs = 50
 
 /** Maximum number of stalls kept. The oldest are evicted first. */

@@ -24,7 +24,7 @@ const toleranceMs = 1
 
 /**
  * The slow log. The service layer reports a command's total latency, and the storage layer reports where a write spent
- * that time. The two are joined only on read, so a fast command costs just a few comparisons.
+ * that time. The two records are joined only when the log is read, so a fast command costs just a few comparisons.
  */
 export class SlowCommandLog implements SlowWriteLog {
   readonly #clock: Clock

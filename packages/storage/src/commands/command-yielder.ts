@@ -10,7 +10,6 @@ const keysPerClockCheck = 32
  * snapshot meanwhile, so yielding is no different from waiting for an asynchronous read.
  *
  * @example for (const key of keys) {
- * @example for (const key of keys) {
  *   yield* commitKey(reader, txn, key, commitTs)
  *   if (yielder.isPauseDue()) yield yielder.pause()
  * }

@@ -7,7 +7,7 @@ import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface CommitRequest {
   readonly context: RequestContext
-  /** Raw keys. */
+  /** Unencoded user keys. */
   readonly keys: readonly Uint8Array[]
   readonly startTs: Timestamp
   readonly commitTs: Timestamp

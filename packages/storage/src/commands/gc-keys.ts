@@ -9,8 +9,9 @@ export interface GcKeysRequest extends GcDeleteRequest {
 }
 
 /**
- * Removes obsolete versions of the given keys, up to `maxWriteBytes`. The keys are latched because a concurrent
- * rollback could otherwise rewrite a record that was just removed (see `withOverlappedRollback`) and resurrect it.
+ * Removes obsolete versions of the given keys, up to `maxWriteBytes`. The keys are latched because a rollback may
+ * rewrite an existing record (see `withOverlappedRollback`), which would resurrect the record if GC had just removed
+ * it.
  */
 export function gcKeysCommand(request: GcKeysRequest): WriteCommand<GcDeleteResponse> {
   const { keys, safePoint, maxWriteBytes, sliceMs } = request

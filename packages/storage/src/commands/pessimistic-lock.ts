@@ -23,7 +23,10 @@ import { maxCommandResponseBytes } from '../response-budget.ts'
 import { CommandYielder } from './command-yielder.ts'
 import { finalResult, txnCommand } from './txn-command.ts'
 
-/** Where locks are stored and when the client gets its response. TiKV 6.1's defaults are `true`, `true` and 1,000. */
+/**
+ * Where locks are stored and when the client gets its response. In TiKV 6.1, `pipelined` and `inMemory` default to
+ * `true`, and `maxWaitMs` to 1,000.
+ */
 export interface PessimisticLockOptions {
   /** `pessimistic-txn.pipelined`: respond before the locks are applied, at the risk of losing them. */
   readonly pipelined: boolean
@@ -34,13 +37,13 @@ export interface PessimisticLockOptions {
 }
 
 export interface KeyToLock {
-  /** Raw key. */
+  /** Unencoded user key. */
   readonly key: Uint8Array
   /** The client is going to insert the key: fail if it exists. Default: false. */
   readonly mustNotExist?: boolean
 }
 
-/** Keys are raw. Do not modify the buffers until the command has ended. */
+/** Keys are unencoded user keys. Do not modify the buffers until the command has ended. */
 export interface PessimisticLockRequest {
   readonly context: RequestContext
   readonly keys: readonly KeyToLock[]
@@ -53,13 +56,16 @@ export interface PessimisticLockRequest {
   /** Default: `nothing`. */
   readonly returns?: LockReturnMode
   /**
-   * Locks only keys that have a value. Requires `returns: 'value'`, which tells the client which keys these are.
+   * Locks only keys that have a value. Requires `returns: 'value'`, so that the client can tell which keys were locked.
    * Default: false.
    */
   readonly locksOnlyIfExists?: boolean
   /** The transaction has no other lock yet. */
   readonly isFirstLock?: boolean
-  /** Maximum wait for another transaction's lock. 0 or omitted: `maxWaitMs` of the options. Negative: do not wait. */
+  /**
+   * Maximum wait for another transaction's lock. 0 or omitted: `PessimisticLockOptions.maxWaitMs`. Negative: do not
+   * wait.
+   */
   readonly waitTimeoutMs?: number
   /** Context.resource_group_tag, for lock wait diagnostics. */
   readonly tag?: Uint8Array
@@ -201,7 +207,7 @@ function beginWait(
 ): PessimisticLockResult {
   const { waitTimeoutMs = 0, context } = request
   if (waitTimeoutMs < 0) throw blocker
-  // For both values, 0 means that the client set no limit.
+  // For both `waitTimeoutMs` and `maxExecutionDurationMs`, 0 means that the client set no limit.
   const waitMs = Math.min(
     waitTimeoutMs || options.maxWaitMs,
     context.maxExecutionDurationMs || options.maxWaitMs,

@@ -44,7 +44,7 @@ import { txnCommand } from './txn-command.ts'
 
 export interface Mutation {
   readonly kind: MutationKind
-  /** Raw key. */
+  /** Unencoded user key. */
   readonly key: Uint8Array
   /** New value for a put or an insert. Default: empty. */
   readonly value?: Uint8Array
@@ -56,7 +56,10 @@ export interface Mutation {
    * keys without a pessimistic lock.
    */
   readonly isPessimisticLock?: boolean
-  /** In a pessimistic transaction: the key is not locked, and is checked as in an optimistic one (DO_CONSTRAINT_CHECK). Default: false. */
+  /**
+   * True if a pessimistic transaction did not lock this key and wants it checked as in an optimistic transaction
+   * (DO_CONSTRAINT_CHECK). Default: false.
+   */
   readonly checksConstraints?: boolean | undefined
   /**
    * A pessimistic lock with a different for_update_ts is treated as lost (PrewriteRequest.for_update_ts_constraints).
@@ -65,7 +68,7 @@ export interface Mutation {
   readonly expectedForUpdateTs?: Timestamp | undefined
 }
 
-/** Keys are raw. Do not modify the buffers until the command has ended. */
+/** Keys are unencoded user keys. Do not modify the buffers until the command has ended. */
 export interface PrewriteRequest {
   readonly context: RequestContext
   readonly mutations: readonly Mutation[]
@@ -84,12 +87,12 @@ export interface PrewriteRequest {
   /** Default: `off`. */
   readonly assertionLevel?: AssertionLevel
   /**
-   * Set if the client requests async commit. The raw keys of the secondaries are stored in the primary lock; the list
-   * is empty in requests without the primary. If omitted, the response's `minCommitTs` is 0 and the client uses
-   * two-phase commit. A service may omit the list to disable async commit.
+   * Set if the client requests async commit. The unencoded keys of the secondaries are stored in the primary lock; the
+   * list is empty in requests without the primary. If omitted, the response's `minCommitTs` is 0 and the client uses
+   * two-phase commit. The service layer may omit the list to disable async commit.
    */
   readonly asyncCommitSecondaries?: readonly Uint8Array[]
-  /** The client requests one-phase commit. A service may omit this too. */
+  /** True if the client requests one-phase commit. The service layer may omit this to disable one-phase commit. */
   readonly tryOnePhase?: boolean
   /** Upper limit for a calculated commit timestamp; 0 or omitted: no limit. */
   readonly maxCommitTs?: Timestamp
@@ -98,7 +101,7 @@ export interface PrewriteRequest {
 export interface PrewriteResponse {
   /** Conflicting locks of other transactions. If there are any, nothing was written. */
   readonly locked: readonly KeyIsLockedError[]
-  /** Smallest timestamp at which an async commit can take place. 0: there is no async commit. */
+  /** The transaction's `min_commit_ts` for async commit, or 0 if async commit is not used. */
   readonly minCommitTs: Timestamp
   /** Commit timestamp of a one-phase commit; 0 when there was none. */
   readonly onePhaseCommitTs: Timestamp
@@ -183,7 +186,10 @@ function requestMinCommitTs({ startTs, forUpdateTs = 0n, minCommitTs = 0n }: Pre
   return maxTimestampOf(maxTimestampOf(startTs, forUpdateTs) + 1n, minCommitTs)
 }
 
-/** The timestamp of the read that pushed the commit to `commitTs`; 0 if none did. */
+/**
+ * If a read raised `max_ts` and thereby pushed the commit timestamp up to `commitTs`, returns that read's timestamp.
+ * Otherwise returns 0.
+ */
 function commitWaitTs(request: PrewriteRequest, commitTs: Timestamp): Timestamp {
   return commitTs > requestMinCommitTs(request) ? commitTs - 1n : 0n
 }
@@ -205,12 +211,13 @@ class Prewriter implements CommitTimestamps {
   private readonly guardHashes = new Set<number>()
   private secondaries: readonly Uint8Array[] | undefined
   private triesOnePhase: boolean
-  /** Highest `minCommitTs` of the keys so far; 0 after the request has fallen back to two phases. */
+  /** Highest `minCommitTs` of the keys so far; 0 after the request has fallen back to two-phase commit. */
   private minCommitTs: Timestamp = 0n
   /**
-   * The highest `minCommitTs` of the keys that were locked before the fallback to two-phase commit. These locks keep
-   * it, but the client never learns it. PD's TSO must reach it before they are written; otherwise the primary could
-   * commit at a timestamp that these locks reject forever.
+   * The highest `minCommitTs` of the keys that were locked before the fallback to two-phase commit. Their locks still
+   * carry this value, but the client is never told about it. PD's TSO must therefore reach it before the locks are
+   * written. Otherwise the client could commit the primary with a lower `commit_ts`, and these locks could never be
+   * committed.
    */
   private minCommitTsBeforeFallback: Timestamp = 0n
 
@@ -234,12 +241,13 @@ class Prewriter implements CommitTimestamps {
     for (const { key } of this.mutations) {
       if (key.length > this.env.maxKeyBytes) throw new KeyTooLargeError(key.length, this.env.maxKeyBytes)
     }
-    // After an idle period the store's max_ts limit is stale. Refreshing it is cheaper than falling back to two-phase
-    // commit.
+    // After an idle period, the store's upper bound on max_ts is stale. Refreshing the bound from PD is cheaper than
+    // falling back to two-phase commit.
     const isRequested = this.triesOnePhase || this.secondaries !== undefined
     if (isRequested && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.bound.refresh())
     this.checkMaxTsSynced()
-    // Below the safe point, the record of a conflicting write or of this transaction's rollback may be gone.
+    // If start_ts is below the safe point, GC may have removed a conflicting write record or this transaction's
+    // rollback record.
     this.env.checkSafePoint?.(this.request.startTs)
     try {
       return yield* this.prewriteAll(reader)
@@ -288,7 +296,8 @@ class Prewriter implements CommitTimestamps {
         if (error instanceof KeyIsLockedError) {
           locked.push(error)
           lockedBytes += lockInfoBytes(error.lockInfo)
-          // The client resolves these locks and finds the others when it retries.
+          // Stop at the response size limit. The client resolves the locks returned so far and finds the rest when it
+          // retries.
           if (lockedBytes > maxCommandResponseBytes) break
         } else if (error instanceof AssertionFailedError) failedAssertion ??= error
         else if (error instanceof CommitTsTooLargeError) this.fallBack()
@@ -319,7 +328,8 @@ class Prewriter implements CommitTimestamps {
       this.secondaries === undefined || equalBytes(rawKey, this.request.primary) ? this.secondaries : []
     const minCommitTs = yield* prewriteKey(reader, this.txn, properties, this, mutation, storedSecondaries)
     if (properties.commitKind.type === 'two-phase') return
-    // 0: an earlier attempt left a two-phase lock, so the whole request falls back to two-phase commit.
+    // A result of 0 means that an earlier attempt left a two-phase commit lock on this key, so the whole request falls
+    // back to two-phase commit.
     if (minCommitTs === 0n) this.fallBack()
     else if (minCommitTs > this.minCommitTs) this.minCommitTs = minCommitTs
   }
@@ -351,7 +361,8 @@ class Prewriter implements CommitTimestamps {
 
   private buildWriteResult(): WriteResult<PrewriteResponse> {
     const { bound } = this.env.concurrency
-    // The TSO request overlaps with replication, so the commit wait normally ends before the write completes.
+    // Start the TSO request for the commit wait now. It overlaps with replication, so it normally completes before the
+    // write does.
     if (!bound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void bound.refresh()
     if (this.triesOnePhase) this.txn.commitDeferred(this.minCommitTs)
     return {
@@ -397,7 +408,8 @@ class Prewriter implements CommitTimestamps {
       if (compareBytes(key, smallest) < 0) smallest = key
       else if (compareBytes(key, largest) > 0) largest = key
     }
-    // The upper bound is exclusive, but no record has timestamp 0.
+    // The exclusive upper bound still covers all records of `largest`: versions sort newest first, and none has
+    // timestamp 0.
     return !(yield* wait(reader.hasWrites(smallest, appendTs(largest, 0n))))
   }
 

@@ -16,7 +16,7 @@ import { resultWithReleasedLocks, txnCommand } from './txn-command.ts'
 
 export interface ResolveLockLiteRequest {
   readonly context: RequestContext
-  /** Raw keys of the locks to resolve. */
+  /** Unencoded user keys of the locks to resolve. */
   readonly keys: readonly Uint8Array[]
   readonly startTs: Timestamp
   /** Commit timestamp of the transaction; 0 to roll it back. */

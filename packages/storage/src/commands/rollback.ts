@@ -8,7 +8,7 @@ import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.
 
 export interface BatchRollbackRequest {
   readonly context: RequestContext
-  /** Raw keys. */
+  /** Unencoded user keys. */
   readonly keys: readonly Uint8Array[]
   readonly startTs: Timestamp
 }
@@ -57,7 +57,7 @@ export function batchRollbackCommand(request: BatchRollbackRequest): WriteComman
 
 export interface CleanupRequest {
   readonly context: RequestContext
-  /** Raw key. */
+  /** Unencoded user key. */
   readonly key: Uint8Array
   readonly startTs: Timestamp
   /** Current time: a lock whose TTL has not expired is kept. 0: roll back unconditionally. */
@@ -82,8 +82,8 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
     context: request.context,
     keys: [key],
     *processWrite(reader, env) {
-      // The rollback record is stored at this timestamp. Raising max_ts prevents an async or one-phase commit at the
-      // same timestamp, whose commit record would overwrite the rollback record.
+      // The rollback record is stored at start_ts. Raising max_ts prevents an async or one-phase commit at the same
+      // timestamp, whose commit record would overwrite the rollback record.
       env.concurrency.updateMaxTs(request.startTs)
       const txn = new MvccTxn(request.startTs)
       try {
@@ -99,7 +99,10 @@ export function cleanupCommand(request: CleanupRequest): WriteCommand<CleanupRes
 
 export interface PessimisticRollbackRequest {
   readonly context: RequestContext
-  /** Raw keys. Empty means all keys of the region, which newer clients use to clean up after a dead transaction. */
+  /**
+   * Unencoded user keys. If empty, the whole region is scanned for the transaction's locks. Newer clients use this to
+   * clean up after a dead transaction.
+   */
   readonly keys: readonly Uint8Array[]
   readonly startTs: Timestamp
   /** Locks with a later for_update_ts are kept. */

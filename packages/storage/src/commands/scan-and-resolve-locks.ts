@@ -23,7 +23,8 @@ import { finalResult } from './txn-command.ts'
 /** Number of locks that are scanned, latched and resolved per batch. */
 export const resolveBatchLockCount = 256
 /**
- * Soft limit on the size of one write, which the last lock may exceed. Small writes let other commands run in between.
+ * Soft limit on the size of one write: the changes for the last lock may exceed it. Small writes let other commands run
+ * in between.
  */
 export const maxResolveWriteBytes = KiB(32)
 

@@ -10,7 +10,10 @@ export interface TxnCommandSpec<R> {
   readonly context: RequestContext
   /** Encoded keys. The command latches them and checks that they are in the region. */
   readonly keys: readonly Uint8Array[]
-  /** Estimated size of what is written besides the keys, such as values and primaries: see {@link WriteCommand.writeBytes}. */
+  /**
+   * Estimated size of what is written besides the keys, such as values and the primary key in each lock: see
+   * {@link WriteCommand.writeBytes}.
+   */
   readonly extraWriteBytes?: number
   readonly purpose: WritePurpose
   /** Default: false. */

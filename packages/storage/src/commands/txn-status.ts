@@ -22,7 +22,10 @@ export interface CheckTxnStatusRequest {
   readonly primary: Uint8Array
   /** Start timestamp of the transaction to check. */
   readonly lockTs: Timestamp
-  /** The caller's read timestamp. `maxTimestamp`: it reads the latest version. 0: do not push `minCommitTs`. */
+  /**
+   * The caller's read timestamp. `maxTimestamp` means that the caller reads the latest version. If 0, the lock's
+   * `minCommitTs` is not pushed.
+   */
   readonly callerStartTs: Timestamp
   readonly currentTs: Timestamp
   readonly rollbackIfNotExist: boolean
@@ -70,8 +73,8 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
     keys: [key],
     extraWriteBytes: request.primary.length,
     *processWrite(reader, env) {
-      // The response counts as a read at each of these timestamps, so later calculated commit timestamps must be above
-      // them.
+      // The response counts as a read at each of these timestamps, so any `min_commit_ts` calculated later must be
+      // above them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
       const { bound } = env.concurrency
       const isAhead = () => [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > bound.limit)
@@ -95,8 +98,8 @@ export interface CheckSecondaryLocksRequest {
 }
 
 /**
- * The locks, if all keys are locked. Otherwise the transaction's status, as determined from the first key that is not
- * locked by it.
+ * Contains the locks if the transaction has locked all the keys. Otherwise contains the transaction's status, as
+ * determined from the first key on which it holds no lock.
  */
 export type CheckSecondaryLocksResponse =
   | { readonly type: 'locked'; readonly locks: readonly LockInfo[] }

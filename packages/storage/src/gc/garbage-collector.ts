@@ -45,8 +45,8 @@ export const defaultGarbageCollectorOptions: GarbageCollectorOptions = {
 }
 
 /**
- * Number of keys scanned per snapshot. Such a scan takes less than a millisecond, so the snapshot does not hold back
- * compaction.
+ * Number of keys scanned per snapshot. Such a scan takes less than a millisecond, so the snapshot is too short-lived to
+ * keep compaction from dropping data.
  */
 const scanKeyCount = 128
 
@@ -57,7 +57,10 @@ export interface GcBatchResult {
   readonly deletedCount: number
 }
 
-/** Removes garbage from the regions that this store leads, a batch of keys at a time, through Raft like any other write. */
+/**
+ * Deletes garbage from the regions that this store leads, one batch of keys at a time. The deletions go through Raft
+ * like any other write.
+ */
 export class GarbageCollector {
   readonly #deps: GarbageCollectorDeps
   readonly #options: GarbageCollectorOptions
@@ -127,7 +130,9 @@ export class GarbageCollector {
   }
 }
 
-/** The key at which to resume after GC has processed all keys below `done`; `undefined` at the end of the range. */
+/**
+ * The key at which to resume after GC has processed all keys below `processedEnd`; `undefined` at the end of the range.
+ */
 function resumeKey(done: Uint8Array, end: Uint8Array): Uint8Array | undefined {
   return done.length === 0 || !isBefore(done, end) ? undefined : done
 }

@@ -2,9 +2,9 @@ import { compareBytes, emptyBytes, type Timestamp } from '@stratakv/core'
 
 /**
  * Tracks the progress of one GC round over all keys. If the safe point advances meanwhile, the round does not restart.
- * It continues to the last key with the new safe point, then makes a second pass from the first key to where the safe
- * point advanced (the "rewind" in TiKV's `gc_worker/gc_manager.rs`). So each key is visited at most once per safe
- * point.
+ * It continues to the last key with the new safe point, then makes a second pass from the first key to the position it
+ * had reached when the safe point advanced (the "rewind" in TiKV's `gc_worker/gc_manager.rs`). So each key is visited
+ * at most once per safe point.
  */
 export class GcRound {
   #safePoint: Timestamp
@@ -12,7 +12,7 @@ export class GcRound {
   #position: Uint8Array = emptyBytes
   /** Encoded exclusive end of this pass. Empty: unbounded. */
   #end: Uint8Array = emptyBytes
-  /** If set, a second pass follows, from the first key to this one. */
+  /** If set, a second pass follows, from the first key up to this key. */
   #rewindEnd: Uint8Array | undefined
   #isDone = false
 
@@ -40,12 +40,12 @@ export class GcRound {
     this.#end = emptyBytes
   }
 
-  /** Call this when all keys of `remaining` below `position` are done. */
+  /** Call this when all keys of `remaining` below `position` have been processed. */
   moveTo(position: Uint8Array): void {
     if (compareBytes(position, this.#position) > 0) this.#position = position
   }
 
-  /** Call this when all keys of `remaining` are done. */
+  /** Call this when all keys of `remaining` have been processed. */
   finishPass(): void {
     if (this.#rewindEnd === undefined) {
       this.#isDone = true

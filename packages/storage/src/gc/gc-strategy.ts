@@ -31,7 +31,7 @@ export interface GcDeleteResponse {
 
 /** Finds and deletes one kind of garbage: old transactional versions, old raw versions or expired raw values. */
 export interface GcStrategy {
-  /** Label `cf` of the metrics. */
+  /** Value of the `cf` label in the GC metrics. */
   readonly name: 'write' | 'default' | 'lock'
   find(source: EngineReader, range: GcScanRange): MaybePromise<GarbagePage>
   /** Rechecks the keys, which may have changed since the scan, and removes what is still garbage. */

@@ -44,8 +44,9 @@ export type GcEvent =
 
 export interface GcWorkerOptions extends GarbageCollectorOptions {
   /**
-   * Interval between requests for PD's safe point, at least {@link maxSafePointAgeMs}. The worker uses a safe point one
-   * interval after first seeing it, because clients may rely on the previous one for that long.
+   * Interval at which the safe point is polled from PD. Must be at least {@link maxSafePointAgeMs}. The worker starts
+   * using a new safe point only one interval after first seeing it, because clients may rely on the previous safe point
+   * for that long.
    */
   readonly pollIntervalMs: number
 }
@@ -76,12 +77,13 @@ const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
 })
 
 /**
- * Removes obsolete versions, as determined by PD's safe point, from the regions that this store leads. The component
- * that advances the safe point must first resolve all locks below it (TiKV `src/server/gc_worker/gc_manager.rs`, the
- * scan of leaders).
+ * Removes obsolete versions, as determined by PD's safe point, from the regions that this store leads (TiKV
+ * `src/server/gc_worker/gc_manager.rs`). The component that advances the safe point must first resolve all locks below
+ * it.
  *
  * The safe point found at startup does not trigger GC; every later advance does. After a crash, the next round restarts
- * from the first key. That is safe because garbage stays garbage.
+ * from the first key. That is safe because a version that is obsolete at one safe point is also obsolete at every later
+ * safe point.
  */
 export class GcWorker {
   readonly #deps: GcWorkerDeps
@@ -128,8 +130,8 @@ export class GcWorker {
   }
 
   /**
-   * Stops the worker and resolves when its last write has finished. Does not wait for an unresponsive PD, because such
-   * a call can take many seconds to fail. Idempotent.
+   * Stops the worker and resolves when its last write has finished. Does not wait for an unresponsive PD, because a
+   * request to it can take many seconds to fail. Idempotent.
    */
   async close(): Promise<void> {
     this.#stop.abort()
@@ -177,8 +179,8 @@ export class GcWorker {
     onEvent({ type: 'begun', safePoint: round.safePoint })
     try {
       while (!round.isDone) {
-        // Switch the safe point only between batches. Otherwise a batch that ran with the old safe point would count
-        // as done for the new one.
+        // Switch the safe point only between batches. Otherwise a batch that ran with the old safe point would be
+        // treated as having run with the new safe point.
         if (this.#targetSafePoint !== undefined && this.#targetSafePoint > round.safePoint)
           round.advanceSafePoint(this.#targetSafePoint)
         deletedCount += await this.#step(round)
@@ -209,7 +211,9 @@ export class GcWorker {
     return deletedCount
   }
 
-  /** The GC strategy for the keys from `start` up to the returned `limit`; an empty limit is unbounded. */
+  /**
+   * Returns the GC strategy that applies from `start` on, and the key at which it stops applying (empty if unbounded).
+   */
   #strategyAt(start: Uint8Array, safePoint: Timestamp): { readonly strategy: GcStrategy; readonly limit: Uint8Array } {
     const { apiVersion, clock } = this.#deps
     const range = apiVersion?.rawVersions?.range

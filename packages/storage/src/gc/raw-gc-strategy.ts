@@ -8,8 +8,9 @@ import type { GcDeleteRequest, GcDeleteResponse, GcStrategy } from './gc-strateg
 
 /**
  * Finds and deletes the versions of raw keys that no reader at or above the safe point needs. Of the versions up to the
- * safe point, only the newest is kept. If that is a tombstone or has expired, it is deleted too, but last, because it
- * hides the older versions. (TiKV's compaction filter also drops versions that a read at the safe point would see.)
+ * safe point, only the newest is kept. If that version is a tombstone or has expired, it is deleted too. It is deleted
+ * last, because otherwise the older versions would become visible again. (TiKV's compaction filter also drops versions
+ * that a read at the safe point would see.)
  */
 export function rawGcStrategy(apiVersion: ApiVersion, clock: Clock, safePoint: Timestamp): GcStrategy {
   const isLive = (record: Uint8Array) => apiVersion.decodeRawValue(record, unixSeconds(clock)) !== undefined
@@ -19,7 +20,8 @@ export function rawGcStrategy(apiVersion: ApiVersion, clock: Clock, safePoint: T
     remove: (request) => ({
       name: 'raw_gc',
       kv: { regionId: request.regionId },
-      // Plain writes acquire no latches. They add versions above the safe point, which this command does not touch.
+      // Raw writes without `forCas` acquire no latches. That is safe: they add versions above the safe point, and this
+      // command does not touch such versions.
       latchKeys: request.keys,
       writeBytes: request.maxWriteBytes,
       purpose: 'normal',
@@ -59,8 +61,8 @@ function* removeVersions(
       if (isPromise(sought)) yield* awaitPromise(sought)
       let deadNewestKey: Uint8Array | undefined
       for (let isNewest = true; cursor.valid && isVersionOf(cursor.key, key); isNewest = false) {
-        // The next command resumes at this key. The newest version is still there, so it continues with the remaining
-        // older versions.
+        // The next command resumes at this key. The newest version has not been deleted yet, so that command will
+        // again treat the remaining versions as older ones and delete them.
         if (writeBytes >= maxWriteBytes) return result()
         foundCount++
         if (!isNewest) remove(cursor.key)

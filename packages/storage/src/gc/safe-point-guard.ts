@@ -24,7 +24,8 @@ const safePointGuardDepsCheck = is.object<SafePointGuardDeps>({
 
 /**
  * Rejects timestamps below the GC safe point. Every GC worker waits {@link maxSafePointAgeMs} before it uses a new safe
- * point, so a cached value younger than that is at least as high as the safe point that any store has run GC with.
+ * point, so a safe point that this guard fetched within that time is at least as high as the safe point that any store
+ * has run GC with.
  */
 export class SafePointGuard {
   readonly #deps: SafePointGuardDeps
@@ -51,7 +52,7 @@ export class SafePointGuard {
     if (!this.#isClosed) this.#timer = this.#deps.clock.after(maxSafePointAgeMs / 2, () => void this.start())
   }
 
-  /** Reads the safe point from PD and enforces it from now on. @throws the errors of PD */
+  /** Reads the safe point from PD and enforces it from now on. @throws any error of the PD request */
   async gcSafePoint(): Promise<Timestamp> {
     const requestedAt = this.#deps.clock.now()
     const safePoint = await this.#deps.placementDriver.gcSafePoint()
@@ -62,7 +63,8 @@ export class SafePointGuard {
 
   /**
    * Call this after the snapshot is taken.
-   * @throws BelowSafePointError; ServerIsBusyError for an old timestamp while the safe point is out of date
+   * @throws BelowSafePointError
+   * @throws ServerIsBusyError if the cached safe point has expired and the timestamp is older than `gc.life-time`
    */
   check(timestamp: Timestamp): void {
     checkArgument('timestamp', timestamp, is.bigint)

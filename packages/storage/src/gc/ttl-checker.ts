@@ -12,7 +12,7 @@ import { defaultGarbageCollectorOptions, GarbageCollector, type GarbageCollector
 import { ttlGcStrategy } from './ttl-gc-strategy.ts'
 
 export interface TtlCheckerDeps extends GarbageCollectorDeps {
-  /** Must support TTLs and not version raw keys. */
+  /** Must be an API version that supports TTLs and whose raw keys are not versioned. */
   readonly apiVersion: ApiVersion
   /** Event callback for logging. Called synchronously; must not throw. */
   onEvent(event: TtlCheckEvent): void
@@ -23,7 +23,10 @@ export type TtlCheckEvent =
   /** The TTL check stopped because of an error. The next check restarts from the first key. */
   | { readonly type: 'interrupted'; readonly error: unknown }
 
-/** Maximum delay before the first TTL check, because a store may restart more often than the check interval. */
+/**
+ * Maximum delay before the first TTL check. Without this cap, a store that restarts more often than the check interval
+ * would never run a check.
+ */
 const maxInitialDelayMs = 10 * 60 * 1000
 
 const ttlCheckerDepsCheck = is.object<TtlCheckerDeps>({

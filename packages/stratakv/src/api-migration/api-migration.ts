@@ -95,15 +95,16 @@ export class ApiMigration {
   }
 
   /**
-   * Makes the API V2 data authoritative. Resolves on commit; the old data is removed afterwards.
+   * Makes the API V2 data authoritative. Resolves once the migration is committed. The stores remove the API V1 data
+   * afterwards.
    * @throws MigrationRejectedError listing the blockers, including the addresses of clients that still use API V1
    */
   async commit(signal?: AbortSignal): Promise<void> {
     let readView = await this.readView()
     while (readView.state.phase === 'copying') {
-      // Fail early on blockers that copying, which can take hours, will not resolve.
+      // Copying can take hours, so fail now if there are blockers that it will not resolve.
       throwIfBlocked(persistentBlockers(readView))
-      // A restarted store verifies its keys again, so copying can become incomplete again.
+      // A store that restarts verifies its keys again, so ranges that were already copied can become pending again.
       await this.awaitCopied(signal)
       await this.#awaitReports(signal)
       readView = await this.readView()
@@ -119,19 +120,22 @@ export class ApiMigration {
       throw new MigrationRejectedError('the migration was not committed', [state.note ?? 'it was rolled back'])
   }
 
-  /** Resolves when the old data is removed. */
+  /** Resolves when the API V1 data has been removed. */
   async awaitFinished(signal?: AbortSignal): Promise<void> {
     await this.#awaitPhase(['finished'], signal)
   }
 
-  /** Rolls the migration back. Resolves when the copies are removed. @throws MigrationRejectedError after a commit */
+  /**
+   * Rolls the migration back. Resolves when the API V2 copies of the keys have been removed.
+   * @throws MigrationRejectedError if the migration is already committed
+   */
   async rollBack(signal?: AbortSignal): Promise<void> {
     const { state } = await this.readView()
     if (isCommitted(state)) {
       throw new MigrationRejectedError('cannot roll back the migration', ['it is already committed'])
     }
-    // No copies exist before the key check has passed, so skip the cleanup: any data in the target range belongs to a
-    // client.
+    // In the `preparing` phase the stores are still checking keys and have copied nothing. Skip the cleanup phase,
+    // because any data in the API V2 key range was written by a client and must not be deleted.
     if (state.phase === 'preparing') await this.#transition('preparing', 'none')
     else if (state.phase !== 'none' && state.phase !== 'returning') await this.#transition(state.phase, 'returning')
     await this.#awaitPhase(['none'], signal)
@@ -139,8 +143,9 @@ export class ApiMigration {
   }
 
   /**
-   * Resolves when every store has sent a new report. The last report of an unreachable store still shows its keys as
-   * copied, and committing on that basis would leave raw requests blocked on that store.
+   * Resolves when every store has sent a new report, which proves that it is reachable. The last report of an
+   * unreachable store still shows its keys as copied. Starting the commit based on that stale report would block raw
+   * requests while the migration waits for the unreachable store.
    */
   async #awaitReports(signal: AbortSignal | undefined): Promise<void> {
     const { records } = this.#deps

@@ -7,8 +7,9 @@ import { encodeBytes } from '@stratakv/wasm'
 const ruleId = 'keyspaces/0'
 
 /**
- * Makes PD split regions at the boundaries of keyspace `DEFAULT`, as it does for any keyspace. Otherwise it would merge
- * the regions that hold the copies with their neighbors, and API V2 clients could not decode the region boundaries.
+ * Makes PD split regions at the boundaries of keyspace `DEFAULT`, as it does for any keyspace. Otherwise PD would merge
+ * the regions that hold the migrated keys with regions outside the keyspace, and API V2 clients could not decode the
+ * boundaries of the merged regions. If `isEnforced` is false, removes the rule.
  */
 export async function enforceKeyspaceBoundaries(pd: PdHttpClient, isEnforced: boolean): Promise<void> {
   if (!isEnforced) {

@@ -6,7 +6,10 @@ import { BackupCorruptedError } from './errors.ts'
 const maxFileBytes = 64 * 1024 * 1024
 const checksumPattern = /,"sha256":"([0-9a-f]{64})"\}\n$/
 
-/** Encodes a JSON object with a checksum as its last field: the SHA-256 of all bytes before the preceding comma. */
+/**
+ * Encodes a JSON object and appends a `sha256` field. The checksum covers all bytes up to, but excluding, the comma
+ * that precedes this field.
+ */
 export function encodeChecksummedJson(fields: object): string {
   const covered = JSON.stringify(fields).slice(0, -1)
   return `${covered},"sha256":"${sha256(new TextEncoder().encode(covered))}"}\n`

@@ -10,7 +10,10 @@ export interface ClientClusterDeps {
   readonly placementDriver: PlacementDriver
   /** Name of the client's keyspace. */
   readonly keyspace?: string | undefined
-  /** Reports whether the cluster has TTL enabled. Called at most once. Default: true if the client has a keyspace. */
+  /**
+   * Reports whether the cluster has TTL enabled. Called at most once. If omitted, TTL is assumed to be enabled only if
+   * `keyspace` is set.
+   */
   readonly hasTtl?: (() => Promise<boolean>) | undefined
 }
 

@@ -8,7 +8,7 @@ export interface ScanRequest {
   readonly range: KeyRange
   /** Snapshot timestamp of a transactional scan. Ignored for raw keys. */
   readonly ts: Timestamp
-  /** If false, skips the expiry times of raw values, which cost one request per key. */
+  /** If false, the scan does not fetch the expiry times of raw values. Fetching them costs one request per key. */
   readonly withExpiry?: boolean
 }
 
@@ -25,9 +25,9 @@ export interface Cluster {
   /** Returns a new timestamp, greater than all earlier ones. */
   timestamp(): Promise<Timestamp>
   /**
-   * Sets a service safe point for `ttlSeconds`, so that GC keeps the versions that a read at `ts` needs. `name` is
-   * unique to the backup, and a TTL of 0 removes the safe point. Resolves to the cluster's safe point. If that is
-   * greater than `ts`, the versions may already have been garbage-collected.
+   * Sets a service safe point for `ttlSeconds`, so that GC keeps the versions that a read at `ts` needs. `serviceId` is
+   * unique to the backup, and a TTL of 0 removes the service safe point. Resolves to the cluster's effective safe
+   * point. If that is greater than `ts`, the versions may already have been garbage-collected.
    */
   updateServiceSafePoint(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
   /** Reads pairs in ascending key order, in batches of any size. The caller may retain the buffers. */

@@ -13,7 +13,7 @@ const dataFormatVersion = 2
 export const fileHeaderBytes = 24
 export const blockHeaderBytes = 18
 const pairsBlock = 0x01
-/** Like `pairsBlock`, but each pair has an expiry time before its key. */
+/** Like `blockTypePairs`, but each pair has an expiry time before its key. */
 const expiringPairsBlock = 0x02
 const endBlock = 0xff
 const codecNone = 0

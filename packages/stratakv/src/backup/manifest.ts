@@ -6,16 +6,16 @@ import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
 /*
  * <directory>/backup.json       the manifest of a complete backup; written last
  * <directory>/progress.json     the manifest of a backup that is not complete yet
- * <directory>/data-NNNNNN.skb   pairs, in the order of their keys
- * <directory>/LOCK              locked while a process writes here
+ * <directory>/data-NNNNNN.skb   key-value pairs, in key order
+ * <directory>/LOCK              locked while a process writes to the directory
  */
 export const manifestFileName = 'backup.json'
 export const progressFileName = 'progress.json'
 export const lockFileName = 'LOCK'
 const product = 'stratakv-backup'
 /**
- * Latest manifest format version. Format 1 has no `apiVersion` field. It is still written for API V1 backups, so that
- * older releases can read them.
+ * Latest manifest format version. Format 1 has no `apiVersion` field. API V1 backups are still written in format 1, so
+ * that older releases can read them.
  */
 const manifestFormat = 2
 
@@ -148,7 +148,7 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
 function decodeFile(path: string, file: unknown, index: number): DataFileEntry {
   const reader = new FieldReader(path, asObject(path, file))
   const name = reader.string('name')
-  // The name becomes part of a path, so only the expected one is accepted.
+  // The name becomes part of a file path, so accept only the name that is expected at this index.
   if (name !== dataFileName(index + 1)) throw reader.invalidField('name')
   const sum = new FieldReader(path, asObject(path, reader.fields.sum))
   return {

@@ -3,7 +3,7 @@ import { assert, type Instant } from '@stratakv/core'
 /**
  * A byte rate limiter without I/O: it computes the delay, and the caller waits.
  *
- * At most 100 ms of unused budget accumulates, so there is no burst after a pause.
+ * At most 100 ms worth of unused budget accumulates, which limits the burst after an idle period.
  */
 export class RateLimiter {
   readonly #bytesPerMs: number

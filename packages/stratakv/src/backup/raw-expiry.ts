@@ -19,7 +19,8 @@ const maxAttempts = 4
  * Adds the expiry time to each pair. The protocol only returns TTLs per key, so this costs one request per pair.
  *
  * The value and the TTL come from separate requests, and a write between them could pair the old value with the new
- * TTL. The values are therefore read again, and changed pairs are retried. Expired or deleted pairs are omitted.
+ * TTL. The values are therefore read again after the TTLs, and if a value has changed, its TTL is fetched again.
+ * Expired or deleted pairs are omitted.
  */
 export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
   const found: (Pair | undefined)[] = [...pairs]

@@ -80,7 +80,10 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions):
   return manifest
 }
 
-/** Allowed clock skew. A pair that expires within this time may already have expired on the store. */
+/**
+ * Maximum assumed clock skew between PD and the stores. A pair that is due to expire within this many seconds by PD's
+ * clock may already have expired on its store.
+ */
 const maxClockDriftSeconds = 60
 
 class RestoreTask {
@@ -104,7 +107,8 @@ class RestoreTask {
     const written = await this.#journal.read()
     if (written === undefined) {
       if (!this.#options.overwrite) await this.#checkEmpty()
-      // The journal is created before the first write. When it exists, data in the range comes from this restore.
+      // The journal is created before the first write. A resumed restore finds the journal and skips the check above,
+      // because the range may already hold data from the interrupted run.
       await this.#journal.write(emptyBytes)
     }
     await this.#writeAll(written ?? emptyBytes)
@@ -263,7 +267,10 @@ class RestoreJournal {
     return reader.hex('written')
   }
 
-  /** Records that everything up to the key `written` has been written. Durable on return. */
+  /**
+   * Records that all pairs up to and including `checkpointKey` have been restored. The record is durable when the
+   * promise resolves.
+   */
   write(written: Uint8Array): Promise<void> {
     return writeChecksummedJson(this.#fs, this.#directory, this.#name, {
       backup: this.#backupId,

@@ -100,7 +100,10 @@ export async function takeBackup(deps: BackupDeps, options: BackupOptions): Prom
   }
 }
 
-/** Returns the manifest of the interrupted backup with its intact files, or `undefined` if the directory is empty. */
+/**
+ * Returns the manifest of the interrupted backup, listing only the files that are still intact. Returns `undefined` if
+ * the directory is empty.
+ */
 async function findInterruptedBackup(deps: BackupDeps, options: BackupOptions): Promise<Manifest | undefined> {
   const { fs, cluster } = deps
   const { directory, mode, range, at } = options
@@ -127,7 +130,10 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupOptions): 
   return { ...interrupted, files: await findIntactFiles(deps, directory, interrupted.files) }
 }
 
-/** Returns the files before the first missing or corrupted one. Everything after them is backed up again. */
+/**
+ * Returns the files that precede the first missing or corrupted file. The data of all remaining files is backed up
+ * again.
+ */
 async function findIntactFiles(
   deps: BackupDeps,
   directory: string,
@@ -204,8 +210,8 @@ class BackupTask {
     const { fs } = this.#deps
     const { directory } = this.#options
     await this.#updateServiceSafePoint()
-    // A resumed backup also rewrites the progress file, because corrupted files must be removed from it before they
-    // are written again.
+    // A resumed backup also rewrites the progress file here: the progress file must stop listing corrupted data files
+    // before those data files are written again.
     await writeManifest(fs, directory, progressFileName, this.#manifest)
     if (isResumed) await this.#removeUnlistedFiles()
     await this.#writeDataFiles()
@@ -261,7 +267,7 @@ class BackupTask {
     }
   }
 
-  /** Adds a finished file to the progress file. Durable on return. */
+  /** Adds a finished data file to the list in the progress file. The change is durable when the promise resolves. */
   async #recordFile(entry: DataFileEntry): Promise<void> {
     const { fs } = this.#deps
     const { directory } = this.#options
@@ -270,7 +276,10 @@ class BackupTask {
     await writeManifest(fs, directory, progressFileName, this.#manifest)
   }
 
-  /** Renews the service safe point after a third of its TTL, so that it survives two late renewals. */
+  /**
+   * Renews the service safe point once a third of its TTL has elapsed, so that a delayed renewal does not let it
+   * expire.
+   */
   async #renewServiceSafePointIfDue(): Promise<void> {
     const renewIntervalMs = (this.#options.gcTtlSeconds * 1000) / 3
     if (this.#safePointUpdatedAt !== undefined && this.#deps.clock.now() - this.#safePointUpdatedAt < renewIntervalMs)
@@ -285,7 +294,7 @@ class BackupTask {
   async #updateServiceSafePoint(): Promise<void> {
     const { clock, cluster } = this.#deps
     const { mode, ts } = this.#manifest
-    // Raw keys have no old versions, so garbage collection does not touch them.
+    // MVCC GC only removes old versions of transactional keys, so a raw backup needs no service safe point.
     if (mode === 'raw') return
     const now = clock.now()
     const minSafePoint = await cluster.updateServiceSafePoint(this.#serviceId, ts, this.#options.gcTtlSeconds)

@@ -5,8 +5,8 @@ import { TtlDetectionError } from './errors.ts'
 const timeoutMs = 3000
 
 /**
- * Reads `storage.enable-ttl` from the status port of a store. Probing with a request is unsafe: TiKV 6.1 crashes on a
- * TTL query when TTL is disabled.
+ * Reads `storage.enable-ttl` from the status port of a store. Detecting the setting by sending a TTL query would be
+ * unsafe: TiKV 6.1 crashes on a TTL query when TTL is disabled.
  *
  * @throws TtlDetectionError if no store responds
  */

@@ -45,7 +45,8 @@ export async function* readPairs(
 ): AsyncGenerator<readonly Pair[], void, void> {
   let previous: Uint8Array | undefined
   for (const [index, entry] of manifest.files.entries()) {
-    // File order is checked against the checksummed manifest. `readDataFile` checks that each file matches its entry.
+    // The manifest is checksummed, so its key ranges can be trusted to check the order of the files. `readDataFile`
+    // then checks that each file matches its manifest entry.
     if (previous !== undefined && compareBytes(entry.firstKey, previous) <= 0) {
       throw new BackupCorruptedError(`${directory}/${manifestFileName}`, 0, `${entry.name} overlaps the previous file`)
     }

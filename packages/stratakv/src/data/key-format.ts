@@ -7,7 +7,7 @@ export interface KeyFormat {
   format(bytes: Uint8Array): string
 }
 
-/** Prints text unchanged and escapes all other bytes as `\xNN`. */
+/** Prints printable text unchanged and escapes all other bytes as `\xNN`. */
 const escapedFormat: KeyFormat = { parse: fromEscapedText, format: toEscapedText }
 
 const hexFormat: KeyFormat = {

@@ -2,7 +2,8 @@ import type { PdRegion } from '@stratakv/server'
 
 /**
  * Returns the regions that would lose quorum if `storeId` stopped now, because too many of their other voters are down
- * or pending. Regions in a joint configuration are included, because they need two majorities.
+ * or pending. A region in a joint configuration is always treated as at risk if it has a voter on the store, because
+ * such a region needs a majority of both its old and its new voters.
  *
  * @param regions the regions with a peer on the store
  * @param upStores the stores that are running

@@ -37,7 +37,7 @@ export interface StoreDrainerDeps {
 
 const pollIntervalMs = 250
 /**
- * Minimum number of other running stores. Below it, a region with three replicas loses quorum when the drained store
+ * Minimum number of other running stores. With fewer, a region with three replicas loses quorum when the drained store
  * stops.
  */
 const minOtherStores = 2
@@ -112,7 +112,8 @@ export class StoreDrainer {
   }
 
   /**
-   * Resolves when the store has restarted since the drain, is up, and has caught up. This ends the drain.
+   * Resolves when the store has restarted since the drain began, is up, and its replicas have caught up. Ends the drain
+   * if the restarted store has not done so itself.
    * @throws DrainWaitError after `timeoutMs`
    */
   async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
@@ -143,8 +144,8 @@ export class StoreDrainer {
   }
 
   /**
-   * Polls `check` until it returns `undefined` instead of a reason to keep waiting. Failed requests are retried,
-   * because a PD leader election may be in progress.
+   * Polls `check` until it returns `undefined`. Any other result is the reason to keep waiting. Failed requests are
+   * retried, because a PD leader election may be in progress.
    */
   async #pollUntil(description: string, timeoutMs: number, check: () => Promise<string | undefined>): Promise<void> {
     const { clock, onProgress } = this.#deps

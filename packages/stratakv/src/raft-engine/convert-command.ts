@@ -26,7 +26,7 @@ export function convertCommand(): Command {
         const version = flags.formatVersion === '1' ? 1 : 2
         const report = await convertLog(deps, { ...options, target, version })
         const { fileCount, batchCount, bytes, skippedCount } = report
-        const skipped = skippedCount === 0 ? '' : `, ${skippedCount} in incomplete atomic groups skipped`
+        const skipped = skippedCount === 0 ? '' : `, ${skippedCount} batch(es) in incomplete atomic groups skipped`
         process.stdout.write(
           flags.json
             ? `${JSON.stringify({ path, target, version, ...report })}\n`

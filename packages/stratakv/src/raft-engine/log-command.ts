@@ -20,8 +20,9 @@ export function withLogFlags(command: Command): Command {
 }
 
 /**
- * Runs a command on a log and sets the exit code that `work` returns. If `work` fails, prints the error and sets exit
- * code 2. The first Ctrl-C (or SIGTERM) aborts the signal in the options, so that the command stops gracefully.
+ * Runs `work` on a Raft log and uses its result as the process exit code. If `work` fails, prints the error and sets
+ * exit code 2. The first Ctrl-C (or SIGTERM) aborts the `signal` that is passed to `work`, so that the command stops
+ * gracefully.
  */
 export async function runOnLog(
   path: string,

@@ -39,8 +39,8 @@ export function repairCommand(): Command {
     .addHelpText(
       'after',
       `
-A rule is CASE:VERDICT. Cases: hole (entries after a gap in the indexes of their region), overlap (entries that replace others), below-first
-(entries before the first one of the region), entries (any), compact, clean. Verdicts: keep, drop-incoming (the new entries), drop-existing
+A rule is CASE:ACTION. Cases: hole (entries after a gap in the indexes of their region), overlap (entries that replace others), below-first
+(entries before the first one of the region), entries (any), compact, clean. Actions: keep, drop-incoming (the new entries), drop-existing
 (the region's existing entries). Holes require a rule. Everything else is kept if no rule matches.
 
 Exit codes: 0 repaired, or nothing to repair; 1 repairs are pending or need a rule; 2 the repair failed.

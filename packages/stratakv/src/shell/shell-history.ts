@@ -19,8 +19,8 @@ export function readHistory(file: string): string[] {
 }
 
 /**
- * Saves the newest lines. The file is private to the user, because it may contain values. Write errors are ignored,
- * because the shell works without a history.
+ * Saves the newest lines. Only the user can read the file, because commands may contain stored values. Write errors are
+ * ignored, because the shell works without a history.
  */
 export function saveHistory(file: string, newestFirst: readonly string[]): void {
   try {

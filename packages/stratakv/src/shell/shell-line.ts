@@ -6,7 +6,10 @@ interface Word {
 
 const wordPattern = /"((?:[^"\\]|\\.)*)"?|'([^']*)'?|\S+/g
 
-/** Splits a line like a shell: quotes preserve spaces. Backslashes are kept, because keys use them for escapes. */
+/**
+ * Splits a line into words as a Unix shell does: quoted text is one word, even if it contains spaces. Backslashes are
+ * kept, because they start escape sequences in keys.
+ */
 export function splitWords(line: string): Word[] {
   return [...line.matchAll(wordPattern)].map(({ 0: plain, 1: double, 2: single, index }) => ({
     text: double?.replaceAll('\\"', '"') ?? single ?? plain,

@@ -3,7 +3,7 @@ import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
 import { type PdHttpClient, type PdStores, sendHttpRequest } from '@stratakv/server'
 import { parseMetrics, type Sample } from './metrics-text.ts'
 
-/** One sample of the cluster's state and counters. Rates need two samples. */
+/** One sample of the cluster's state and counters. Rates are computed from the difference between two samples. */
 export interface ClusterSample {
   readonly takenAt: Instant
   readonly stores: readonly StoreSample[]
@@ -23,7 +23,7 @@ export interface StoreSample {
   readonly metrics: readonly Sample[] | string
 }
 
-/** A region's traffic from its leader's last heartbeat, which covers up to a minute. */
+/** A region's traffic as reported in its leader's last heartbeat. A heartbeat covers a period of up to one minute. */
 export interface RegionSample {
   readonly id: number
   readonly storeId: number

@@ -1,11 +1,14 @@
 import { columnCountOf, type TopSelection, topTables } from './top-render.ts'
 
-/** Rows are sorted by traffic by default. */
+/** The initial selection: the store table, sorted by commands per second. */
 export const defaultSelection: TopSelection = { table: 'stores', column: 1 }
 
 export const topHelp = 'Tab or 1 2 3: stores, commands, regions   < >: sort by another column   q: quit'
 
-/** Splits terminal input into key presses. Arrow keys are three characters, and fast typing arrives in one chunk. */
+/**
+ * Splits terminal input into key presses. One chunk of input can contain several key presses if the user types quickly.
+ * An arrow key is a three-character escape sequence.
+ */
 export function parseKeys(text: string): string[] {
   const keys: string[] = []
   for (let at = 0; at < text.length; ) {
@@ -16,7 +19,10 @@ export function parseKeys(text: string): string[] {
   return keys
 }
 
-/** Applies a key press to the selection. Returns `quit` to exit. Unbound keys have no effect. */
+/**
+ * Returns the selection after a key press, or `quit` if the key exits the program. Unbound keys leave the selection
+ * unchanged.
+ */
 export function handleKey(selection: TopSelection, key: string): TopSelection | 'quit' {
   const { table, column } = selection
   const shiftColumn = (delta: number) => {

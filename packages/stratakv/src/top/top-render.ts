@@ -13,7 +13,7 @@ export interface TopSelection {
 
 interface Column<Row> {
   readonly title: string
-  /** Numbers sort in descending order. */
+  /** Returns the value by which a row is sorted. Numbers sort in descending order, strings in ascending order. */
   readonly sortKey: (row: Row) => number | string
   readonly format: (row: Row) => string
 }
@@ -106,7 +106,10 @@ function renderSelectedTable(view: TopView, { table, column }: TopSelection, wid
   return renderTable(regionColumns, view.regions, column, width)
 }
 
-/** The sort column is marked with an arrow and is always shown. */
+/**
+ * Renders a table, omitting the columns that do not fit in `width`. The first column and the sort column, which is
+ * marked with an arrow, are always shown.
+ */
 function renderTable<Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],

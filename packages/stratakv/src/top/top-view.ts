@@ -27,7 +27,10 @@ export interface StoreRow {
   /** CPU usage of the process, in cores. */
   readonly cpu?: number
   readonly waitingCount?: number
-  /** The flow control write limit while compaction is behind. Omitted if writes are not throttled. */
+  /**
+   * The write rate limit that flow control applies while compaction is falling behind. Omitted if writes are not
+   * throttled.
+   */
   readonly writeLimitBytesPerSecond?: number
   /** Why the store's metrics are unavailable. */
   readonly metricsError?: string

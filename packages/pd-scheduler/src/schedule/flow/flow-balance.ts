@@ -26,9 +26,9 @@ export interface FlowBalanceOptions {
   /** True if both dimensions must exceed the tolerance, for sources and targets. */
   readonly isStrict: boolean
   /**
-   * Maximum ratio of the target's load after a move to the source's load before it, in the primary dimension. It is
-   * below 1, so that each move improves the balance and is not undone. PD instead compares both loads after the move,
-   * and so never separates two equally hot regions.
+   * Maximum ratio of the target's load after a move to the source's load before the move, in the primary dimension. The
+   * ratio is below 1, so that each move improves the balance and is not reversed later. PD instead compares the loads
+   * that both stores would have after the move, and therefore never separates two equally hot regions on one store.
    */
   readonly maxRatio: number
   /** Like `maxRatio`, for the secondary dimension. */
@@ -153,7 +153,8 @@ function computeLoads(
 ): ReadonlyMap<StoreId, Flow> {
   const loads = new Map(stores.map(({ id }) => [id, { ...view.flows.load(kind, role, id) }]))
   for (const move of inflightMoves) {
-    // Writes go to all replicas, but reads only to leaders, so a move of either role shifts read load.
+    // Write load is tracked separately per role, so only moves of the same role affect it. Read load follows the
+    // leader, so moves of both roles affect it.
     if (move.kind !== kind || (kind === 'write' && move.role !== role)) continue
     for (const [id, sign] of [
       [move.source, -1],

@@ -38,13 +38,14 @@ const minHotFlows: Readonly<Record<FlowKind, Flow>> = {
 }
 
 /**
- * Minimum ratio of a hot region's flow to the mean region flow. PD has no such threshold: under uniform load it
- * considers all regions hot, and its balancers then move none of them.
+ * Minimum ratio of a hot region's flow to the mean region flow. PD has no such threshold, so under uniform load it
+ * considers all regions hot, and its balance schedulers, which skip hot regions, move nothing.
  */
 const hotRatio = 1.5
 /**
- * Minimum length of one measurement window. Heartbeats are accumulated until they cover it. Regions report every 60 s,
- * but also immediately on a change, and such short intervals are noisy.
+ * Minimum length of one measurement window. The flow reported by consecutive heartbeats is accumulated until their
+ * intervals add up to this length. Regions report every 60 s, but also immediately on a change, and rates over such
+ * short intervals are noisy.
  */
 const minMeasurementSeconds = 30
 /**

@@ -2,8 +2,8 @@ const groupBytes = 8
 
 /**
  * Returns PD's error message if a key is not memcomparable-encoded, otherwise `undefined`. The encoding, used for
- * transactional keys, consists of 8-byte groups, each followed by 255 minus its number of padding bytes. Trailing bytes
- * after the last group are allowed.
+ * transactional keys, consists of 8-byte groups, each followed by a marker byte, which is 255 minus the group's number
+ * of padding bytes. Trailing bytes after the last group are allowed.
  */
 export function checkMemcomparable(key: Uint8Array): string | undefined {
   for (let at = 0; ; at += groupBytes + 1) {

@@ -12,7 +12,7 @@ interface Segment<T> {
 export class RangeIndex<T> {
   readonly #segments: readonly Segment<T>[]
 
-  /** @param items each segment lists its items in this order */
+  /** @param items the items and their key ranges. Each segment keeps its items in the order of this array. */
   constructor(items: readonly { readonly range: RegionRange; readonly item: T }[]) {
     const boundaries = items.flatMap(({ range: { startKey, endKey } }) =>
       endKey.length > 0 ? [startKey, endKey] : [startKey],

@@ -15,7 +15,7 @@ export interface RuleFit {
 
 /** The assignment of a region's peers to its rules. Each peer counts for at most one rule. */
 export interface RegionFit {
-  /** One for each rule, in the same order. */
+  /** One `RuleFit` per rule, in the order of the rules. */
   readonly fits: readonly RuleFit[]
   /** Peers that no rule needs. */
   readonly orphanPeers: readonly Peer[]
@@ -35,7 +35,10 @@ interface FitPeer {
   readonly isHealthy: boolean
 }
 
-/** Finds the best assignment of a region's peers to its rules. Each repair raises the score, so repairs converge. */
+/**
+ * Finds the best assignment of a region's peers to its rules. Each repair operator raises the score of the fit, so
+ * repeated repairs converge.
+ */
 export function fitRegion(state: RegionState, rules: readonly PlacementRule[], view: ClusterView): RegionFit {
   const fitPeers = state.region.peers.map(
     (peer): FitPeer => ({
@@ -86,8 +89,8 @@ function bestFit(
       return
     }
     const allowed = unassigned.filter(({ store }) => store !== undefined && allowsStore(rule, store.labels))
-    // Try peers with the right role first. For a region that already satisfies its rules, the first choice is then the
-    // best.
+    // Try peers with the right role first, so that the first assignment tried is the best one if the region already
+    // satisfies its rules.
     const hasRightRole = ({ peer }: FitPeer) => hasRole(rule, peer, leaderId)
     const candidates = [...allowed.filter(hasRightRole), ...allowed.filter((each) => !hasRightRole(each))]
     for (const subset of subsets(candidates, Math.min(rule.count, candidates.length))) {
@@ -123,7 +126,10 @@ function buildRegionFit(
   return { fits, orphanPeers: orphanPeers.map(({ peer }) => peer), score }
 }
 
-/** The sum of the distinct scores (topology distances) of all pairs of peers. */
+/**
+ * The isolation score of a set of peers: the sum of PD's "distinct score" (topology distance) over all pairs of their
+ * stores.
+ */
 function isolationScore(fitPeers: readonly FitPeer[], locationLabels: readonly string[]): number {
   if (locationLabels.length === 0) return 0
   const stores = fitPeers.map(({ store }) => store).filter((store) => store !== undefined)

@@ -44,7 +44,8 @@ export class RegionLabeler implements RegionLabels {
   /** @throws MetadataValueError */
   constructor(deps: RegionLabelerDeps) {
     this.#deps = deps
-    // A rule whose labels have all expired would fail to parse, so parse it at time 0 and filter afterwards.
+    // Parsing rejects a rule whose labels have all expired, so pass 0 as the current time. `#rebuildIndex` then drops
+    // the expired labels.
     const rules = deps.values.decodeAll(metadataKeys.regionLabelPrefix, (json: RegionLabelRuleJson) =>
       readRegionLabelRule(json, 0),
     )
@@ -127,8 +128,9 @@ export class RegionLabeler implements RegionLabels {
   }
 
   /**
-   * Drops expired labels from memory. They stay on disk until the rule is changed, which is safe because their expiry
-   * is persisted too.
+   * Drops expired labels from memory and returns a new index of the remaining rules. Expired labels stay on disk until
+   * their rule is changed. This is safe because their expiry time is persisted too, so they are dropped again after a
+   * restart.
    */
   #rebuildIndex(): RangeIndex<RegionLabelRule> {
     const now = this.#deps.clock.unixMs()

@@ -58,8 +58,8 @@ const defaultKey = ruleKey('pd', 'default')
 export class RuleManager {
   readonly #deps: RuleManagerDeps
   /**
-   * The persisted rules. They include the default rule only if a user has changed fields other than those that mirror
-   * the options.
+   * The persisted rules. The default rule is included only if a user has changed one of its fields that does not mirror
+   * an option.
    */
   #saved: RuleSet
   #isDefaultRemoved: boolean
@@ -79,7 +79,7 @@ export class RuleManager {
     this.#refresh()
   }
 
-  /** False if a user has removed the default rule. Its mirrored options then have no effect. */
+  /** False if a user has removed the default rule. The options that the rule mirrors then have no effect. */
   get hasDefault(): boolean {
     return !this.#isDefaultRemoved
   }
@@ -95,7 +95,7 @@ export class RuleManager {
   }
 
   /**
-   * Changes rules and groups atomically. Resolves when the change is saved.
+   * Changes rules and groups atomically. Resolves when the change is durable.
    * @param edit derives the new set from the current one. It may be called twice.
    * @throws InvalidPlacementRuleError, RuleCoverageError, InvalidPlacementConfigError, PdLimitError
    */
@@ -105,8 +105,8 @@ export class RuleManager {
     const requested = edit(this.set)
     this.#check(requested)
     const rule = requested.rules.get(defaultKey)
-    // Change the options first. After a crash between the two writes, the default rule is still consistent with the
-    // options, because it is derived from them.
+    // Persist the options before the rules. After a crash between the two writes, the default rule is still consistent
+    // with the options, because the rule is derived from them.
     if (rule !== undefined && !isJsonEqual(mirroredFields(rule), mirroredFields(defaultRule(settings.current)))) {
       const { count: maxReplicas, locationLabels, isolationLevel } = rule
       await settings.change({ maxReplicas, locationLabels, isolationLevel })
@@ -142,7 +142,9 @@ export class RuleManager {
     this.#deps.onChange(minStartKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
   }
 
-  /** Returns the old rule if nothing has changed, otherwise the new one with its version and creation time set. */
+  /**
+   * Returns `old` if `rule` does not differ from it. Otherwise returns `rule` with its version and creation time set.
+   */
   #withVersion(rule: PlacementRule, old: PlacementRule | undefined): PlacementRule {
     if (old === undefined) return { ...rule, version: 0, createdAt: Math.floor(this.#deps.clock.unixMs() / 1000) }
     const { version, createdAt } = old
@@ -178,7 +180,8 @@ export class RuleManager {
       const defaults = defaultRule(config)
       const rules = new Map(this.#saved.rules)
       const rule = { ...(rules.get(defaultKey) ?? defaults), ...mirroredFields(defaults) }
-      // The options change independently of the rules, also between restarts, and must never make the rules invalid.
+      // The options can change independently of the rules, even across a restart. Such a change must never make the
+      // rules invalid, so a default rule with the role `leader` keeps a count of 1 regardless of `max-replicas`.
       if (!this.#isDefaultRemoved) rules.set(defaultKey, rule.role === 'leader' ? { ...rule, count: 1 } : rule)
       const set = { rules, groups: this.#saved.groups }
       const defaultOnly = { rules: new Map([[defaultKey, defaults]]), groups: new Map() }
@@ -208,7 +211,9 @@ function mirroredFields({ count, locationLabels, isolationLevel }: PlacementRule
   return { count, locationLabels, isolationLevel }
 }
 
-/** The lowest start key of the rules. If there are none, only groups have changed, and the empty key is returned. */
+/**
+ * Returns the lowest start key of the changed rules. If no rule has changed (only groups have), returns the empty key.
+ */
 function minStartKey(rules: readonly (PlacementRule | undefined)[]): Uint8Array {
   const [first] = rules.flatMap((rule) => (rule === undefined ? [] : [rule.startKey])).sort(compareBytes)
   return first ?? new Uint8Array(0)

@@ -79,7 +79,10 @@ export class RuleIndex {
     return this.#applied.covering(region)
   }
 
-  /** Number of peers that a region should have. @param role counts only voters or only learners */
+  /**
+   * Number of peers that a region should have.
+   * @param role if given, only peers with this role are counted
+   */
   peerCount(region: RegionRange, role?: 'voter' | 'learner'): number {
     const rules = this.forRegion(region) ?? []
     const matches = (rule: PlacementRule) => role === undefined || (rule.role === 'learner') === (role === 'learner')

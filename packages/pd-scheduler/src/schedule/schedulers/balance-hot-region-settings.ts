@@ -34,7 +34,10 @@ const ignoredNumberDefaults = {
   'query-rate-rank-step-ratio': 0.05,
   'count-rank-step-ratio': 0.01,
 }
-/** Stores do not report query counts, so these are PD's defaults for that case. */
+/**
+ * Stores do not report query counts, so these are the default priorities that PD uses when query counts are
+ * unavailable.
+ */
 const priorities = {
   'read-priorities': ['byte', 'key'],
   'write-leader-priorities': ['key', 'byte'],

@@ -19,7 +19,7 @@ const minIntervalMs = 1000
 const maxIntervalMs = 20_000
 /** A moved region is not moved again for this long, so that its flow can be remeasured. */
 const cooldownMs = 180_000
-/** Probability that a run tries to move a replica of a write-hot region before it tries a leader. */
+/** Probability that, for write-hot regions, a run tries moving a peer before it tries transferring a leader. */
 const peerMoveProbability = 0.66
 
 /** Spreads hot regions over the stores to balance their traffic. */

@@ -17,7 +17,7 @@ import { type SlowStore, TransferWindow } from '../transfer-window.ts'
  * few milliseconds.
  */
 const maxPlanCount = 1024
-/** Scan interval while idle. It backs off while scans find no movable region. */
+/** Bounds of the scan interval while idle. The interval grows while scans find no movable region. */
 const minIdleMs = 500
 const maxIdleMs = 5000
 
@@ -26,7 +26,8 @@ const maxIdleMs = 5000
  * target store. When a transfer finishes, the next one is revalidated and started immediately. {@link TransferWindow}
  * limits the concurrent transfers per store.
  *
- * In contrast, PD 6.1 scans the cluster for each batch of four, and is bound by three separate limits.
+ * In contrast, PD 6.1 scans the cluster for each batch of four transfers, and is bound by three separate limits:
+ * `batch`, `leader-schedule-limit` and `scheduler-max-waiting-operator`.
  */
 export class AdaptiveLeaderBalancer {
   readonly #ranges: readonly KeyRange[]
@@ -72,7 +73,10 @@ export class AdaptiveLeaderBalancer {
     }
   }
 
-  /** Rescans immediately when a store becomes available or unavailable, because that changes what can move. */
+  /**
+   * Triggers an immediate rescan when the set of stores that can accept leaders changes, because different transfers
+   * are then possible.
+   */
   #trackTargets({ stores }: ClusterView): void {
     const targetStores = stores
       .filter(canBeLeaderTarget)

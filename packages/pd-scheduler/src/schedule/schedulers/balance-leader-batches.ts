@@ -18,9 +18,12 @@ import type { BalanceLeaderSettings } from './balance-leader-settings.ts'
 const minIntervalMs = 10
 const maxIntervalMs = 5000
 const idleBackoffFactor = 1.3
-/** Random samples taken to find one movable region. */
+/** Maximum number of random samples taken to find one movable region. */
 const sampleCount = 10
-/** Attempts per store and run. A store for which all attempts fail gets half as many in the next run. */
+/**
+ * Maximum number of attempts to find a transfer, per store and run. If all attempts for a store fail, it gets half as
+ * many in the next run.
+ */
 const maxAttempts = 10
 /**
  * Tolerance, in leaders, that is applied to both the source and the target if `tolerant-size-ratio` is 0 and the policy
@@ -29,10 +32,10 @@ const maxAttempts = 10
 const defaultTolerance = 5
 
 /**
- * The algorithm of PD 6.1 (server/schedulers/balance_leader.go and utils.go), for users who have tuned it: `batch`,
- * `leader-schedule-limit` and `scheduler-max-waiting-operator` all apply. Three PD bugs are fixed: the store lists stay
- * sorted when the loads change, a batch never exceeds the remaining limit, and the result reports when a limit
- * truncates the batch.
+ * The algorithm of PD 6.1 (server/schedulers/balance_leader.go and utils.go), for users who have tuned its options:
+ * `batch`, `leader-schedule-limit` and `scheduler-max-waiting-operator` all apply. Three PD bugs are fixed: the store
+ * lists stay sorted when the loads change, a batch never exceeds the remaining limit, and the result reports when a
+ * limit truncates the batch.
  */
 export class BatchedLeaderBalancer {
   readonly #settings: BalanceLeaderSettings

@@ -32,8 +32,8 @@ const diskFullPolicy: EvictionPolicy = {
 }
 
 /**
- * Evicts leaders from a store that is out of disk space. Such a store rejects writes as a leader, but does no harm as a
- * follower. PD has no such scheduler.
+ * Evicts leaders from a store that is out of disk space. Such a store rejects writes to the regions that it leads, but
+ * does no harm as a follower. PD has no such scheduler.
  */
 export const evictFullStoreScheduler: SchedulerType = {
   name,

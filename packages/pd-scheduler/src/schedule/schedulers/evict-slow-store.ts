@@ -3,7 +3,10 @@ import { createUnhealthyStoreEvictor, type EvictionPolicy } from '../unhealthy-s
 
 const name = 'evict-slow-store-scheduler'
 
-/** Slow score thresholds, as in PD 6.1: a store is evicted at the maximum score and has recovered at the minimum. */
+/**
+ * Slow score thresholds, as in PD 6.1: a store's leaders are evicted at the maximum score, and the store counts as
+ * recovered at the minimum score.
+ */
 const evictScore = 100
 const suspectScore = 80
 const recoveredScore = 1
@@ -21,8 +24,9 @@ const slowStorePolicy: EvictionPolicy = {
 }
 
 /**
- * Evicts leaders from a store whose disk has become slow. Each write waits for its leader's disk, but only for the
- * faster half of the followers. Enabled by default, as in later PD versions.
+ * Evicts leaders from a store whose disk has become slow. A slow follower does less harm than a slow leader: every
+ * write waits for the leader's disk, but only for enough followers to form a quorum. Enabled by default, as in later PD
+ * versions.
  */
 export const evictSlowStoreScheduler: SchedulerType = {
   name,

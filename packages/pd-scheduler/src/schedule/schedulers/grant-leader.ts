@@ -50,8 +50,8 @@ function grantLeaders(
     for (const state of sampleRegions(view.regions.followersOn(id), view, random)) {
       if (plans.length === freeSlots) return { plans, nextRunMs: 0 }
       const { region, leader } = state
-      // If a region has replicas on two granted stores, keep its current leader. Otherwise leadership would bounce
-      // between them.
+      // If the leader is already on a granted store, leave it there. Otherwise the leader of a region with replicas on
+      // two granted stores would bounce between them.
       if (leader === undefined || isGranted(state, leader.storeId) || !isRegionInRanges(region, ranges)) continue
       if (plannedRegionIds.has(region.id) || view.hasOperator(region.id) || !view.hasLeaderStream(state)) continue
       if (isSchedulingDenied(region, view.labels) || !rulesAllowLeader(state, id, view)) continue

@@ -14,7 +14,10 @@ import { canBeLeaderTarget, storesOf } from '../store-filters.ts'
 /** PD's type name. An instance is named `scatter-range-NAME`. */
 const typeName = 'scatter-range'
 const busyIntervalMs = 500
-/** Longer, because each run scans all regions of the range. */
+/**
+ * Run interval while the range is balanced. It is longer than `busyIntervalMs`, because each run scans all regions of
+ * the range.
+ */
 const balancedIntervalMs = 5000
 /** Maximum number of concurrent operators. */
 const maxConcurrentOperators = 16
@@ -163,8 +166,8 @@ class RangeBalancer {
 type Counts = Map<StoreId, number>
 
 /**
- * True if the source has at least two more than the target. With a difference of one, a move would only reverse the
- * imbalance.
+ * True if the source's count exceeds the target's by at least two. With a difference of one, a move would only reverse
+ * the imbalance.
  */
 function shouldBalance(counts: Counts, source: StoreView, target: StoreView): boolean {
   return (counts.get(source.id) ?? 0) - (counts.get(target.id) ?? 0) >= 2
@@ -200,8 +203,8 @@ function stringField(input: SchedulerSettings, field: string): string {
 }
 
 /**
- * Keys are stored in the settings as strings with one character per byte. PD writes them as UTF-8, which loses invalid
- * bytes.
+ * Parses a key from the settings, which store it as a string with one character per byte. PD instead writes keys as
+ * UTF-8 text, which loses any bytes that are not valid UTF-8.
  */
 function parseKeyField(settings: SchedulerSettings, field: string): Uint8Array {
   return Uint8Array.from(stringField(settings, field), (unit) => unit.charCodeAt(0))

@@ -40,7 +40,10 @@ export interface EventFeedDeps {
   readonly memory: ByteQuota
   /** Called for logging when a subscription ends with an error. */
   readonly onEnded: (regionId: RegionId, error: StrataError, peer: string) => void
-  /** Called when a client has changes from other stores and is waiting for this store's resolved timestamp. */
+  /**
+   * Called when a client has buffered changes from other stores and cannot emit them until this store's resolved
+   * timestamp advances.
+   */
   readonly onWaiting: () => void
 }
 
@@ -55,8 +58,9 @@ const pauseThresholdEvents = 4096
 /** The share of the memory quota that one slow stream may use. */
 const maxQuotaShare = 1 / 2
 /**
- * How long rows are buffered for batching, because one message per write would cost more than the write. Ordered
- * subscribers wait for the next resolved timestamp anyway, which flushes the rows.
+ * How long rows are buffered for batching. Sending one message per write would cost more than the write itself. Ordered
+ * subscribers see no extra latency: they must wait for the next resolved timestamp anyway, and sending it flushes the
+ * rows.
  */
 const batchDelayMs = 5
 
@@ -108,7 +112,8 @@ export class EventFeed {
     this.#isClosed = true
     this.#stallTimer?.cancel()
     this.#batchTimer?.cancel()
-    // Close the queue first, or each subscription would scan it for its own events.
+    // Close the queue first. Otherwise, ending each subscription would scan the queue to remove that subscription's
+    // events.
     this.#queue.close()
     for (const subscription of this.#subscriptions.values()) subscription.end()
   }
@@ -176,8 +181,8 @@ export class EventFeed {
    * `region_not_found` for each.
    */
   #deregister({ regionId, requestId }: cdcpb.ChangeDataRequest): void {
-    // Our own client uses ids 0/0 to request a resolved timestamp early. They match no subscription, because request
-    // ids start at 1.
+    // StrataKV's client deregisters region id 0 with request id 0 to ask for an early resolved timestamp. This matches
+    // no subscription, because its request ids start at 1.
     if (regionId === 0 && requestId === 0) this.#deps.onWaiting()
     for (const subscription of this.#subscriptions.values()) {
       const { request } = subscription
@@ -188,7 +193,10 @@ export class EventFeed {
     }
   }
 
-  /** Batches the events of one event-loop iteration. */
+  /**
+   * Schedules a flush: after `batchDelayMs` for `soon`, or in a microtask for `now`, so that events queued together
+   * share a message.
+   */
   #scheduleFlush(when: 'soon' | 'now'): void {
     if (this.#isFlushScheduled) return
     if (when === 'soon') {
@@ -206,7 +214,8 @@ export class EventFeed {
     this.#batchTimer?.cancel()
     this.#batchTimer = undefined
     if (this.#isOpenedBeforeV2 && this.#deps.apiVersion().name === 'V2') {
-      // Applications now write to keyspaces, so the stream would keep advancing without their changes.
+      // After the migration to API V2, applications write to keyspaces, which this stream does not cover. Its resolved
+      // timestamp would keep advancing while it misses those writes.
       this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))
     }
     while (!this.#isClosed && !this.#isBlocked && this.#queue.eventCount > 0) {
@@ -259,7 +268,10 @@ function toKeyMode(kvApi: number): KeyMode {
   return kvApi === KvApi.TxnKV ? 'txn' : 'tidb'
 }
 
-/** With API V2, only keys that begin with `m` or `t` are outside all keyspaces. */
+/**
+ * True if the range can contain TiDB keys, which begin with `m` or `t`. With API V2, these are the only keys outside
+ * all keyspaces.
+ */
 function overlapsTidbKeys({ start, end }: KeyRange): boolean {
   return [0x6d, 0x74].some(
     (byte) => (start[0] ?? 0) <= byte && (end.length === 0 || compareBytes(Uint8Array.of(byte), end) < 0),

@@ -101,7 +101,10 @@ function rowMessage(row: ChangeRow): cdcpb.Event_Row {
   }
 }
 
-/** Regions with the same timestamp share a message. */
+/**
+ * Builds `ResolvedTs` messages. Regions with the same timestamp share a message; on a multiplexed stream, they must
+ * also have the same request id.
+ */
 function resolvedMessages(
   timestamps: ReadonlyMap<SubscriptionId, Timestamp>,
   { isMultiplexed }: StreamFeatures,
@@ -117,8 +120,8 @@ function resolvedMessages(
 }
 
 /**
- * The error field determines how the client recovers. Errors without a matching field become `region_not_found`, so the
- * client reloads the region.
+ * Converts an error to a `cdcpb.Error`. The field that is set determines how the client recovers. Errors without a
+ * matching field become `region_not_found`, so the client reloads the region.
  */
 export function toCdcError(error: StrataError, regionId: RegionId): cdcpb.Error {
   if (error instanceof NotLeaderError) {
