@@ -13,7 +13,7 @@ const rpcRows = tableRows(page, '## RPCs').map(([path, status, notes]) => ({ pat
 const tables = Object.entries(proto).flatMap(([name, table]) =>
   name.endsWith('Methods') && !Array.isArray(table) ? Object.values(table) : [],
 )
-const knownPaths = [...tables, ...proto.undefinedMethods].map(({ path }) => path)
+const knownPaths = [...tables, ...proto.tiflashMethods].map(({ path }) => path)
 
 /** Which ports the page puts a service on. */
 function portsOf(path: string): GrpcProbe[] {

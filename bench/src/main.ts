@@ -22,8 +22,8 @@ async function main(args: string[]): Promise<number> {
   const name = positionals[0]
   if (name === undefined) {
     console.log(usage)
-    const nameChars = Math.max(...benches.map((each) => each.name.length))
-    for (const each of benches) console.log(`  ${each.name.padEnd(nameChars)}  ${each.summary}`)
+    const nameWidth = Math.max(...benches.map((each) => each.name.length))
+    for (const each of benches) console.log(`  ${each.name.padEnd(nameWidth)}  ${each.summary}`)
     return 0
   }
   const bench = benches.find((each) => each.name === name)
@@ -41,8 +41,8 @@ async function main(args: string[]): Promise<number> {
     console.error(`--seed must be a non-negative integer, got ${values.seed}`)
     return 2
   }
-  const words = values.only?.split(',')
-  if (words !== undefined && bench.hasParts !== true) {
+  const filters = values.only?.split(',')
+  if (filters !== undefined && bench.hasParts !== true) {
     console.error(`${bench.name} does not support --only: it measures all its cases together`)
     return 2
   }
@@ -51,7 +51,7 @@ async function main(args: string[]): Promise<number> {
     console.error(`${bench.name} does not support --against: it does not compare builds`)
     return 2
   }
-  const isSelected = (part: string): boolean => words === undefined || words.some((word) => part.includes(word))
+  const isSelected = (part: string): boolean => filters === undefined || filters.some((word) => part.includes(word))
   const quick = values.quick === true
   const json = values.json === true
   const report = createReport({

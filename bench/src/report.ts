@@ -74,13 +74,13 @@ export function createReport(options: ReportOptions): Report {
     seed: options.seed,
     quick: options.quick,
   }
-  const json = (line: object): void => {
+  const emitJson = (line: object): void => {
     if (options.json) options.writeJson(JSON.stringify(line))
   }
 
   return {
     begin(inputs) {
-      json({ ...header, inputs })
+      emitJson({ ...header, inputs })
       options.writeTable(`${bench}: ${header.cpu} x${header.cpuCount}, Node ${header.node}, seed ${header.seed}`)
       options.writeTable(
         `inputs: ${JSON.stringify(inputs)}${options.quick ? ' (quick run: results are not meaningful)' : ''}`,
@@ -89,11 +89,11 @@ export function createReport(options: ReportOptions): Report {
     measure(measurement) {
       measurements.push(measurement)
       const { case: name, impl, value, unit, better } = measurement
-      json({ bench, case: name, impl, value: roundToSignificantDigits(value), unit, better })
+      emitJson({ bench, case: name, impl, value: roundToSignificantDigits(value), unit, better })
     },
     ratio(ratio) {
       ratios.push(ratio)
-      json({
+      emitJson({
         bench,
         case: ratio.case,
         ratio: roundToSignificantDigits(ratio.ratio),
@@ -133,13 +133,15 @@ function formatTable(measurements: readonly Measurement[], ratios: readonly Rati
     ]
   })
   const widths = titles.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column]!.length)))
-  const numeric = new Set([2, ...extraTitles.map((_, index) => 4 + index)])
-  const line = (cells: readonly string[]): string =>
+  const numericColumns = new Set([2, ...extraTitles.map((_, index) => 4 + index)])
+  const formatRow = (cells: readonly string[]): string =>
     cells
-      .map((cell, column) => (numeric.has(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!)))
+      .map((cell, column) =>
+        numericColumns.has(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!),
+      )
       .join('  ')
       .trimEnd()
-  return [line(titles), line(widths.map((width) => '-'.repeat(width))), ...rows.map(line)]
+  return [formatRow(titles), formatRow(widths.map((width) => '-'.repeat(width))), ...rows.map(formatRow)]
 }
 
 /** Rounds to four significant digits. Further digits would be noise. */

@@ -76,10 +76,10 @@ function median(values: readonly number[]): number {
 function shuffled(count: number, random: Random): number[] {
   const order = Array.from({ length: count }, (_, index) => index)
   for (let last = count - 1; last > 0; last--) {
-    const drawn = randomBelow(random, last + 1)
-    const moved = order[last]!
-    order[last] = order[drawn]!
-    order[drawn] = moved
+    const randomIndex = randomBelow(random, last + 1)
+    const swapped = order[last]!
+    order[last] = order[randomIndex]!
+    order[randomIndex] = swapped
   }
   return order
 }

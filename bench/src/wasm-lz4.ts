@@ -49,29 +49,29 @@ export function compareLz4(compare: Compare, random: Random): void {
         contender('lz4-napi', buffers, (raw) => compressSync(raw).length),
       ])
 
-      const sized = buffers.map((raw) => compressSync(raw))
-      const blocks = sized.map((each, index) => {
+      const lengthPrefixedBlocks = buffers.map((raw) => compressSync(raw))
+      const blocks = lengthPrefixedBlocks.map((block, index) => {
         const start = kernels.arenaStart + index * bound
-        kernels.view().set(each.subarray(lengthBytes), start)
-        return { start, length: each.length - lengthBytes }
+        kernels.view().set(block.subarray(lengthBytes), start)
+        return { start, length: block.length - lengthBytes }
       })
-      const rawAt = kernels.arenaStart + inputCount * bound
+      const outputPointer = kernels.arenaStart + inputCount * bound
       compare(`lz4-decompress/${label}${suffix}`, length, [
         contender(
           'stratakv',
-          sized,
-          (each) => compressor.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length,
+          lengthPrefixedBlocks,
+          (block) => compressor.decompress(block.subarray(lengthBytes), block.readUInt32LE()).length,
         ),
         contender('stratakv-in-place', blocks, (block) => {
-          kernels.lz4DecompressAt(block.start, block.length, rawAt, length)
-          return kernels.view()[rawAt]!
+          kernels.lz4DecompressAt(block.start, block.length, outputPointer, length)
+          return kernels.view()[outputPointer]!
         }),
         contender(
           'reference',
-          sized,
-          (each) => reference.decompress(each.subarray(lengthBytes), each.readUInt32LE()).length,
+          lengthPrefixedBlocks,
+          (block) => reference.decompress(block.subarray(lengthBytes), block.readUInt32LE()).length,
         ),
-        contender('lz4-napi', sized, (each) => uncompressSync(each).length),
+        contender('lz4-napi', lengthPrefixedBlocks, (block) => uncompressSync(block).length),
       ])
     }
   }
@@ -87,6 +87,6 @@ function jsonInputs(length: number, random: Random): Uint8Array[] {
       text += `{"id":${random.uint32()},"user":"${names[number % names.length]}","active":${(number & 64) === 0},`
       text += `"balance":${(random.uint32() / 10_000).toFixed(2)},"tags":["t${number % 97}","t${number % 89}"]},`
     }
-    return Uint8Array.from({ length }, (_, at) => text.charCodeAt(at))
+    return Uint8Array.from({ length }, (_, index) => text.charCodeAt(index))
   })
 }

@@ -29,15 +29,15 @@ export const wasmBench: Bench = {
     'checksums, key encoding and LZ4: StrataKV against zlib, @node-rs/crc32, lz4-napi and the TypeScript reference implementation',
   async run(context) {
     const random = seededRandom(context.seed)
-    const rounds = { rounds: context.quick ? 11 : 1001, trialMs: 0.5, random: random.fork('turns') }
+    const roundOptions = { rounds: context.quick ? 11 : 1001, trialMs: 0.5, random: random.fork('turns') }
     context.report.begin({
       inputs: `${inputCount} alternating, hot in cache: random bytes, and for LZ4 also JSON-like text`,
-      rounds: rounds.rounds,
-      trialMs: rounds.trialMs,
+      rounds: roundOptions.rounds,
+      trialMs: roundOptions.trialMs,
       statistic: 'median of rounds',
     })
     const compare: Compare = (name, inputBytes, contenders) =>
-      reportCase(context, name, inputBytes, measureInRounds(contenders, rounds))
+      reportCase(context, name, inputBytes, measureInRounds(contenders, roundOptions))
 
     const kernels = createKernels()
     const reference = createReferenceChecksum()
@@ -137,8 +137,8 @@ function reportCase(context: BenchContext, name: string, inputBytes: number, med
       extraColumns: { 'ns/op': ns.toFixed(1), 'MiB/s': ((inputBytes * 1e9) / ns / 2 ** 20).toFixed(0) },
     })
   }
-  const [, oursNs] = entries[0]!
+  const [, strataKvNs] = entries[0]!
   for (const [impl, ns] of entries.slice(1)) {
-    context.report.ratio({ case: name, ratio: ns / oursNs, against: impl, better: 'higher' })
+    context.report.ratio({ case: name, ratio: ns / strataKvNs, against: impl, better: 'higher' })
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { drawChart } from '../src/flow-control/chart.ts'
-import { level0BySecond, level0Counts } from '../src/flow-control/level0-files.ts'
+import { maxLevel0FilesPerSecond, parseLevel0Counts } from '../src/flow-control/level0-files.ts'
 
 const log = `2026/12/21-10:00:00.100000 7f01 Level-0 table #5: started
 2026/12/21-10:00:00.900000 7f01 Level-0 table #5: 33554432 bytes OK
@@ -12,12 +12,12 @@ const log = `2026/12/21-10:00:00.100000 7f01 Level-0 table #5: started
 
 describe('files at level 0', () => {
   it('are counted from the log of LevelDB', () => {
-    expect(level0Counts(log).map(({ count }) => count)).toEqual([1, 2, 0])
+    expect(parseLevel0Counts(log).map(({ count }) => count)).toEqual([1, 2, 0])
   })
 
   it('are the maximum of each second', () => {
     const began = new Date(2026, 11, 21, 10, 0, 1).getTime()
-    expect(level0BySecond(level0Counts(log), began, 3)).toEqual([1, 2, 0])
+    expect(maxLevel0FilesPerSecond(parseLevel0Counts(log), began, 3)).toEqual([1, 2, 0])
   })
 })
 

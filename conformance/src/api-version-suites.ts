@@ -58,12 +58,12 @@ function createApiModeSuite({
         reporter,
         name,
         async ({ pdAddress }) => {
-          const isNamed = apiMode.version === 'v2' && apiMode.keyspace !== undefined
-          const keyspaceId = isNamed ? await createKeyspace(pdAddress, apiMode.keyspace) : 0
-          const names = splitKeys[command].filter(
+          const hasNamedKeyspace = apiMode.version === 'v2' && apiMode.keyspace !== undefined
+          const keyspaceId = hasNamedKeyspace ? await createKeyspace(pdAddress, apiMode.keyspace) : 0
+          const userKeys = splitKeys[command].filter(
             (key) => language !== 'rust' || !splitKeysSkippedForRust.includes(key),
           )
-          const keys = names.map((key) => regionKey(apiMode, command, keyspaceId, key))
+          const keys = userKeys.map((key) => regionKey(apiMode, command, keyspaceId, key))
           await splitRegions(pdAddress, keys)
           await runChecks(reporter, name, programs.get(program), [command, '--pd', pdAddress, ...apiModeArgs])
         },
@@ -73,11 +73,11 @@ function createApiModeSuite({
 }
 
 const keyspace = 'orders'
-const inKeyspace: ApiMode = { version: 'v2', keyspace }
-const inDefault: ApiMode = { version: 'v2' }
+const namedKeyspaceMode: ApiMode = { version: 'v2', keyspace }
+const defaultKeyspaceMode: ApiMode = { version: 'v2' }
 
 /** Checks that three applications in one cluster are isolated from each other's keys. */
-const neighbors: Suite = {
+const keyspaceIsolationSuite: Suite = {
   name: 'neighbors',
   languages: ['go'],
   run: ({ programs, reporter }) =>
@@ -89,16 +89,16 @@ const neighbors: Suite = {
         const args = ['neighbors', '--pd', pdAddress, '--api', 'v2', '--keyspace', keyspace]
         await runChecks(reporter, 'neighbors', programs.get('clientsHead'), args)
       },
-      { config: serverConfig(inDefault) },
+      { config: serverConfig(defaultKeyspaceMode) },
     ),
 }
 
-const go = { language: 'go', program: 'clientsHead' } as const
+const goHeadOptions = { language: 'go', program: 'clientsHead' } as const
 
 export const apiVersionSuites: readonly Suite[] = [
   createApiModeSuite({
     name: 'raw-head-v1ttl',
-    ...go,
+    ...goHeadOptions,
     command: 'raw',
     apiMode: { version: 'v1ttl' },
     apiModeArgs: ['--api', 'v1ttl'],
@@ -108,30 +108,30 @@ export const apiVersionSuites: readonly Suite[] = [
     language: 'go',
     program: 'clients2022',
     command: 'raw',
-    apiMode: inDefault,
+    apiMode: defaultKeyspaceMode,
     apiModeArgs: ['--api', 'v2'],
     slowReason: 'raw-head-v2-keyspace sends the same requests',
   }),
   createApiModeSuite({
     name: 'raw-head-v2',
-    ...go,
+    ...goHeadOptions,
     command: 'raw',
-    apiMode: inDefault,
+    apiMode: defaultKeyspaceMode,
     apiModeArgs: ['--api', 'v2'],
     slowReason: 'raw-head-v2-keyspace sends the same requests',
   }),
   createApiModeSuite({
     name: 'raw-head-v2-keyspace',
-    ...go,
+    ...goHeadOptions,
     command: 'raw',
-    apiMode: inKeyspace,
+    apiMode: namedKeyspaceMode,
     apiModeArgs: ['--api', 'v2', '--keyspace', keyspace],
   }),
   createApiModeSuite({
     name: 'txn-head-v2-keyspace',
-    ...go,
+    ...goHeadOptions,
     command: 'txn',
-    apiMode: inKeyspace,
+    apiMode: namedKeyspaceMode,
     apiModeArgs: ['--api', 'v2', '--keyspace', keyspace],
   }),
   createApiModeSuite({
@@ -139,7 +139,7 @@ export const apiVersionSuites: readonly Suite[] = [
     language: 'rust',
     program: 'rust',
     command: 'raw',
-    apiMode: inKeyspace,
+    apiMode: namedKeyspaceMode,
     apiModeArgs: ['--keyspace', keyspace],
     slowReason: 'raw-head-v2-keyspace uses the same keys',
   }),
@@ -148,7 +148,7 @@ export const apiVersionSuites: readonly Suite[] = [
     language: 'rust',
     program: 'rust',
     command: 'txn',
-    apiMode: inKeyspace,
+    apiMode: namedKeyspaceMode,
     apiModeArgs: ['--keyspace', keyspace],
     slowReason: 'txn-head-v2-keyspace uses the same keys',
   }),
@@ -157,9 +157,9 @@ export const apiVersionSuites: readonly Suite[] = [
     language: 'java',
     program: 'java',
     command: 'raw',
-    apiMode: inDefault,
+    apiMode: defaultKeyspaceMode,
     apiModeArgs: ['--api', 'v2'],
     slowReason: 'raw-head-v2-keyspace sends the same requests',
   }),
-  neighbors,
+  keyspaceIsolationSuite,
 ]

@@ -6,7 +6,7 @@ import type { ClientProgram } from './client-programs.ts'
 /** Build timeout. The first build compiles more than a hundred crates, which takes several minutes on two cores. */
 const maxBuildMs = 30 * 60_000
 
-export interface CargoBuild {
+export interface CargoBuildOptions {
   /** Path of the `conformance` directory. */
   readonly conformanceDir: string
   /** The crate's directory, relative to `conformanceDir`. */
@@ -23,8 +23,8 @@ export interface CargoBuild {
  * @throws ProgramFailedError with the last lines of the compiler output
  */
 export async function cargoBuild(
-  { conformanceDir, crate, profile }: CargoBuild,
-  names: readonly string[],
+  { conformanceDir, crate, profile }: CargoBuildOptions,
+  binaryNames: readonly string[],
 ): Promise<(name: string) => ClientProgram> {
   const outputDir = join(conformanceDir, '.bin', crate)
   const targetDir = process.env.CARGO_TARGET_DIR ?? join(conformanceDir, '.bin', 'cargo')
@@ -35,11 +35,11 @@ export async function cargoBuild(
   })
   if (code !== 0) throw new ProgramFailedError('cargo build', lines.slice(-20).join('\n'))
   await mkdir(outputDir, { recursive: true })
-  for (const name of names) {
+  for (const name of binaryNames) {
     // An executable that is running cannot be overwritten, but it can be replaced by a rename.
-    const copy = join(outputDir, `${name}.${process.pid}`)
-    await copyFile(join(targetDir, profile, name), copy)
-    await rename(copy, join(outputDir, name))
+    const tempPath = join(outputDir, `${name}.${process.pid}`)
+    await copyFile(join(targetDir, profile, name), tempPath)
+    await rename(tempPath, join(outputDir, name))
   }
   return (name) => ({ command: join(outputDir, name), args: [] })
 }

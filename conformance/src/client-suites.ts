@@ -56,8 +56,10 @@ export async function runChecks(
     },
   )
   if (code !== 0 && !hasFailure) {
-    const end = timedOut ? `timed out after ${maxProgramMs / 60_000} minutes` : `exited with ${signal ?? code}`
-    reporter.fail(suite, `${args[0]} ${end}: ${lines.slice(-5).join(' | ')}`)
+    const exitDescription = timedOut
+      ? `timed out after ${maxProgramMs / 60_000} minutes`
+      : `exited with ${signal ?? code}`
+    reporter.fail(suite, `${args[0]} ${exitDescription}: ${lines.slice(-5).join(' | ')}`)
   }
 }
 

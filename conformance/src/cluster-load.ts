@@ -33,7 +33,7 @@ export interface ClusterUnderTest {
 /** A cluster under a write workload while faults are injected. */
 export interface ClusterLoad<Cluster = StrataCluster> {
   readonly cluster: Cluster
-  readonly gaps: WriteGapMonitor
+  readonly gapMonitor: WriteGapMonitor
   readonly clock: Clock
 }
 
@@ -75,24 +75,24 @@ export async function runUnderLoad<Cluster extends ClusterUnderTest>(
   try {
     cluster = await start()
     const journal = join(cluster.directory, 'journal')
-    const target = ['--pd', cluster.pdAddress, '--mode', api, '--journal', journal]
+    const targetArgs = ['--pd', cluster.pdAddress, '--mode', api, '--journal', journal]
     const { command, args } = programs.get('clientsHead')
-    const writer = new ChildProgram(command, [...args, 'journal-write', ...target], {
+    const writer = new ChildProgram(command, [...args, 'journal-write', ...targetArgs], {
       onLine: (line) => reporter.recordLine(name, line),
     })
     try {
       await waitForFirstAck(journal, clock)
-      const gaps = new WriteGapMonitor(journal, clock)
+      const gapMonitor = new WriteGapMonitor(journal, clock)
       try {
-        await injectFaults({ cluster, gaps, clock })
+        await injectFaults({ cluster, gapMonitor, clock })
       } finally {
-        await gaps.stop()
+        await gapMonitor.stop()
       }
     } finally {
-      const end = await writer.stop('SIGTERM', maxWriterStopMs)
-      if (end.code !== 0) reporter.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}`)
+      const exitStatus = await writer.stop('SIGTERM', maxWriterStopMs)
+      if (exitStatus.code !== 0) reporter.fail(`${name}/writer`, `exited with ${exitStatus.signal ?? exitStatus.code}`)
     }
-    await runChecks(reporter, name, programs.get('clientsHead'), ['journal-check', ...target])
+    await runChecks(reporter, name, programs.get('clientsHead'), ['journal-check', ...targetArgs])
     await cluster.stop()
     reporter.pass(`${name}/clean-shutdown`)
   } catch (error) {

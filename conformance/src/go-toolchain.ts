@@ -20,10 +20,12 @@ export async function findGo(): Promise<{ readonly version: string } | { readonl
  * Builds one main package of the module in `moduleDir`, with the dependencies pinned in its go.sum. Returns the path of
  * the executable.
  */
-export async function buildGo(moduleDir: string, packagePath: string, program: string): Promise<string> {
-  const { code, lines } = await runProgram('go', ['build', '-o', program, packagePath], maxBuildMs, { cwd: moduleDir })
+export async function buildGo(moduleDir: string, packagePath: string, outputPath: string): Promise<string> {
+  const { code, lines } = await runProgram('go', ['build', '-o', outputPath, packagePath], maxBuildMs, {
+    cwd: moduleDir,
+  })
   if (code !== 0) throw new ProgramFailedError(`go build ${packagePath}`, lines.slice(-20).join('\n'))
-  return program
+  return outputPath
 }
 
 /** The Go toolchain. Because of Go's build cache, only the first build takes more than a few seconds. */
@@ -34,8 +36,8 @@ export const goToolchain: Toolchain = {
   find: findGo,
   async build(conformanceDir) {
     const build = async (module: string, packagePath: string, name: string): Promise<ClientProgram> => {
-      const program = join(conformanceDir, '.bin', name)
-      return { command: await buildGo(join(conformanceDir, module), packagePath, program), args: [] }
+      const outputPath = join(conformanceDir, '.bin', name)
+      return { command: await buildGo(join(conformanceDir, module), packagePath, outputPath), args: [] }
     }
     return {
       clients2022: await build('go-2022', '.', 'clients-2022'),

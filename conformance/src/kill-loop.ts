@@ -23,7 +23,7 @@ interface KillSuiteOptions {
   readonly language: Language
   readonly writer: ProgramName
   readonly killCount: number
-  readonly killCountLong: number
+  readonly longRunKillCount: number
   readonly slowReason?: string
 }
 
@@ -38,13 +38,13 @@ function killSuite({ name, api, language, writer: writerName, slowReason, ...opt
     ...(slowReason === undefined ? {} : { slowReason }),
     run: ({ programs, reporter, long }) =>
       withFreshNode(reporter, name, async (node) => {
-        const killCount = long ? options.killCountLong : options.killCount
+        const killCount = long ? options.longRunKillCount : options.killCount
         // The writer keeps the journal outside the data directory, independent of the node.
         const journal = join(node.dataDir, '..', 'journal')
-        const target = ['--pd', node.pdAddress, '--mode', api, '--journal', journal]
+        const targetArgs = ['--pd', node.pdAddress, '--mode', api, '--journal', journal]
         const lines: string[] = []
         const { command, args } = programs.get(writerName)
-        const writer = new ChildProgram(command, [...args, 'journal-write', ...target], {
+        const writer = new ChildProgram(command, [...args, 'journal-write', ...targetArgs], {
           onLine: (line) => {
             lines.push(line)
             reporter.recordLine(name, line)
@@ -54,15 +54,15 @@ function killSuite({ name, api, language, writer: writerName, slowReason, ...opt
           for (let kill = 1; kill <= killCount; kill++) await killOnce(node, writer, journal)
           await waitForJournalGrowth(journal, minAcknowledged, writer)
         } finally {
-          const end = await writer.stop('SIGTERM', maxWriterStopMs)
-          if (end.code !== 0)
-            reporter.fail(`${name}/writer`, `exited with ${end.signal ?? end.code}: ${lines.join(' | ')}`)
+          const exitStatus = await writer.stop('SIGTERM', maxWriterStopMs)
+          if (exitStatus.code !== 0)
+            reporter.fail(`${name}/writer`, `exited with ${exitStatus.signal ?? exitStatus.code}: ${lines.join(' | ')}`)
         }
         // Kill the node once more right after the last write, before it has had idle time to flush.
         await node.kill()
         await node.restart()
         reporter.pass(`${name}/restarts`, `${killCount + 1} kills, ${await lineCount(journal)} acknowledgements`)
-        await runChecks(reporter, name, programs.get('clientsHead'), ['journal-check', ...target])
+        await runChecks(reporter, name, programs.get('clientsHead'), ['journal-check', ...targetArgs])
       }),
   }
 }
@@ -77,20 +77,20 @@ async function killOnce(node: StrataNode, writer: ChildProgram, journal: string,
 /** Resolves once the journal has grown by `extraLineCount` lines. */
 async function waitForJournalGrowth(
   journal: string,
-  lines: number,
+  extraLineCount: number,
   writer: ChildProgram,
   clock: Clock = systemClock(),
 ): Promise<void> {
-  const goal = (await lineCount(journal)) + lines
+  const targetLineCount = (await lineCount(journal)) + extraLineCount
   const deadline = clock.now() + progressTimeoutMs
-  let hasEnded = false
+  let hasWriterExited = false
   void writer.exited.finally(() => {
-    hasEnded = true
+    hasWriterExited = true
   })
-  while ((await lineCount(journal)) < goal) {
-    if (hasEnded) throw new Error('the writer exited early')
+  while ((await lineCount(journal)) < targetLineCount) {
+    if (hasWriterExited) throw new Error('the writer exited early')
     if (clock.now() > deadline)
-      throw new Error(`fewer than ${lines} writes acknowledged within ${progressTimeoutMs / 1000} s`)
+      throw new Error(`fewer than ${extraLineCount} writes acknowledged within ${progressTimeoutMs / 1000} s`)
     await sleep(clock, pollIntervalMs)
   }
 }
@@ -100,7 +100,7 @@ async function lineCount(journal: string): Promise<number> {
   if (size === 0) return 0
   const content = await readFile(journal)
   let count = 0
-  for (let at = content.indexOf(10); at >= 0; at = content.indexOf(10, at + 1)) count++
+  for (let offset = content.indexOf(10); offset >= 0; offset = content.indexOf(10, offset + 1)) count++
   return count
 }
 
@@ -108,7 +108,7 @@ const apis = ['raw', 'txn'] as const
 
 export const killSuites: readonly Suite[] = [
   ...apis.map((api) =>
-    killSuite({ name: `kill-${api}`, api, language: 'go', writer: 'clientsHead', killCount: 3, killCountLong: 10 }),
+    killSuite({ name: `kill-${api}`, api, language: 'go', writer: 'clientsHead', killCount: 3, longRunKillCount: 10 }),
   ),
   ...(['rust', 'java'] as const).flatMap((language) =>
     apis.map((api) =>
@@ -118,7 +118,7 @@ export const killSuites: readonly Suite[] = [
         language,
         writer: language,
         killCount: 1,
-        killCountLong: 5,
+        longRunKillCount: 5,
         slowReason: 'crash recovery does not depend on which client wrote the data',
       }),
     ),

@@ -20,7 +20,7 @@ function leaderKillSuite(api: Api): Suite {
     languages: ['go'],
     slowReason: 'kills stores for a full minute',
     run: (context) =>
-      runUnderClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
+      runUnderClusterLoad(context, { name, api }, async ({ cluster, gapMonitor, clock }) => {
         const { reporter, long, checksLatency } = context
         const killCount = long ? 20 : 4
         for (let kill = 1; kill <= killCount; kill++) {
@@ -30,10 +30,10 @@ function leaderKillSuite(api: Api): Suite {
           await cluster.restart(leader)
           await sleep(clock, killEveryMs - downMs)
         }
-        const gapMs = gaps.takeLongestMs()
-        const text = `${killCount} kills, longest gap ${gapMs} ms (limit ${maxGapMs} ms)`
-        if (!checksLatency || gapMs <= maxGapMs) reporter.pass(`${name}/service`, text)
-        else reporter.fail(`${name}/service`, text)
+        const gapMs = gapMonitor.takeLongestMs()
+        const details = `${killCount} kills, longest gap ${gapMs} ms (limit ${maxGapMs} ms)`
+        if (!checksLatency || gapMs <= maxGapMs) reporter.pass(`${name}/service`, details)
+        else reporter.fail(`${name}/service`, details)
       }),
   }
 }

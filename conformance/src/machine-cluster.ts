@@ -7,7 +7,7 @@ import { ProgramFailedError } from './child-program.ts'
 import type { ClusterUnderTest } from './cluster-load.ts'
 import { freePorts } from './free-ports.ts'
 import { poll } from './poll.ts'
-import { maxStartMs } from './ready-program.ts'
+import { maxStartMs } from './process-startup.ts'
 import { ClusterProcess, type PdRegion, voterCount } from './strata-cluster.ts'
 
 const maxRequestMs = 5000
@@ -32,15 +32,15 @@ export class MachineCluster implements ClusterUnderTest {
     this.directory = directory
     this.#clock = clock
     const addresses = ports.map((port) => `127.0.0.1:${port}`)
-    const [pds, stores] = [addresses.slice(0, machineCount), addresses.slice(machineCount)]
-    this.pdAddress = pds[0]!
-    this.machines = pds.map((pdAddress, at) => ({
+    const [pdAddresses, storeAddresses] = [addresses.slice(0, machineCount), addresses.slice(machineCount)]
+    this.pdAddress = pdAddresses[0]!
+    this.machines = pdAddresses.map((pdAddress, index) => ({
       pdAddress,
-      storeAddress: stores[at]!,
-      process: new ClusterProcess(`machine ${at + 1}`, [
-        ...['server', '--join', pds.join(','), '--pd-addr', pdAddress],
-        ...['--addr', stores[at]!, '--status-addr', ''],
-        ...['--data-dir', join(directory, `machine-${at + 1}`), '--config', join(directory, 'machines.toml')],
+      storeAddress: storeAddresses[index]!,
+      process: new ClusterProcess(`machine ${index + 1}`, [
+        ...['server', '--join', pdAddresses.join(','), '--pd-addr', pdAddress],
+        ...['--addr', storeAddresses[index]!, '--status-addr', ''],
+        ...['--data-dir', join(directory, `machine-${index + 1}`), '--config', join(directory, 'machines.toml')],
       ]),
     }))
   }
@@ -95,8 +95,8 @@ export class MachineCluster implements ClusterUnderTest {
    */
   async stop(): Promise<void> {
     for (const { process } of this.machines) {
-      const end = await process.stop('SIGTERM')
-      if (end !== '0') throw new ProgramFailedError(process.name, `unclean shutdown (${end})`)
+      const exitStatus = await process.stop('SIGTERM')
+      if (exitStatus !== '0') throw new ProgramFailedError(process.name, `unclean shutdown (${exitStatus})`)
     }
   }
 

@@ -29,28 +29,31 @@ function machineKillSuite(api: Api): Suite {
         async (load) => {
           const { reporter, long, checksLatency } = context
           const timestampChecker = new TimestampChecker([load.cluster.pdAddress], load.clock)
-          const rounds = long
-            ? { leaderCount: 20, machines: load.cluster.machines, everyMs: killEveryMs }
-            : { leaderCount: 2, machines: [], everyMs: killEveryMs / 2 }
+          const killPlan = long
+            ? { leaderKillCount: 20, machines: load.cluster.machines, everyMs: killEveryMs }
+            : { leaderKillCount: 2, machines: [], everyMs: killEveryMs / 2 }
           try {
-            for (let kill = 1; kill <= rounds.leaderCount; kill++) {
-              await killOnce(load, await load.cluster.pdLeaderMachine(), rounds.everyMs)
+            for (let kill = 1; kill <= killPlan.leaderKillCount; kill++) {
+              await killOnce(load, await load.cluster.pdLeaderMachine(), killPlan.everyMs)
             }
-            for (const machine of rounds.machines) await killOnce(load, machine, rounds.everyMs)
+            for (const machine of killPlan.machines) await killOnce(load, machine, killPlan.everyMs)
           } finally {
             await timestampChecker.stop()
           }
-          const killCount = rounds.leaderCount + rounds.machines.length
-          const writesGapMs = load.gaps.takeLongestMs()
-          const text = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${timestampChecker.longestGapMs} ms for timestamps (limit ${maxGapMs} ms)`
-          const isInTime = Math.max(writesGapMs, timestampChecker.longestGapMs) <= maxGapMs
-          if (!checksLatency || isInTime) reporter.pass(`${name}/service`, text)
-          else reporter.fail(`${name}/service`, text)
-          const [first] = timestampChecker.violations
-          if (first === undefined)
+          const killCount = killPlan.leaderKillCount + killPlan.machines.length
+          const writesGapMs = load.gapMonitor.takeLongestMs()
+          const details = `${killCount} kills, longest gap ${writesGapMs} ms for writes, ${timestampChecker.longestGapMs} ms for timestamps (limit ${maxGapMs} ms)`
+          const isWithinLimit = Math.max(writesGapMs, timestampChecker.longestGapMs) <= maxGapMs
+          if (!checksLatency || isWithinLimit) reporter.pass(`${name}/service`, details)
+          else reporter.fail(`${name}/service`, details)
+          const [firstViolation] = timestampChecker.violations
+          if (firstViolation === undefined)
             reporter.pass(`${name}/timestamps`, `${timestampChecker.count}, all unique and monotonic`)
           else
-            reporter.fail(`${name}/timestamps`, `${timestampChecker.violations.length} violations, the first: ${first}`)
+            reporter.fail(
+              `${name}/timestamps`,
+              `${timestampChecker.violations.length} violations, the first: ${firstViolation}`,
+            )
         },
       ),
   }
@@ -59,12 +62,12 @@ function machineKillSuite(api: Api): Suite {
 async function killOnce(
   { cluster, clock }: ClusterLoad<MachineCluster>,
   machine: MachineCluster['machines'][number],
-  everyMs: number,
+  intervalMs: number,
 ): Promise<void> {
   await machine.process.stop('SIGKILL')
   await sleep(clock, downMs)
   await cluster.restart(machine)
-  await sleep(clock, everyMs - downMs)
+  await sleep(clock, intervalMs - downMs)
 }
 
 export const machineKillSuites: readonly Suite[] = [machineKillSuite('raw'), machineKillSuite('txn')]

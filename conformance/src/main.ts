@@ -11,7 +11,7 @@ import { killSuites } from './kill-loop.ts'
 import { leaderKillSuites } from './leader-kills.ts'
 import { machineKillSuites } from './machine-kills.ts'
 import { onlineMigrationSuites } from './online-migration.ts'
-import { pessimisticClusterSuites } from './pessimistic-clusters.ts'
+import { pessimisticClusterSuites } from './pessimistic-cluster-suites.ts'
 import { plannedRestartSuites } from './planned-restarts.ts'
 import { raftEngineSuites } from './raft-engine/suite.ts'
 import { raftEngineToolchain } from './raft-engine-toolchain.ts'
@@ -86,7 +86,7 @@ async function main(args: string[]): Promise<number> {
   )
   const built = await buildPrograms(reporter, new Set(selected.flatMap(({ languages }) => languages)))
   const runnable = selected.filter(({ languages }) => languages.every((language) => built.languages.has(language)))
-  const runNext = async (): Promise<void> => {
+  const runWorker = async (): Promise<void> => {
     for (let suite = runnable.shift(); suite !== undefined; suite = runnable.shift()) {
       const startedAt = clock.now()
       await suite.run({
@@ -100,7 +100,7 @@ async function main(args: string[]): Promise<number> {
       console.log(`     ${suite.name}: ${((clock.now() - startedAt) / 1000).toFixed(1)} s`)
     }
   }
-  await Promise.all(Array.from({ length: values.fast ? fastConcurrency : 1 }, runNext))
+  await Promise.all(Array.from({ length: values.fast ? fastConcurrency : 1 }, runWorker))
   if (values.fast && only.length === 0) {
     for (const { name, slowReason } of suites)
       if (slowReason !== undefined) console.log(`     ${name}: not in --fast: ${slowReason}`)

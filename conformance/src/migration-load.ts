@@ -2,7 +2,7 @@ import { ChildProgram, ProgramFailedError } from './child-program.ts'
 import type { ClientProgram } from './client-programs.ts'
 
 /** The API version of the load generator's clients. With `both`, V1 and V2 clients access the same keys. */
-export type LoadClients = 'v1' | 'v2' | 'both'
+export type LoadApiVersion = 'v1' | 'v2' | 'both'
 
 /** The results of one phase of the workload. */
 export interface LoadPhase {
@@ -45,7 +45,7 @@ export class MigrationLoad {
   #hasBegun = false
   /** Reports that arrived before they were awaited. */
   readonly #reports: ReportLine[] = []
-  #waiting: ((line: ReportLine) => void) | undefined
+  #resolveNextReport: ((line: ReportLine) => void) | undefined
 
   private constructor({ command, args }: ClientProgram, options: MigrationLoadOptions) {
     const flags = [
@@ -66,11 +66,11 @@ export class MigrationLoad {
   }
 
   /** Ends the current phase and starts the next one. The first call starts the workload. */
-  async startPhase(name: string, clients: LoadClients): Promise<void> {
+  async startPhase(name: string, apiVersion: LoadApiVersion): Promise<void> {
     const isFirst = !this.#hasBegun
     this.#hasBegun = true
     // The program splits each input line at spaces, so the phase name must not contain any.
-    this.#program.writeLine(`phase ${name.replaceAll(' ', '-')} ${clients}`)
+    this.#program.writeLine(`phase ${name.replaceAll(' ', '-')} ${apiVersion}`)
     if (!isFirst) await this.#collectPhaseReport()
   }
 
@@ -79,8 +79,8 @@ export class MigrationLoad {
    *
    * @throws ProgramFailedError if a key has an unexpected value
    */
-  async end(clients: LoadClients): Promise<number> {
-    this.#program.writeLine(`end ${clients}`)
+  async end(apiVersion: LoadApiVersion): Promise<number> {
+    this.#program.writeLine(`end ${apiVersion}`)
     await this.#collectPhaseReport()
     const line = await this.#nextReport('the keys were not compared')
     await this.#program.exited
@@ -101,22 +101,22 @@ export class MigrationLoad {
     this.#lines.push(text)
     if (!text.startsWith('{')) return
     const line = JSON.parse(text) as ReportLine
-    if (this.#waiting === undefined) this.#reports.push(line)
-    else this.#waiting(line)
-    this.#waiting = undefined
+    if (this.#resolveNextReport === undefined) this.#reports.push(line)
+    else this.#resolveNextReport(line)
+    this.#resolveNextReport = undefined
   }
 
   /** Resolves to the program's next JSON line. Must not be called concurrently. */
-  async #nextReport(failure: string): Promise<ReportLine> {
-    const ended = this.#program.exited.then(() => {
-      throw new ProgramFailedError('migration-load', `${failure}: ${this.#lines.slice(-5).join(' | ')}`)
+  async #nextReport(failureMessage: string): Promise<ReportLine> {
+    const rejectOnExit = this.#program.exited.then(() => {
+      throw new ProgramFailedError('migration-load', `${failureMessage}: ${this.#lines.slice(-5).join(' | ')}`)
     })
-    ended.catch(() => {})
-    const reported = this.#reports.shift()
-    if (reported !== undefined) return reported
+    rejectOnExit.catch(() => {})
+    const bufferedReport = this.#reports.shift()
+    if (bufferedReport !== undefined) return bufferedReport
     const line = new Promise<ReportLine>((resolve) => {
-      this.#waiting = resolve
+      this.#resolveNextReport = resolve
     })
-    return Promise.race([line, ended])
+    return Promise.race([line, rejectOnExit])
   }
 }

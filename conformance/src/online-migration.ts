@@ -3,7 +3,7 @@ import { runProgram } from './child-program.ts'
 import type { Suite, SuiteContext } from './client-suites.ts'
 import { fastElectionConfig } from './cluster-load.ts'
 import { type LoadPhase, MigrationLoad } from './migration-load.ts'
-import { commandPath } from './ready-program.ts'
+import { commandPath } from './process-startup.ts'
 import { type ClusterProcess, StrataCluster } from './strata-cluster.ts'
 
 const maxCommandMs = 15 * 60_000
@@ -25,15 +25,15 @@ interface WorkloadSize {
   readonly steadyMs: number
 }
 
-const short: WorkloadSize = { recordCount: 10_000, opsPerSecond: 200, steadyMs: 1500 }
-const long: WorkloadSize = { recordCount: 1_000_000, opsPerSecond: 500, steadyMs: 30_000 }
+const shortRunSize: WorkloadSize = { recordCount: 10_000, opsPerSecond: 200, steadyMs: 1500 }
+const longRunSize: WorkloadSize = { recordCount: 1_000_000, opsPerSecond: 500, steadyMs: 30_000 }
 
 /** Runs `stratakv migrate api-v2 ...` to completion. */
 async function migrate(
   pdAddress: string,
-  ...words: string[]
+  ...extraArgs: string[]
 ): Promise<{ readonly code: number; readonly text: string }> {
-  const args = [commandPath(), 'migrate', 'api-v2', ...words, '--pd', pdAddress]
+  const args = [commandPath(), 'migrate', 'api-v2', ...extraArgs, '--pd', pdAddress]
   const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
   return { code: code ?? 1, text: lines.join(' | ') }
 }
@@ -48,15 +48,15 @@ async function killOnce(cluster: StrataCluster, store: ClusterProcess): Promise<
  * Three stores migrate from API V1 to API V2 while client-go reads and writes, then commit or roll back. A store is
  * killed in each phase. Every read must be correct, and every key must end up with its last written value.
  */
-function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
-  const name = `online-migration-${end}`
+function onlineMigrationSuite(finalAction: 'commit' | 'rollback'): Suite {
+  const name = `online-migration-${finalAction}`
   return {
     name,
     languages: ['go'],
-    ...(end === 'rollback' && { slowReason: 'online-migration-commit covers all phases except the last' }),
+    ...(finalAction === 'rollback' && { slowReason: 'online-migration-commit covers all phases except the last' }),
     async run({ programs, reporter, long: isLong, checksLatency, recordCount }: SuiteContext) {
       const clock = systemClock()
-      const defaultSize = isLong ? long : short
+      const defaultSize = isLong ? longRunSize : shortRunSize
       const size: WorkloadSize = { ...defaultSize, recordCount: recordCount ?? defaultSize.recordCount }
       let cluster: StrataCluster | undefined
       let load: MigrationLoad | undefined
@@ -68,35 +68,37 @@ function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
         await sleep(clock, size.steadyMs)
 
         await load.startPhase('copying', 'v1')
-        const begunAt = clock.now()
-        const begun = migrate(pdAddress)
+        const copyStartedAt = clock.now()
+        const pendingCopy = migrate(pdAddress)
         await sleep(clock, size.steadyMs)
         await load.startPhase('copying, a store is killed', 'v1')
         await killOnce(cluster, stores[0]!)
-        const copied = await begun
-        if (copied.code !== 0) throw new Error(`migrate api-v2 exited with ${copied.code}: ${copied.text}`)
-        const copySeconds = Math.round((clock.now() - begunAt) / 1000)
+        const copyResult = await pendingCopy
+        if (copyResult.code !== 0) throw new Error(`migrate api-v2 exited with ${copyResult.code}: ${copyResult.text}`)
+        const copySeconds = Math.round((clock.now() - copyStartedAt) / 1000)
         reporter.pass(`${name}/copied`, `${size.recordCount} keys in ${copySeconds} s`)
 
         await load.startPhase('both kinds of clients', 'both')
         await sleep(clock, size.steadyMs)
         await load.startPhase('both, a store is killed', 'both')
         await killOnce(cluster, stores[1]!)
-        const rejected = await migrate(pdAddress, 'commit')
-        if (rejected.code !== 0 && rejected.text.includes('127.0.0.1:')) reporter.pass(`${name}/v1-clients-are-named`)
-        else reporter.fail(`${name}/v1-clients-are-named`, rejected.text)
+        const earlyCommitResult = await migrate(pdAddress, 'commit')
+        if (earlyCommitResult.code !== 0 && earlyCommitResult.text.includes('127.0.0.1:'))
+          reporter.pass(`${name}/v1-clients-are-named`)
+        else reporter.fail(`${name}/v1-clients-are-named`, earlyCommitResult.text)
 
-        const last = end === 'commit' ? 'v2' : 'v1'
-        await load.startPhase(`${end}, a store is killed`, last)
-        if (end === 'commit') await sleep(clock, idleMs)
-        const ended = end === 'commit' ? commit(pdAddress) : migrate(pdAddress, 'rollback')
+        const finalApiVersion = finalAction === 'commit' ? 'v2' : 'v1'
+        await load.startPhase(`${finalAction}, a store is killed`, finalApiVersion)
+        if (finalAction === 'commit') await sleep(clock, idleMs)
+        const pendingFinalAction =
+          finalAction === 'commit' ? commitWithRetries(pdAddress) : migrate(pdAddress, 'rollback')
         await killOnce(cluster, stores[2]!)
-        const { code, text } = await ended
-        if (code !== 0) throw new Error(`migrate api-v2 ${end} exited with ${code}: ${text}`)
+        const { code, text } = await pendingFinalAction
+        if (code !== 0) throw new Error(`migrate api-v2 ${finalAction} exited with ${code}: ${text}`)
 
-        await load.startPhase('after', last)
+        await load.startPhase('after', finalApiVersion)
         await sleep(clock, size.steadyMs)
-        const keyCount = await load.end(last)
+        const keyCount = await load.end(finalApiVersion)
         reporter.pass(`${name}/every-key`, `${keyCount} keys have their last written value`)
         checkPhases(load.phases, { name, reporter, checksLatency })
         await cluster.stop()
@@ -111,7 +113,7 @@ function onlineMigrationSuite(end: 'commit' | 'rollback'): Suite {
   }
 }
 
-async function commit(pdAddress: string): ReturnType<typeof migrate> {
+async function commitWithRetries(pdAddress: string): ReturnType<typeof migrate> {
   let outcome = await migrate(pdAddress, 'commit')
   for (let attempts = 1; attempts < maxCommitAttempts && outcome.code !== 0; attempts++)
     outcome = await migrate(pdAddress, 'commit')
@@ -125,13 +127,16 @@ function checkPhases(
   const p99MsBefore = phases[0]!.p99Ms
   for (const { phase, requests, failed, firstFailure, mismatches, firstMismatch, p50Ms, p99Ms, maxMs } of phases) {
     const check = `${name}/${phase.replaceAll(',', '').replaceAll(' ', '-')}`
-    const text = `${requests} requests, p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
+    const details = `${requests} requests, p50 ${p50Ms} ms, p99 ${p99Ms} ms, longest ${maxMs} ms`
     const isSlow = !phase.includes('killed') && p99Ms > maxP99Ratio * p99MsBefore
     if (mismatches > 0) reporter.fail(check, `${mismatches} reads returned a wrong value, the first: ${firstMismatch}`)
     else if (failed > 0) reporter.fail(check, `${failed} requests failed, the first: ${firstFailure}`)
     else if (isSlow && checksLatency)
-      reporter.fail(check, `${text}: p99 is more than ${maxP99Ratio} times the ${p99MsBefore} ms before the migration`)
-    else reporter.pass(check, text)
+      reporter.fail(
+        check,
+        `${details}: p99 is more than ${maxP99Ratio} times the ${p99MsBefore} ms before the migration`,
+      )
+    else reporter.pass(check, details)
   }
 }
 

@@ -1,7 +1,7 @@
 import { runProgram } from './child-program.ts'
 import type { Suite } from './client-suites.ts'
 import { runUnderClusterLoad } from './cluster-load.ts'
-import { commandPath } from './ready-program.ts'
+import { commandPath } from './process-startup.ts'
 import type { Api } from './ycsb.ts'
 
 const maxCommandMs = 120_000
@@ -9,7 +9,7 @@ const maxCommandMs = 120_000
 const maxGapMs = 1000
 
 /** Many small regions, so that each store has leaders to transfer. */
-const smallRegions = `split-region-check-tick-interval = "1s"
+const smallRegionsConfig = `split-region-check-tick-interval = "1s"
 region-split-check-diff = "1KiB"
 [coprocessor]
 region-max-keys = 3000
@@ -28,33 +28,37 @@ function plannedRestartSuite(api: Api): Suite {
     languages: ['go'],
     ...(api === 'raw' && { slowReason: 'planned-restart-txn does the same with transactions' }),
     run: (context) =>
-      runUnderClusterLoad(context, { name, api, config: smallRegions }, async ({ cluster, gaps, clock }) => {
-        const { reporter, long, checksLatency } = context
-        const drain = async (address: string, waitFlag: '--wait' | '--until-back') => {
-          const startedAt = clock.now()
-          const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, waitFlag]
-          const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
-          if (code !== 0) throw new Error(`stratakv drain ${waitFlag} exited with ${code}: ${lines.join(' | ')}`)
-          return Math.round(clock.now() - startedAt)
-        }
-        gaps.takeLongestMs()
-        for (let round = 1; round <= (long ? 10 : 1); round++) {
-          for (const store of cluster.stores) {
-            const address = cluster.addressOf(store)
-            const drainMs = await drain(address, '--wait')
-            const drainGapMs = gaps.takeLongestMs()
-            const end = await store.stop('SIGTERM')
-            await cluster.restart(store)
-            const backMs = await drain(address, '--until-back')
-            const restartGapMs = gaps.takeLongestMs()
-            const text = `drained in ${drainMs} ms, caught up after ${backMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
-            const isInTime = Math.max(drainGapMs, restartGapMs) <= maxGapMs
-            const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
-            if (end === '0' && (!checksLatency || isInTime)) reporter.pass(check, text)
-            else reporter.fail(check, `${text}; the store exited with ${end}`)
+      runUnderClusterLoad(
+        context,
+        { name, api, config: smallRegionsConfig },
+        async ({ cluster, gapMonitor, clock }) => {
+          const { reporter, long, checksLatency } = context
+          const drain = async (address: string, waitFlag: '--wait' | '--until-back') => {
+            const startedAt = clock.now()
+            const args = [commandPath(), 'drain', address, '--pd', cluster.pdAddress, waitFlag]
+            const { code, lines } = await runProgram(process.execPath, args, maxCommandMs)
+            if (code !== 0) throw new Error(`stratakv drain ${waitFlag} exited with ${code}: ${lines.join(' | ')}`)
+            return Math.round(clock.now() - startedAt)
           }
-        }
-      }),
+          gapMonitor.takeLongestMs()
+          for (let round = 1; round <= (long ? 10 : 1); round++) {
+            for (const store of cluster.stores) {
+              const address = cluster.addressOf(store)
+              const drainMs = await drain(address, '--wait')
+              const drainGapMs = gapMonitor.takeLongestMs()
+              const exitStatus = await store.stop('SIGTERM')
+              await cluster.restart(store)
+              const catchUpMs = await drain(address, '--until-back')
+              const restartGapMs = gapMonitor.takeLongestMs()
+              const details = `drained in ${drainMs} ms, caught up after ${catchUpMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
+              const isWithinLimit = Math.max(drainGapMs, restartGapMs) <= maxGapMs
+              const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
+              if (exitStatus === '0' && (!checksLatency || isWithinLimit)) reporter.pass(check, details)
+              else reporter.fail(check, `${details}; the store exited with ${exitStatus}`)
+            }
+          }
+        },
+      ),
   }
 }
 

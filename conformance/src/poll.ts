@@ -10,7 +10,7 @@ const pollIntervalMs = 200
 export async function poll<T>(
   clock: Clock,
   timeoutMs: number,
-  failure: string,
+  failureMessage: string,
   check: () => T | Promise<T>,
 ): Promise<T> {
   const deadline = clock.now() + timeoutMs
@@ -18,7 +18,8 @@ export async function poll<T>(
     try {
       return await check()
     } catch (cause) {
-      if (clock.now() >= deadline) throw new Error(`${failure} within ${timeoutMs / 1000} s: ${cause}`, { cause })
+      if (clock.now() >= deadline)
+        throw new Error(`${failureMessage} within ${timeoutMs / 1000} s: ${cause}`, { cause })
     }
     await sleep(clock, pollIntervalMs)
   }
@@ -29,9 +30,9 @@ export async function poll<T>(
  *
  * @throws Error after `timeoutMs`, with a message that starts with `failureMessage`; `work` is not cancelled
  */
-export function withTimeout<T>(clock: Clock, timeoutMs: number, failure: string, work: Promise<T>): Promise<T> {
+export function withTimeout<T>(clock: Clock, timeoutMs: number, failureMessage: string, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = clock.after(timeoutMs, () => reject(new Error(`${failure} within ${timeoutMs / 1000} s`)))
+    const timer = clock.after(timeoutMs, () => reject(new Error(`${failureMessage} within ${timeoutMs / 1000} s`)))
     work.then(resolve, reject).finally(() => timer.cancel())
   })
 }

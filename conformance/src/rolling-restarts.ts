@@ -22,7 +22,7 @@ function rollingRestartSuite(api: Api): Suite {
     languages: ['go'],
     ...(api === 'raw' && { slowReason: 'rolling-restart-txn does the same with transactions' }),
     run: (context) =>
-      runUnderClusterLoad(context, { name, api }, async ({ cluster, gaps, clock }) => {
+      runUnderClusterLoad(context, { name, api }, async ({ cluster, gapMonitor, clock }) => {
         const { reporter, long, checksLatency } = context
         const roundCount = long ? 10 : 2
         for (let round = 1; round <= roundCount; round++) {
@@ -30,16 +30,17 @@ function rollingRestartSuite(api: Api): Suite {
           const unclean: string[] = []
           for (const store of cluster.stores) {
             const signaledAt = clock.now()
-            const end = await store.stop('SIGTERM')
+            const exitStatus = await store.stop('SIGTERM')
             shutdownTimesMs.push(Math.round(clock.now() - signaledAt))
-            if (end !== '0') unclean.push(`${store.name} exited with ${end}`)
+            if (exitStatus !== '0') unclean.push(`${store.name} exited with ${exitStatus}`)
             await cluster.restart(store)
           }
-          const gapMs = gaps.takeLongestMs()
-          const text = `stopped in ${shutdownTimesMs.join(', ')} ms, longest gap ${gapMs} ms`
-          const isInTime = Math.max(...shutdownTimesMs) <= maxShutdownMs && gapMs <= maxGapMs
-          if (unclean.length === 0 && (!checksLatency || isInTime)) reporter.pass(`${name}/round-${round}`, text)
-          else reporter.fail(`${name}/round-${round}`, [text, ...unclean].join('; '))
+          const gapMs = gapMonitor.takeLongestMs()
+          const details = `stopped in ${shutdownTimesMs.join(', ')} ms, longest gap ${gapMs} ms`
+          const isWithinLimit = Math.max(...shutdownTimesMs) <= maxShutdownMs && gapMs <= maxGapMs
+          if (unclean.length === 0 && (!checksLatency || isWithinLimit))
+            reporter.pass(`${name}/round-${round}`, details)
+          else reporter.fail(`${name}/round-${round}`, [details, ...unclean].join('; '))
         }
       }),
   }

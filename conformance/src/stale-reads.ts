@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '@stratakv/core'
 import type { Suite } from './client-suites.ts'
-import { clusterSuite } from './pessimistic-clusters.ts'
+import { clusterSuite } from './pessimistic-cluster-suites.ts'
 import type { StrataCluster } from './strata-cluster.ts'
 import type { TestReporter } from './test-reporter.ts'
 
@@ -21,19 +21,19 @@ interface ClusterResolvedTs {
 async function checkClusterResolvedTs({ pdAddress }: StrataCluster, reporter: TestReporter): Promise<void> {
   const name = 'stale-reads/min-resolved-ts-advances'
   const clock = systemClock()
-  const end = clock.now() + maxWaitMs
-  let first = 0
-  while (clock.now() < end) {
+  const deadline = clock.now() + maxWaitMs
+  let firstResolvedTs = 0
+  while (clock.now() < deadline) {
     const response = await fetch(`http://${pdAddress}/pd/api/v1/min-resolved-ts`)
     const { is_real_time: isKnown, min_resolved_ts: resolvedTs } = (await response.json()) as ClusterResolvedTs
-    if (first > 0 && resolvedTs > first) {
+    if (firstResolvedTs > 0 && resolvedTs > firstResolvedTs) {
       reporter.pass(name)
       return
     }
-    if (isKnown && first === 0) first = resolvedTs
+    if (isKnown && firstResolvedTs === 0) firstResolvedTs = resolvedTs
     await sleep(clock, pollIntervalMs)
   }
-  reporter.fail(name, `stuck at ${first} for ${maxWaitMs / 1000} s`)
+  reporter.fail(name, `stuck at ${firstResolvedTs} for ${maxWaitMs / 1000} s`)
 }
 
 /** Stale reads: client-go reads at a past timestamp from any of three stores, without contacting the leader. */

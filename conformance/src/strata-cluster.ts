@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Clock, sleep, systemClock } from '@stratakv/core'
 import { type ChildProgram, ProgramFailedError, type ProgramOptions } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
-import { commandPath, LogTail, maxStartMs, maxStopMs, startAndWaitForReady } from './ready-program.ts'
+import { commandPath, LogTail, maxStartMs, maxStopMs, startAndWaitForReady } from './process-startup.ts'
 
 const pollIntervalMs = 50
 
@@ -22,7 +22,7 @@ export class ClusterProcess {
   /** Options for the next start. */
   options: ClusterProcessOptions = {}
   #program: ChildProgram | undefined
-  #stopped: ChildProgram | undefined
+  #stoppedProgram: ChildProgram | undefined
 
   constructor(name: string, args: readonly string[]) {
     this.name = name
@@ -44,7 +44,7 @@ export class ClusterProcess {
       },
     })
     void program.exited.then(({ code, signal }) => {
-      if (this.#stopped === program) return
+      if (this.#stoppedProgram === program) return
       onUnexpectedExit?.(new ProgramFailedError(this.name, `exited unexpectedly (${signal ?? code})\n${log.text}`))
     })
   }
@@ -55,7 +55,7 @@ export class ClusterProcess {
    * @returns the exit code or signal
    */
   async stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<string> {
-    this.#stopped = this.#program
+    this.#stoppedProgram = this.#program
     const status = await this.#program?.stop(signal, maxStopMs)
     return String(status?.signal ?? status?.code ?? 'not started')
   }
@@ -96,11 +96,11 @@ export class StrataCluster {
     const config = ['--config', configPathIn(directory)]
     this.#pd = new ClusterProcess('pd', ['pd', '--addr', pd!, '--data-dir', join(directory, 'pd'), ...config])
     this.stores = stores.map(
-      (address, at) =>
-        new ClusterProcess(`store ${at + 1}`, [
+      (address, index) =>
+        new ClusterProcess(`store ${index + 1}`, [
           'server',
           ...['--addr', address, '--status-addr', '', '--pd-endpoints', pd!],
-          ...['--data-dir', join(directory, `store-${at + 1}`), ...config],
+          ...['--data-dir', join(directory, `store-${index + 1}`), ...config],
         ]),
     )
   }
@@ -130,9 +130,9 @@ export class StrataCluster {
   async leader(): Promise<ClusterProcess> {
     const { leader } = await this.#firstRegion()
     const { store } = (await this.#request(`store/${leader.store_id}`)) as { store: { address: string } }
-    const at = this.#storeAddresses.indexOf(store.address)
-    if (at < 0) throw new Error(`store ${leader.store_id} at ${store.address} is not part of this cluster`)
-    return this.stores[at]!
+    const index = this.#storeAddresses.indexOf(store.address)
+    if (index < 0) throw new Error(`store ${leader.store_id} at ${store.address} is not part of this cluster`)
+    return this.stores[index]!
   }
 
   /** Returns the client address of one of `stores`. */
@@ -150,15 +150,15 @@ export class StrataCluster {
    * @throws if a process does not exit cleanly
    */
   async stop(): Promise<void> {
-    for (const one of [...this.stores, this.#pd]) {
-      const status = await one.stop('SIGTERM')
-      if (status !== '0') throw new ProgramFailedError(one.name, `unclean shutdown (${status})`)
+    for (const clusterProcess of [...this.stores, this.#pd]) {
+      const status = await clusterProcess.stop('SIGTERM')
+      if (status !== '0') throw new ProgramFailedError(clusterProcess.name, `unclean shutdown (${status})`)
     }
   }
 
   /** Kills the remaining processes and deletes the data. */
   async remove(): Promise<void> {
-    for (const one of [...this.stores, this.#pd]) await one.stop('SIGKILL').catch(() => {})
+    for (const clusterProcess of [...this.stores, this.#pd]) await clusterProcess.stop('SIGKILL').catch(() => {})
     await rm(this.directory, { recursive: true, force: true })
   }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '@stratakv/core'
 import { type ChildProgram, type ExitStatus, ProgramFailedError } from './child-program.ts'
 import { freePorts } from './free-ports.ts'
-import { commandPath, LogTail, maxStopMs, startAndWaitForReady } from './ready-program.ts'
+import { commandPath, LogTail, maxStopMs, startAndWaitForReady } from './process-startup.ts'
 
 export interface StrataNodeOptions {
   /** Where the temporary data directory is created. Default: the system's temporary directory. */
@@ -80,9 +80,12 @@ export class StrataNode {
 
   /** Shuts down gracefully, and throws if that fails. The data directory is kept. */
   async stop(): Promise<void> {
-    const end = await this.process!.stop('SIGTERM', maxStopMs)
-    if (end.code !== 0) {
-      throw new ProgramFailedError('stratakv server', `unclean shutdown (${end.signal ?? end.code})\n${this.log.text}`)
+    const exitStatus = await this.process!.stop('SIGTERM', maxStopMs)
+    if (exitStatus.code !== 0) {
+      throw new ProgramFailedError(
+        'stratakv server',
+        `unclean shutdown (${exitStatus.signal ?? exitStatus.code})\n${this.log.text}`,
+      )
     }
   }
 

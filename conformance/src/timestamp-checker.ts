@@ -27,7 +27,7 @@ export class TimestampChecker {
       const rpc = grpcRpc({ clock, random })
       return { rpc, client: new PdClient({ rpc, clock, random }, { endpoints }) }
     })
-    this.#done = Promise.all(this.#clients.map(({ client }) => this.#request(client, pauseMs)))
+    this.#done = Promise.all(this.#clients.map(({ client }) => this.#runRequestLoop(client, pauseMs)))
   }
 
   get count(): number {
@@ -53,7 +53,7 @@ export class TimestampChecker {
     }
   }
 
-  async #request(client: PdClient, pauseMs: number): Promise<void> {
+  async #runRequestLoop(client: PdClient, pauseMs: number): Promise<void> {
     while (!this.#isStopped) {
       const maxBeforeRequest = this.#maxTimestamp
       try {

@@ -33,14 +33,14 @@ export class WriteGapMonitor {
   }
 
   async #watch(): Promise<void> {
-    let [size, grewAt] = [await sizeOf(this.#journal), this.#clock.now()]
+    let [size, lastGrowthAt] = [await sizeOf(this.#journal), this.#clock.now()]
     while (!this.#isStopped) {
       await sleep(this.#clock, pollIntervalMs)
       const now = this.#clock.now()
-      this.#longestMs = Math.max(this.#longestMs, now - grewAt)
-      const next = await sizeOf(this.#journal)
-      if (next !== size) grewAt = now
-      size = next
+      this.#longestMs = Math.max(this.#longestMs, now - lastGrowthAt)
+      const newSize = await sizeOf(this.#journal)
+      if (newSize !== size) lastGrowthAt = now
+      size = newSize
     }
   }
 }

@@ -87,8 +87,8 @@ async function runYcsb(
   const check = `${suite}/${step.check}`
   const outcome = parseOutcome(lines)
   if (code !== 0 || !outcome) {
-    const end = timedOut ? 'timed out' : `exited with ${signal ?? code}`
-    context.reporter.fail(check, `go-ycsb ${end}: ${lines.slice(-3).join(' | ')}`)
+    const exitDescription = timedOut ? 'timed out' : `exited with ${signal ?? code}`
+    context.reporter.fail(check, `go-ycsb ${exitDescription}: ${lines.slice(-3).join(' | ')}`)
     return
   }
   const unexpected = unexpectedErrors(api, outcome.errors)
@@ -104,10 +104,15 @@ async function runYcsb(
   )
 }
 
-function createRunStep(workload: Workload, recordCount: number, operationCount: number, target?: number): YcsbStep {
+function createRunStep(
+  workload: Workload,
+  recordCount: number,
+  operationCount: number,
+  targetOpsPerSecond?: number,
+): YcsbStep {
   const { read, update, readmodifywrite } = workloads[workload]
   return {
-    check: target === undefined ? `run-${workload}` : `run-${workload}-${longRunSeconds}-seconds`,
+    check: targetOpsPerSecond === undefined ? `run-${workload}` : `run-${workload}-${longRunSeconds}-seconds`,
     command: 'run',
     properties: {
       recordcount: recordCount,
@@ -115,7 +120,7 @@ function createRunStep(workload: Workload, recordCount: number, operationCount: 
       readproportion: read,
       updateproportion: update,
       readmodifywriteproportion: readmodifywrite,
-      ...(target === undefined ? {} : { target }),
+      ...(targetOpsPerSecond === undefined ? {} : { target: targetOpsPerSecond }),
     },
   }
 }
@@ -141,8 +146,8 @@ function ycsbSuite(api: Api, apiMode?: ApiMode): Suite {
         async (node) => {
           const recordCount = context.long ? 100_000 : 10_000
           const operationCount = context.long ? 100_000 : 2_000
-          const verify = (after: string): Promise<void> =>
-            runChecks(context.reporter, `${name}/${after}`, context.programs.get('clientsHead'), [
+          const verify = (stage: string): Promise<void> =>
+            runChecks(context.reporter, `${name}/${stage}`, context.programs.get('clientsHead'), [
               'verify',
               ...['--pd', node.pdAddress, '--mode', api, '--records', String(recordCount), ...apiModeArgs],
             ])
@@ -161,8 +166,14 @@ function ycsbSuite(api: Api, apiMode?: ApiMode): Suite {
           }
           if (context.long && api === 'txn') {
             // Throttled to a rate that any machine sustains, so that the duration is predictable.
-            const target = 200
-            await runYcsb(context, node, name, api, createRunStep('a', recordCount, target * longRunSeconds, target))
+            const targetOpsPerSecond = 200
+            await runYcsb(
+              context,
+              node,
+              name,
+              api,
+              createRunStep('a', recordCount, targetOpsPerSecond * longRunSeconds, targetOpsPerSecond),
+            )
           }
           await verify('after-runs')
           await node.stop()

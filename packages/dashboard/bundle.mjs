@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
 const root = join(import.meta.dirname, '..', '..')
-const pages = join(import.meta.dirname, 'pages')
+const pagesDir = join(import.meta.dirname, 'pages')
 
 /**
  * Writes the bundled pages to a directory.
@@ -18,9 +18,9 @@ export async function bundlePages(directory) {
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [
-      { in: join(pages, 'main.tsx'), out: 'dashboard' },
-      { in: join(pages, 'profiles', 'profile-worker.ts'), out: 'profile-worker' },
-      { in: join(pages, 'style.css'), out: 'dashboard' },
+      { in: join(pagesDir, 'main.tsx'), out: 'dashboard' },
+      { in: join(pagesDir, 'profiles', 'profile-worker.ts'), out: 'profile-worker' },
+      { in: join(pagesDir, 'style.css'), out: 'dashboard' },
     ],
     outdir: directory,
     bundle: true,
@@ -38,9 +38,9 @@ export async function bundlePages(directory) {
   })
   await mkdir(directory, { recursive: true })
   for (const { path, contents } of outputFiles) await writeFile(path, contents)
-  const page = join(pages, 'index.html')
-  await copyFile(page, join(directory, 'index.html'))
-  return [...Object.keys(metafile.inputs), relative(root, page), relative(root, import.meta.filename)]
+  const indexHtml = join(pagesDir, 'index.html')
+  await copyFile(indexHtml, join(directory, 'index.html'))
+  return [...Object.keys(metafile.inputs), relative(root, indexHtml), relative(root, import.meta.filename)]
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -20,7 +20,7 @@ const banner = `import { createRequire as bundleCreateRequire } from 'node:modul
 const require = bundleCreateRequire(import.meta.url)`
 
 /** Builds the bundle if a source has changed. @returns {Promise<string>} the path of the bundle */
-export async function bundleCommand() {
+export async function bundleCli() {
   if (await isUpToDate()) return output
   const startedAt = new Date()
   const { build } = await import('esbuild')
@@ -92,5 +92,5 @@ async function collectLicenses(inputs) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  console.log(relative(process.cwd(), await bundleCommand()))
+  console.log(relative(process.cwd(), await bundleCli()))
 }

@@ -1,8 +1,8 @@
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
 import type { Config } from '@stratakv/server'
 
-const counts = [1, 2, 5]
-const bytes = [1, 200, 2000]
+const tinyCounts = [1, 2, 5]
+const tinyByteSizes = [1, 200, 2000]
 
 /**
  * Very small values for the limits that have a configuration key, so that short runs reach them. Some are below the
@@ -16,10 +16,10 @@ export const tinyConfig = {
   'cdc.incremental-scan-concurrency': [1, 2],
   'cdc.incremental-scan-concurrency-limit': [2, 5],
   'cdc.sink-memory-quota': [16_384, 65_536],
-  'causal-ts.renew-batch-min-size': counts,
+  'causal-ts.renew-batch-min-size': tinyCounts,
 } satisfies { [Key in keyof Config]?: readonly number[] }
 
-export const tinyLogEngine = {
+export const tinyLogEngineOptions = {
   targetFileSize: [4096, 16_384],
   purgeThreshold: [65_536],
   batchCompressionThreshold: [1, 200],
@@ -34,82 +34,90 @@ export const tinyLogEngine = {
  */
 export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
   'api-v2/src/migration/migration-steps.ts': { minV1IdleSeconds: [] },
-  'change-feed/src/change-queue.ts': { scanHighWaterBytes: bytes, maxBatchBytes: bytes },
-  'change-feed/src/change-scan.ts': { maxPageRecords: counts, maxPageBytes: bytes, seekBound: counts },
-  'change-feed/src/resolved-timestamps.ts': { locksPerYield: counts },
-  'change-feed/src/row-arena.ts': { maxBlockBytes: bytes },
+  'change-feed/src/change-queue.ts': { scanHighWaterBytes: tinyByteSizes, maxBatchBytes: tinyByteSizes },
+  'change-feed/src/change-scan.ts': { maxPageRecords: tinyCounts, maxPageBytes: tinyByteSizes, seekBound: tinyCounts },
+  'change-feed/src/resolved-timestamps.ts': { locksPerYield: tinyCounts },
+  'change-feed/src/row-arena.ts': { maxBlockBytes: tinyByteSizes },
   'change-feed/src/safe-timestamps.ts': { maxPendingStates: [2, 3] },
-  'client/src/changes/change-feed.ts': { maxBatchSize: counts, maxRouteCount: counts },
-  'client/src/page-size.ts': { maxPageBytes: [200, 2000] },
+  'client/src/changes/change-feed.ts': { maxBatchSize: tinyCounts, maxRouteCount: tinyCounts },
+  'client/src/adaptive-page-size.ts': { maxPageBytes: [200, 2000] },
   'client/src/raw-options.ts': {
-    maxConcurrentRequests: counts,
-    maxBatchKeys: counts,
-    maxBatchBytes: bytes,
+    maxConcurrentRequests: tinyCounts,
+    maxBatchKeys: tinyCounts,
+    maxBatchBytes: tinyByteSizes,
     scanPageSize: [2, 5],
   },
-  'client/src/region-cache.ts': { maxRangeLoadCount: counts, maxRegions: [2, 5] },
-  'client/src/txn/commit-plan.ts': { maxBatchBytes: bytes, maxAsyncCommitKeyCount: [0, 1, 2] },
-  'client/src/txn/committer.ts': { maxRequestsInFlight: counts },
-  'client/src/txn/lock-acquisition.ts': { maxRequestsInFlight: counts },
-  'client/src/txn/lock-resolver.ts': { maxRequestsInFlight: counts },
-  'client/src/txn/scan-and-resolve-locks.ts': { defaultLockPageSize: counts },
-  'client/src/txn/prewriter.ts': { maxRequestsInFlight: counts },
-  'client/src/txn/snapshot-reads.ts': { maxBatchGetKeyCount: counts, maxRequestsInFlight: counts },
+  'client/src/region-cache.ts': { maxRangeLoadCount: tinyCounts, maxRegions: [2, 5] },
+  'client/src/txn/commit-plan.ts': { maxBatchBytes: tinyByteSizes, maxAsyncCommitKeyCount: [0, 1, 2] },
+  'client/src/txn/committer.ts': { maxRequestsInFlight: tinyCounts },
+  'client/src/txn/lock-acquisition.ts': { maxRequestsInFlight: tinyCounts },
+  'client/src/txn/lock-resolver.ts': { maxRequestsInFlight: tinyCounts },
+  'client/src/txn/scan-and-resolve-locks.ts': { defaultLockPageSize: tinyCounts },
+  'client/src/txn/prewriter.ts': { maxRequestsInFlight: tinyCounts },
+  'client/src/txn/snapshot-reads.ts': { maxBatchGetKeyCount: tinyCounts, maxRequestsInFlight: tinyCounts },
   'client/src/txn/snapshot-scan.ts': { defaultScanPageSize: [2, 5] },
-  'grpc/src/pd-client.ts': { maxScanCount: counts },
+  'grpc/src/pd-client.ts': { maxScanCount: tinyCounts },
   'grpc/src/tso-client.ts': { maxInFlight: [1, 2] },
-  'mvcc/src/lock-scan.ts': { memoryPageSize: counts },
-  'mvcc/src/record-cache/cached-snapshot.ts': { maxIndexedScanKeys: counts },
-  'mvcc/src/record-cache/index-cursor.ts': { maxPendingKeys: counts },
+  'mvcc/src/lock-scan.ts': { memoryPageSize: tinyCounts },
+  'mvcc/src/record-cache/cached-snapshot.ts': { maxIndexedScanKeys: tinyCounts },
+  'mvcc/src/record-cache/index-cursor.ts': { maxPendingKeys: tinyCounts },
   'mvcc/src/record-cache/sorted-key-index.ts': { recentChangeCount: [2, 8] },
-  'mvcc/src/version-cursor.ts': { stepsBeforeSeek: counts },
-  'pd-scheduler/src/id-allocator.ts': { idAllocStep: counts },
+  'mvcc/src/version-cursor.ts': { stepsBeforeSeek: tinyCounts },
+  'pd-scheduler/src/id-allocator.ts': { idAllocStep: tinyCounts },
   'pd-scheduler/src/member/member-raft-log.ts': { maxEntries: [4, 20] },
   'pd-scheduler/src/member/member-raft-client.ts': { maxInflightPackets: [2, 4] },
-  'pd-scheduler/src/member/member-node.ts': { maxApplyingBytes: bytes },
+  'pd-scheduler/src/member/member-node.ts': { maxApplyingBytes: tinyByteSizes },
   'pd-scheduler/src/member/snapshot-transfer.ts': { chunkBytes: [200, 2000] },
-  'pd-scheduler/src/metadata-store.ts': { snapshotRecordBytes: bytes },
+  'pd-scheduler/src/metadata-store.ts': { snapshotRecordBytes: tinyByteSizes },
   'pd-scheduler/src/placement-driver.ts': { defaultRewriteAfterBytes: [200, 2000] },
-  'pd-scheduler/src/region-saver.ts': { flushBatchSize: counts, maxRegionsPerCommit: counts, maxCommitBytes: bytes },
+  'pd-scheduler/src/region-saver.ts': {
+    flushBatchSize: tinyCounts,
+    maxRegionsPerCommit: tinyCounts,
+    maxCommitBytes: tinyByteSizes,
+  },
   'pd-scheduler/src/region-tree.ts': { maxLeafEntries: [4] },
-  'pessimistic-lock/src/lock-table.ts': { maxHandoverWriteBytes: bytes, defaultMaxRegionBytes: [100, 300] },
-  'pessimistic-lock/src/waiter-manager.ts': { maxWaitCount: counts },
-  'raft-engine/src/rewriter.ts': { maxCopyRegions: counts, maxTombstones: counts },
-  'raft/src/election.ts': { scanPageBytes: bytes },
-  'raftstore/src/worker/pd-worker.ts': { minHeartbeatBatchSize: counts },
+  'pessimistic-lock/src/lock-table.ts': { maxHandoverWriteBytes: tinyByteSizes, defaultMaxRegionBytes: [100, 300] },
+  'pessimistic-lock/src/waiter-manager.ts': { maxWaitCount: tinyCounts },
+  'raft-engine/src/rewriter.ts': { maxCopyRegions: tinyCounts, maxTombstones: tinyCounts },
+  'raft/src/election.ts': { scanPageBytes: tinyByteSizes },
+  'raftstore/src/worker/pd-worker.ts': { minHeartbeatBatchSize: tinyCounts },
   'raftstore/src/worker/split-checker.ts': { entriesPerYield: [5, 50] },
-  'raftstore/src/raft-kv.ts': { maxSiblingRegions: counts },
-  'raftstore/src/replica/log-gc.ts': { maxCachedCount: counts },
-  'raftstore/src/snapshot/apply-snapshot.ts': { maxBatchBytes: bytes },
+  'raftstore/src/raft-kv.ts': { maxSiblingRegions: tinyCounts },
+  'raftstore/src/replica/log-gc.ts': { maxCachedCount: tinyCounts },
+  'raftstore/src/snapshot/apply-snapshot.ts': { maxBatchBytes: tinyByteSizes },
   'raftstore/src/store/consistency-checker.ts': { entriesPerYield: [5, 50] },
-  'raftstore/src/store/log-writer.ts': { maxWriteBytes: bytes },
+  'raftstore/src/store/log-writer.ts': { maxWriteBytes: tinyByteSizes },
   'raftstore/src/store/raft-store-options.ts': {
-    maxApplyingBytes: bytes,
+    maxApplyingBytes: tinyByteSizes,
     maxApplyBatchBytes: [1, 100, 500],
     snapshotChunkBytes: [200, 2000],
   },
-  'raftstore/src/store/replica-table.ts': { maxPendingVotes: counts },
+  'raftstore/src/store/replica-table.ts': { maxPendingVotes: tinyCounts },
   'raftstore/src/store/tick-slots.ts': { replicasPerSlot: [2, 5] },
   'server/src/api-migration/copy-tracker.ts': { maxDirtyKeys: [10, 20] },
   'server/src/api-migration/key-copier.ts': { dirtyBatchSize: [5], copiesPageSize: [5, 20] },
   'server/src/api-migration/migration-runner.ts': { idlePollIntervalMs: [], reportIntervalMs: [] },
-  'server/src/api-migration/open-api-migration.ts': { maxCopyBatchBytes: bytes },
-  'server/src/api-migration/raw-request-router.ts': { maxWaitingRequests: counts },
+  'server/src/api-migration/open-api-migration.ts': { maxCopyBatchBytes: tinyByteSizes },
+  'server/src/api-migration/raw-request-router.ts': { maxWaitingRequests: tinyCounts },
   'server/src/api-migration/region-scan.ts': { maxPageSize: [2, 5], maxPageBytes: [50, 200] },
   'server/src/api-migration/v2-on-v1.ts': { maxPageSize: [2, 5] },
-  'server/src/service/change-data/event-feed.ts': { pauseThresholdEvents: counts },
-  'server/src/service/change-data/event-message.ts': { maxMessageBytes: bytes },
+  'server/src/service/change-data/event-feed.ts': { pauseThresholdEvents: tinyCounts },
+  'server/src/service/change-data/event-message.ts': { maxMessageBytes: tinyByteSizes },
   'server/src/gc/gc-coordinator.ts': { safePointCacheIntervalMs: [] },
   'server/src/memory-budgets.ts': { maxRecordCacheBudgetBytes: [16_384, 65_536] },
-  'storage/src/commands/command-yielder.ts': { keysPerClockCheck: counts },
-  'storage/src/commands/scan-and-resolve-locks.ts': { resolveBatchLockCount: counts },
+  'storage/src/commands/command-yielder.ts': { keysPerClockCheck: tinyCounts },
+  'storage/src/commands/scan-and-resolve-locks.ts': { resolveBatchLockCount: tinyCounts },
   'storage/src/commands/prewrite.ts': { minBulkCheckMutationCount: [1, 2] },
-  'storage/src/cursor-scan.ts': { entriesPerClockCheck: counts },
-  'storage/src/gc/garbage-collector.ts': { scanKeyCount: counts, batchKeyCount: counts, maxWriteBytes: bytes },
+  'storage/src/cursor-scan.ts': { entriesPerClockCheck: tinyCounts },
+  'storage/src/gc/garbage-collector.ts': {
+    scanKeyCount: tinyCounts,
+    batchKeyCount: tinyCounts,
+    maxWriteBytes: tinyByteSizes,
+  },
   'storage/src/gc/gc-worker.ts': { maxSafePointAgeMs: [], pollIntervalMs: [] },
-  'storage/src/newest-versions.ts': { stepsBeforeSeek: counts },
+  'storage/src/newest-versions.ts': { stepsBeforeSeek: tinyCounts },
   'storage/src/storage.ts': { maxPendingCommandCount: [4, 16] },
-  'storage/src/txn-reads.ts': { pageEntryCount: counts },
+  'storage/src/txn-reads.ts': { pageEntryCount: tinyCounts },
 }
 
 /** Limit overrides, keyed by `file#name`. An omitted limit has its production value. */
@@ -154,8 +162,8 @@ export function injectLimits(file: string, source: string): string {
       throw new Error(`limit ${name} is in ${file} ${matches.length} times; update sim/src/limits.ts`)
     const { 0: text, index } = matches[0]!
     const before = changed.slice(0, index)
-    const owner = [...before.matchAll(/^(?:export )?const (\w+)/gm)].at(-1)?.[1]
-    const target = text.startsWith(' ') ? `${owner}.${name}` : name
+    const objectName = [...before.matchAll(/^(?:export )?const (\w+)/gm)].at(-1)?.[1]
+    const target = text.startsWith(' ') ? `${objectName}.${name}` : name
     const setter = `(values) => { ${target} = values['${file}#${name}'] ?? usual }`
     changed = `${before}${text.replace('const ', 'let ')}${changed.slice(index + text.length)}
 ;{ const usual = ${target}; (globalThis.limitSetters ??= []).push(${setter}) }`

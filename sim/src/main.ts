@@ -50,21 +50,25 @@ async function main(args: string[]): Promise<number> {
     console.log(usage)
     return 0
   }
-  const allowOnly = (...names: string[]) => {
+  const rejectOptionsExcept = (...names: string[]) => {
     const other = Object.keys(values).find((name) => !names.includes(name))
     if (other !== undefined) throw new Error(`--${other} has no effect with --${names[0]}; remove it`)
   }
-  const first = parsePositiveInteger('--seed', values.seed)
-  const count = parsePositiveInteger('--seeds', values.seeds)
+  const firstSeed = parsePositiveInteger('--seed', values.seed)
+  const seedCount = parsePositiveInteger('--seeds', values.seeds)
   const seconds = parsePositiveInteger('--seconds', values.seconds)
   if (values.bugs) {
-    allowOnly('bugs', 'bug', 'seed', 'seeds')
+    rejectOptionsExcept('bugs', 'bug', 'seed', 'seeds')
     const bugs = values.bug?.split(',').map(getBug) ?? plantedBugs
-    const missed = await detectPlantedBugs(bugs, { firstSeed: first ?? 1, maxSeedCount: count ?? 500 }, console.log)
+    const missed = await detectPlantedBugs(
+      bugs,
+      { firstSeed: firstSeed ?? 1, maxSeedCount: seedCount ?? 500 },
+      console.log,
+    )
     console.log(missed.length === 0 ? `\nall ${bugs.length} bugs caught` : `\nnot caught: ${missed.join(', ')}`)
     return missed.length === 0 ? 0 : 1
   }
-  if (values.kept) allowOnly('kept', 'keep-going', 'bug')
+  if (values.kept) rejectOptionsExcept('kept', 'keep-going', 'bug')
   const options: SeedOptions = {
     features: values.feature?.flatMap((names) => names.split(',')),
     without: values.without?.flatMap((names) => names.split(',')),
@@ -73,8 +77,8 @@ async function main(args: string[]): Promise<number> {
     roundCount: parsePositiveInteger('--rounds', values.rounds),
   }
   function* newSeeds(): Iterable<SeedRun> {
-    const start = first ?? randomInt(1, 2 ** 31)
-    const end = start + (count ?? (seconds !== undefined ? Infinity : first === undefined ? 10 : 1))
+    const start = firstSeed ?? randomInt(1, 2 ** 31)
+    const end = start + (seedCount ?? (seconds !== undefined ? Infinity : firstSeed === undefined ? 10 : 1))
     const deadline = performance.now() + (seconds ?? Infinity) * 1000
     for (let seed = start; seed < end && performance.now() < deadline; seed++) yield { seed, options }
   }
@@ -111,19 +115,19 @@ function getBug(name: string): PlantedBug {
   return bug
 }
 
-function parsePositiveInteger(name: string, given: string | undefined): number | undefined {
-  if (given === undefined) return undefined
-  const value = Number(given)
+function parsePositiveInteger(name: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  const value = Number(text)
   if (!Number.isSafeInteger(value) || value < 1)
-    throw new Error(`${name} expects a positive integer, got ${given}\n${usage}`)
+    throw new Error(`${name} expects a positive integer, got ${text}\n${usage}`)
   return value
 }
 
 function formatReplayCommand({ seed, options }: SeedRun, bug: PlantedBug | undefined): string {
   const { features, without, only, fault, roundCount } = options
   const flags = { seed, feature: features, without, fault: fault && `"${fault}"`, rounds: roundCount, bug: bug?.name }
-  const given = Object.entries(flags).filter(([, value]) => value !== undefined)
-  return `npm run sim -- ${given.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
+  const definedFlags = Object.entries(flags).filter(([, value]) => value !== undefined)
+  return `npm run sim -- ${definedFlags.map(([name, value]) => `--${name} ${value}`).join(' ')}${only ? ' --only' : ''}`
 }
 
 function formatSummary({ features, simulatedMs, calls, messageCount, digest }: SeedReport): string {

@@ -43,11 +43,11 @@ export class Nemesis {
   /** Injects a fault and advances time. With probability 1/3, the fault is not healed before the next round. */
   async runRound(): Promise<void> {
     const { random } = this.context
-    const families = this.#features
+    const faultsByFeature = this.#features
       .map((each) => (each.faults?.(this.context) ?? []).filter(({ name }) => name === (this.#onlyFault ?? name)))
       .filter((faults) => faults.length > 0)
-    if (families.length > 0) {
-      const { name, run } = pick(random, pick(random, families))
+    if (faultsByFeature.length > 0) {
+      const { name, run } = pick(random, pick(random, faultsByFeature))
       increment(this.faults, name)
       this.context.cluster.logger.info(`fault: ${name}`)
       await run()

@@ -93,7 +93,7 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
     events: nemesis.events,
     calls: sumCounts(features.flatMap((feature) => feature.workloads ?? [])),
     messageCount: cluster.network.sentCount,
-    snapshotCount: cluster.links.snapshotCount,
+    snapshotCount: cluster.transports.snapshotCount,
     digest: cluster.raftChecker.digest,
     violations,
   }
@@ -129,11 +129,11 @@ function mergeClusterOptions(features: readonly FeatureInstance[], logger: Logge
  * lost.
  */
 function stderrLogger(now: () => number): Logger {
-  const at = (level: string) => (message: string, fields?: unknown) => {
+  const logAtLevel = (level: string) => (message: string, fields?: unknown) => {
     const details = fields === undefined ? '' : inspect(fields, { breakLength: Infinity })
     writeSync(2, `${now().toFixed(1)} ${level} ${message} ${details}\n`)
   }
-  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+  return { debug: logAtLevel('debug'), info: logAtLevel('info'), warn: logAtLevel('warn'), error: logAtLevel('error') }
 }
 
 async function simulate(
@@ -159,10 +159,10 @@ async function simulate(
   if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), maxStartMs)
   await waitUntilNoProblem(cluster, maxStartMs, () => findReplicaMismatch(cluster))
   for (const feature of features) await feature.prepare?.(context)
-  const first = cluster.addClient()
-  for (const workload of workloads) await clock.settle(workload.prepare(first.client), maxStartMs)
+  const firstClient = cluster.addClient()
+  for (const workload of workloads) await clock.settle(workload.prepare(firstClient.client), maxStartMs)
   let shouldStop = false
-  const running = workloads.flatMap((workload) =>
+  const clientLoops = workloads.flatMap((workload) =>
     Array.from({ length: workload.clientCount }, (_, at) => at + 1).flatMap((id) => {
       const { client, clock: clientClock } = cluster.addClient()
       return Array.from({ length: workload.concurrency ?? 1 }, (_, loopIndex) => {
@@ -190,11 +190,11 @@ async function simulate(
   })
   await clock.advance(faultFreeMs)
   shouldStop = true
-  await clock.settle(Promise.all(running), maxCallMs)
+  await clock.settle(Promise.all(clientLoops), maxCallMs)
   await waitUntilNoProblem(cluster, maxCommandMs, () => findStuckCommands(cluster))
   for (const workload of workloads) {
-    while (workload.catchUp && (await clock.settle(workload.catchUp(first.client), maxCallMs)));
-    violations.push(...(await clock.settle(workload.check(first.client), maxCallMs)))
+    while (workload.catchUp && (await clock.settle(workload.catchUp(firstClient.client), maxCallMs)));
+    violations.push(...(await clock.settle(workload.check(firstClient.client), maxCallMs)))
   }
   // Skip the remaining checks after a violation: diverged replicas never converge, so waiting would only time out.
   if (violations.length > 0) return
@@ -226,11 +226,11 @@ async function waitUntilNoProblem(
 
 /** Returns the violations that the continuous checks have found so far. */
 function observedViolations(cluster: SimulatedCluster): string[] {
-  const timestamp = cluster.timestamps.violation()
+  const timestampViolation = cluster.timestamps.violation()
   return [
     ...cluster.raftChecker.violations,
     ...unexpectedFailures(cluster),
-    ...(timestamp === undefined ? [] : [timestamp]),
+    ...(timestampViolation === undefined ? [] : [timestampViolation]),
   ]
 }
 
@@ -260,13 +260,13 @@ function describeError(error: unknown): string {
 }
 
 function sumCounts(workloads: readonly Workload[]): SeedReport['calls'] {
-  const all = { done: 0, failed: 0, unknown: 0 }
+  const totals = { done: 0, failed: 0, unknown: 0 }
   for (const { counts } of workloads) {
-    all.done += counts.done
-    all.failed += counts.failed
-    all.unknown += counts.unknown
+    totals.done += counts.done
+    totals.failed += counts.failed
+    totals.unknown += counts.unknown
   }
-  return all
+  return totals
 }
 
 const acceleratedPlacementConfig = {

@@ -49,15 +49,15 @@ export class SeedRunner {
    */
   async run(seed: number, options: SeedOptions): Promise<SeedResult> {
     this.#worker ??= await this.#start()
-    const livelock = new AbortController()
-    const watchdog = this.#startWatchdog(livelock)
+    const livelockAbort = new AbortController()
+    const watchdog = this.#startWatchdog(livelockAbort)
     let result: SeedResult | Error
     try {
       this.#worker.postMessage({ seed, options })
-      result = (await once(this.#worker, 'message', { signal: livelock.signal }))[0]
+      result = (await once(this.#worker, 'message', { signal: livelockAbort.signal }))[0]
     } catch (error) {
       result = {
-        violations: [livelock.signal.reason ?? `uncaught exception or unhandled rejection: ${inspect(error)}`],
+        violations: [livelockAbort.signal.reason ?? `uncaught exception or unhandled rejection: ${inspect(error)}`],
       }
       await this.close()
     } finally {
@@ -86,14 +86,14 @@ export class SeedRunner {
     }
   }
 
-  #startWatchdog(livelock: AbortController): NodeJS.Timeout {
+  #startWatchdog(livelockAbort: AbortController): NodeJS.Timeout {
     const { livelockCpuSeconds = 10 } = this.#options
     let last = { progress: Number.NaN, at: 0 }
     return setInterval(() => {
       const progress = Atomics.load(this.#progress, 0)
       if (progress !== last.progress) last = { progress, at: cpuSeconds() }
       else if (cpuSeconds() - last.at > livelockCpuSeconds) {
-        livelock.abort(`livelock: simulated time did not advance in ${livelockCpuSeconds} s of CPU time`)
+        livelockAbort.abort(`livelock: simulated time did not advance in ${livelockCpuSeconds} s of CPU time`)
       }
     }, pollIntervalMs)
   }

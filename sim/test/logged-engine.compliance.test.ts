@@ -5,7 +5,7 @@ import { createReferenceChecksum } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { openLoggedEngine } from '../src/world/logged-engine.ts'
 
-describe.each([{ name: 'LoggedEngine' }, { name: 'LoggedEngine with slow reads', readWait: () => Promise.resolve() }])(
+describe.each([{ name: 'LoggedEngine' }, { name: 'LoggedEngine with slow reads', readDelay: () => Promise.resolve() }])(
   '$name',
   (deps) => {
     kvEngineCompliance(

@@ -141,11 +141,11 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
   const scratchStart = exports.scratchStart.value
   const scratchBytes = exports.scratchBytes.value
 
-  let current = new Uint8Array(memory.buffer)
+  let cachedView = new Uint8Array(memory.buffer)
   /** Returns the cached view of the memory, recreating it if memory growth has detached it. */
   const view = (): Uint8Array<ArrayBuffer> => {
-    if (current.length === 0) current = new Uint8Array(memory.buffer)
-    return current
+    if (cachedView.length === 0) cachedView = new Uint8Array(memory.buffer)
+    return cachedView
   }
   const assertInBounds = (pointer: number, length: number): void => {
     assert(pointer >= 0 && length >= 0 && pointer + length <= view().length, 'range must be in linear memory')
@@ -174,9 +174,9 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
     arenaStart,
     view,
     reserveArena(arenaBytes) {
-      const missing = arenaStart + arenaBytes - view().length
-      if (missing <= 0) return
-      const memoryBytes = view().length + Math.ceil(missing / pageBytes) * pageBytes
+      const missingBytes = arenaStart + arenaBytes - view().length
+      if (missingBytes <= 0) return
+      const memoryBytes = view().length + Math.ceil(missingBytes / pageBytes) * pageBytes
       if (!(memoryBytes <= maxMemoryBytes)) throw new KernelMemoryError(memoryBytes, maxMemoryBytes)
       memory.grow((memoryBytes - view().length) / pageBytes)
     },

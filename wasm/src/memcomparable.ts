@@ -44,8 +44,8 @@ export function encodeBytesInto(key: Uint8Array, target: Uint8Array, offset: num
   checkArgument('offset', offset, is.unsigned)
   assert(offset >= 0 && offset + encodedLength(key.length) <= target.length, 'the encoding must fit its target')
   const next = write(key, target, offset)
-  const marker = next - 1
-  for (let at = marker - (groupBytes - (key.length % groupBytes)); at < marker; at++) target[at] = 0
+  const markerOffset = next - 1
+  for (let at = markerOffset - (groupBytes - (key.length % groupBytes)); at < markerOffset; at++) target[at] = 0
   return next
 }
 
@@ -93,20 +93,20 @@ export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
   checkArgument('offset', offset, is.unsigned)
   assert(offset >= 0, 'offset must not be negative')
   // First pass: find the final group, so that the key is allocated once and only for valid input.
-  let group = offset
+  let groupOffset = offset
   let marker = 0
-  for (; ; group += encodedGroupBytes) {
-    if (group + encodedGroupBytes > encoded.length) throw malformedError(encoded.length, 'truncated')
-    marker = encoded[group + groupBytes]!
+  for (; ; groupOffset += encodedGroupBytes) {
+    if (groupOffset + encodedGroupBytes > encoded.length) throw malformedError(encoded.length, 'truncated')
+    marker = encoded[groupOffset + groupBytes]!
     if (marker !== fullMarker) break
   }
-  if (marker < fullMarker - groupBytes) throw malformedError(group + groupBytes, 'marker')
+  if (marker < fullMarker - groupBytes) throw malformedError(groupOffset + groupBytes, 'marker')
   const padding = fullMarker - marker
-  for (let at = group + groupBytes - padding; at < group + groupBytes; at++) {
+  for (let at = groupOffset + groupBytes - padding; at < groupOffset + groupBytes; at++) {
     if (encoded[at] !== 0) throw malformedError(at, 'padding')
   }
 
-  const length = ((group - offset) / encodedGroupBytes) * groupBytes + groupBytes - padding
+  const length = ((groupOffset - offset) / encodedGroupBytes) * groupBytes + groupBytes - padding
   const key = new Uint8Array(length)
   let from = offset
   let to = 0
@@ -115,7 +115,7 @@ export function decodeBytes(encoded: Uint8Array, offset = 0): DecodedBytes {
     while (to < groupEnd) key[to++] = encoded[from++]!
     from++
   }
-  return { key, next: group + encodedGroupBytes }
+  return { key, next: groupOffset + encodedGroupBytes }
 }
 
 function malformedError(offset: number, reason: MemcomparableErrorKind): MemcomparableError {

@@ -1,7 +1,7 @@
 /** Size of a slab. A slab cannot be garbage-collected while any result in it is still referenced. */
 const slabBytes = 16 * 1024
 /** Maximum length of a result that is allocated from a slab. A longer result gets its own array. */
-const maxSharedBytes = 1024
+const maxSlabResultBytes = 1024
 
 /**
  * Returns a function that copies results out of WebAssembly memory. Short results are allocated from a shared slab,
@@ -13,7 +13,7 @@ export function createResultSlab(): (memory: Uint8Array, start: number, end: num
   let usedBytes = 0
   return (memory, start, end) => {
     const length = end - start
-    if (length > maxSharedBytes) return memory.slice(start, end)
+    if (length > maxSlabResultBytes) return memory.slice(start, end)
     if (usedBytes + length > slab.length) {
       slab = new Uint8Array(slabBytes)
       usedBytes = 0

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
 import { topFunctionsBySelfTime } from '../kv/cpu-profile.ts'
-import { buildDriver, type DriveResult } from '../kv/driver.ts'
+import { buildDriver, type DriverResult } from '../kv/driver.ts'
 import { hasCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startStrata } from '../kv/servers.ts'
 import { median } from '../raft-engine/comparison.ts'
@@ -40,7 +40,7 @@ export const apiV2Bench: Bench = {
 
 async function run(context: BenchContext): Promise<void> {
   const { report, quick } = context
-  const setting = {
+  const settings = {
     recordCount: quick ? 500 : 20_000,
     valueBytes,
     scanKeys: 100,
@@ -48,7 +48,7 @@ async function run(context: BenchContext): Promise<void> {
     roundCount: quick ? 1 : 7,
     durationMs: quick ? 200 : 2_000,
   }
-  report.begin({ ...setting, durability: 'every write synced before it is acknowledged, on both sides' })
+  report.begin({ ...settings, durability: 'every write synced before it is acknowledged, on both sides' })
   if (!(await hasCommand('go', 'version'))) {
     report.note('Skipped: the driver is a Go program, and there is no `go` on this machine.')
     return
@@ -58,7 +58,7 @@ async function run(context: BenchContext): Promise<void> {
   const started: Variant[] = []
   try {
     for (const variant of variants) started.push(await start(directory, variant, profileDirectory))
-    await compare(context, setting, directory, started)
+    await compare(context, settings, directory, started)
     report.note('Driver and server share the cores of this machine in both configurations. A scan reads 100 keys.')
   } finally {
     for (const variant of started) await variant.stop()
@@ -105,7 +105,7 @@ async function compare(
   }
   // Run gets and scans after the puts, so that most keys have several versions, as in a production store.
   for (const { name, goal } of operations) {
-    const results = new Map<string, DriveResult[]>()
+    const results = new Map<string, DriverResult[]>()
     for (let round = 0; round < roundCount; round++) {
       for (const callerCount of callerCounts) {
         for (const variant of rotateForRound(started, round)) {

@@ -8,7 +8,15 @@ import type { Report } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
 import { measureIdle } from './idle-stream.ts'
 import { measureSubscriberOverhead } from './subscriber-overhead.ts'
-import { callerCount, lagsAtHalfLoad, quantile, rowsPerSecond, rowsPerWrite, type Trial, valueBytes } from './trials.ts'
+import {
+  callerCount,
+  measureLagsAtHalfLoad,
+  measureRowsPerSecond,
+  quantile,
+  rowsPerWrite,
+  type Trial,
+  valueBytes,
+} from './trials.ts'
 
 /** CDC throughput and lag, compared with etcd's watch on the same writes, and the overhead of a subscriber. */
 export const changesBench: Bench = {
@@ -72,7 +80,7 @@ async function measureThroughput(
   const catchUp = new Samples(servers)
   for (const [round, trial] of trials.entries()) {
     for (const server of rotateForRound(servers, round)) {
-      const rows = await rowsPerSecond(server, trial)
+      const rows = await measureRowsPerSecond(server, trial)
       live.add(server, [rows.live])
       catchUp.add(server, [rows.catchUp])
     }
@@ -93,7 +101,7 @@ async function measureLag(
 ): Promise<void> {
   const lags = new Samples(servers)
   for (const [round, trial] of trials.entries()) {
-    for (const server of rotateForRound(servers, round)) lags.add(server, await lagsAtHalfLoad(server, trial))
+    for (const server of rotateForRound(servers, round)) lags.add(server, await measureLagsAtHalfLoad(server, trial))
   }
   lags.reportResults(report, { name: 'changes-lag/p50', fraction: 0.5, unit: 'ms', better: 'lower' })
   lags.reportResults(report, { name: 'changes-lag', fraction: 0.99, unit: 'ms', better: 'lower' })
@@ -119,8 +127,8 @@ class Samples {
   }
 
   add({ impl }: ServerUnderTest, values: readonly number[]): void {
-    const known = this.#values.get(impl)!
-    for (const value of values) known.push(value)
+    const samples = this.#values.get(impl)!
+    for (const value of values) samples.push(value)
   }
 
   /** Reports the quantile of each server, and the ratios of the first server (StrataKV) to the others. */

@@ -17,11 +17,11 @@ export async function measureIdle(
   { configPath, regionCount, seconds }: { configPath: string; regionCount: number; seconds: number },
   report: Report,
 ): Promise<void> {
-  const data = join(directory, 'idle')
-  mkdirSync(data)
-  const server = await startStrata(data, { configPath, profileDirectory: process.env.STRATA_BENCH_PROFILE })
+  const dataDirectory = join(directory, 'idle')
+  mkdirSync(dataDirectory)
+  const server = await startStrata(dataDirectory, { configPath, profileDirectory: process.env.STRATA_BENCH_PROFILE })
   try {
-    const splitKeys = Array.from({ length: regionCount - 1 }, (_, at) => String(at).padStart(8, '0'))
+    const splitKeys = Array.from({ length: regionCount - 1 }, (_, index) => String(index).padStart(8, '0'))
     await splitRegions(
       server.address,
       splitKeys.map((key) => regionKey({ version: 'v2' }, 'raw', 0, key)),
@@ -33,16 +33,16 @@ export async function measureIdle(
       await pause(seconds * 1000)
       return (cpuMs(pid) - beforeMs) / seconds / 10
     }
-    const alone = await measureCpuPercent(server.pid)
+    const withoutSubscriber = await measureCpuPercent(server.pid)
     const store = await openWatchedStore(server.target, server.address)
     const consumer = countRows(store, await store.position())
     await consumer.live
-    const subscribed = await measureCpuPercent(server.pid)
+    const withSubscriber = await measureCpuPercent(server.pid)
     await consumer.stop()
     await store.close()
     const labels = { case: 'changes-idle', unit: '% of a core', better: 'lower' } as const
-    report.measure({ ...labels, impl: 'subscribed', value: subscribed })
-    report.measure({ ...labels, impl: 'alone', value: alone })
+    report.measure({ ...labels, impl: 'subscribed', value: withSubscriber })
+    report.measure({ ...labels, impl: 'alone', value: withoutSubscriber })
     report.note(`changes-idle: CPU time of a store with ${regionCount} idle regions.`)
   } finally {
     await server.stop()

@@ -1,8 +1,8 @@
-import type { SingleServer } from '../kv/servers.ts'
+import type { SingleProcessServer } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
 import { cpuMs } from './cpu-time.ts'
-import { countRows, quantile, type Trial, write } from './trials.ts'
+import { countRows, quantile, runWriter, type Trial } from './trials.ts'
 import { openWatchedStore, type WriteKind } from './watched-store.ts'
 
 interface Sample {
@@ -16,7 +16,7 @@ interface Sample {
  * Throughput is less meaningful, because the consumer shares the same cores.
  */
 export async function measureSubscriberOverhead(
-  server: SingleServer,
+  server: SingleProcessServer,
   trials: readonly Trial[],
   report: Report,
 ): Promise<void> {
@@ -35,9 +35,9 @@ export async function measureSubscriberOverhead(
       ['/cpu', 'cpuMicrosPerWrite', 'µs/write', 'lower'],
     ] as const
     for (const [suffix, field, unit, better] of results) {
-      const [alone, subscribed] = [samples.alone, samples.subscribed].map((variant) => {
+      const [alone, subscribed] = [samples.alone, samples.subscribed].map((variantSamples) => {
         return quantile(
-          variant.map((sample) => sample[field]),
+          variantSamples.map((sample) => sample[field]),
           0.5,
         )
       }) as [number, number]
@@ -49,19 +49,19 @@ export async function measureSubscriberOverhead(
   }
 }
 
-async function measureWithoutSubscriber(server: SingleServer, trial: Trial, kind: WriteKind): Promise<Sample> {
+async function measureWithoutSubscriber(server: SingleProcessServer, trial: Trial, kind: WriteKind): Promise<Sample> {
   const cpuBeforeMs = cpuMs(server.pid)
-  const { writesPerSecond, acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: 0, kind })
+  const { writesPerSecond, acknowledgedAtMs } = await runWriter(server, trial, { rowsPerWrite: 1, rate: 0, kind })
   return { writesPerSecond, cpuMicrosPerWrite: ((cpuMs(server.pid) - cpuBeforeMs) * 1000) / acknowledgedAtMs.length }
 }
 
-async function measureWithSubscriber(server: SingleServer, trial: Trial, kind: WriteKind): Promise<Sample> {
+async function measureWithSubscriber(server: SingleProcessServer, trial: Trial, kind: WriteKind): Promise<Sample> {
   const store = await openWatchedStore(server.target, server.address, kind)
   try {
     const consumer = countRows(store, await store.position())
     await consumer.live
     const cpuBeforeMs = cpuMs(server.pid)
-    const { writesPerSecond, acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: 0, kind })
+    const { writesPerSecond, acknowledgedAtMs } = await runWriter(server, trial, { rowsPerWrite: 1, rate: 0, kind })
     await consumer.waitForRows(acknowledgedAtMs.length)
     const cpuMicrosPerWrite = ((cpuMs(server.pid) - cpuBeforeMs) * 1000) / acknowledgedAtMs.length
     await consumer.stop()

@@ -19,14 +19,17 @@ export interface Trial {
  * Measures live throughput by subscribing during unthrottled writes, then catch-up throughput by reading the same
  * changes again.
  */
-export async function rowsPerSecond(server: ServerUnderTest, trial: Trial): Promise<{ live: number; catchUp: number }> {
+export async function measureRowsPerSecond(
+  server: ServerUnderTest,
+  trial: Trial,
+): Promise<{ live: number; catchUp: number }> {
   const store = await openWatchedStore(server.target, server.address)
   try {
     const from = await store.position()
     const startedAt = nowMs()
     const consumer = countRows(store, from)
     await consumer.live
-    const { acknowledgedAtMs } = await write(server, trial, { rowsPerWrite, rate: 0 })
+    const { acknowledgedAtMs } = await runWriter(server, trial, { rowsPerWrite, rate: 0 })
     const rowCount = acknowledgedAtMs.length * rowsPerWrite
     const live =
       rowCount / (((await consumer.waitForRows(rowCount)) - firstWriteAt(acknowledgedAtMs, startedAt)) / 1000)
@@ -50,8 +53,8 @@ function firstWriteAt(acknowledgedAtMs: readonly number[], startedAt: number): n
  * Returns, for each write, the milliseconds from its acknowledgement until the consumer received it, or 0 if the
  * consumer received the write before it was acknowledged.
  */
-export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Promise<number[]> {
-  const full = await write(server, { ...trial, durationMs: trial.durationMs / 2 }, { rowsPerWrite: 1, rate: 0 })
+export async function measureLagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Promise<number[]> {
+  const fullLoad = await runWriter(server, { ...trial, durationMs: trial.durationMs / 2 }, { rowsPerWrite: 1, rate: 0 })
   const store = await openWatchedStore(server.target, server.address)
   try {
     const seenAt: number[] = []
@@ -59,7 +62,7 @@ export async function lagsAtHalfLoad(server: ServerUnderTest, trial: Trial): Pro
       seenAt[Number(decoder.decode(key).split('/')[0])] = nowMs()
     })
     await consumer.live
-    const { acknowledgedAtMs } = await write(server, trial, { rowsPerWrite: 1, rate: full.writesPerSecond / 2 })
+    const { acknowledgedAtMs } = await runWriter(server, trial, { rowsPerWrite: 1, rate: fullLoad.writesPerSecond / 2 })
     await consumer.waitForRows(acknowledgedAtMs.length)
     await consumer.stop()
     return acknowledgedAtMs.map((at, index) => Math.max(0, seenAt[index]! - at))
@@ -74,13 +77,13 @@ const decoder = new TextDecoder()
 export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint8Array) => void = () => {}) {
   let seenCount = 0
   let expectedCount = Number.POSITIVE_INFINITY
-  let lastAt = 0
+  let lastReceivedAt = 0
   let finish = () => {}
   const subscription = store.subscribe(from, (keys) => {
     if (keys.length === 0) return
     for (const key of keys) onKey(key)
     seenCount += keys.length
-    lastAt = nowMs()
+    lastReceivedAt = nowMs()
     if (seenCount >= expectedCount) finish()
   })
   return {
@@ -93,14 +96,14 @@ export function countRows(store: WatchedStore, from: Position, onKey: (key: Uint
         })
       }
       if (seenCount > rowCount) throw new Error(`${rowCount} rows were written, but ${seenCount} arrived`)
-      return lastAt
+      return lastReceivedAt
     },
     live: subscription.live,
     stop: () => subscription.stop(),
   }
 }
 
-export async function write(
+export async function runWriter(
   { target, address }: ServerUnderTest,
   { seed, durationMs, directory }: Trial,
   load: { readonly rowsPerWrite: number; readonly rate: number; readonly kind?: WriteKind },

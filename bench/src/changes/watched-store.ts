@@ -55,15 +55,15 @@ async function openStrata(address: string, kind: WriteKind): Promise<WatchedStor
     },
     subscribe(from, onKeys) {
       const batches = client.changes({ from, kind }).batches()[Symbol.asyncIterator]()
-      let begin = () => {}
+      let resolveLive = () => {}
       const live = new Promise<void>((resolve) => {
-        begin = resolve
+        resolveLive = resolve
       })
       const done = (async () => {
         for (;;) {
           const step = await batches.next()
           if (step.done) return
-          begin()
+          resolveLive()
           onKeys(step.value.changes.map(({ key }) => key))
         }
       })()
@@ -81,7 +81,7 @@ async function openStrata(address: string, kind: WriteKind): Promise<WatchedStor
 
 async function openEtcd(address: string): Promise<WatchedStore> {
   const rpc = grpcRpc({ clock: systemClock(), random: systemRandom() })
-  const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
+  const fullRange = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) }
   return {
     async position() {
       const response = await rpc.unary(address, etcdKvMethods.txn, TxnRequest.create())
@@ -98,16 +98,16 @@ async function openEtcd(address: string): Promise<WatchedStore> {
       const ended = new Promise<void>((resolve) => {
         call.onEnd(() => resolve())
       })
-      let begin = () => {}
+      let resolveLive = () => {}
       const live = new Promise<void>((resolve) => {
-        begin = resolve
+        resolveLive = resolve
       })
       call.onMessage(({ events, created }) => {
-        if (created) begin()
+        if (created) resolveLive()
         if (events.length > 0) onKeys(events.map(({ kv }) => kv!.key))
       })
       const startRevision = Number(from) + 1
-      const value = WatchCreateRequest.create({ ...everything, startRevision })
+      const value = WatchCreateRequest.create({ ...fullRange, startRevision })
       call.write({ requestUnion: { case: 'createRequest', value } })
       return {
         live,

@@ -39,22 +39,22 @@ const acknowledgedAtMs: number[] = []
 const store = await openWatchedStore(values.target as Target, values.address!, values.kind as WriteKind)
 const startedAt = clock.now()
 let writeCount = 0
-const caller = async () => {
+const runCaller = async () => {
   for (;;) {
     const index = writeCount++
     const dueMs = rate === 0 ? 0 : (index / rate) * 1000
     const aheadMs = dueMs - (clock.now() - startedAt)
     if (aheadMs > 0) await sleep(clock, aheadMs)
     if (clock.now() - startedAt >= durationMs) return
-    const pairs = Array.from({ length: rowsPerWrite }, (_, at): Pair => {
-      return { key: encoder.encode(`${index}/${at}`), value }
+    const pairs = Array.from({ length: rowsPerWrite }, (_, row): Pair => {
+      return { key: encoder.encode(`${index}/${row}`), value }
     })
     await store.write(pairs)
     acknowledgedAtMs[index] = Number(process.hrtime.bigint()) / 1e6
   }
 }
-await Promise.all(Array.from({ length: Number(values.callers) }, caller))
+await Promise.all(Array.from({ length: Number(values.callers) }, runCaller))
 const elapsedMs = clock.now() - startedAt
 await store.close()
-const written: WriterResult = { writesPerSecond: (acknowledgedAtMs.length / elapsedMs) * 1000, acknowledgedAtMs }
-console.log(JSON.stringify(written))
+const result: WriterResult = { writesPerSecond: (acknowledgedAtMs.length / elapsedMs) * 1000, acknowledgedAtMs }
+console.log(JSON.stringify(result))

@@ -71,7 +71,7 @@ function createOperation(client: Client): (index: number, value: Uint8Array) => 
       return async (index) => checkSize(await raw.get(keyOf(index)))
     case 'raw-batch-get':
       return async (index) => {
-        const keys = Array.from({ length: batchKeyCount }, (_, at) => keyOf((index + at) % recordCount))
+        const keys = Array.from({ length: batchKeyCount }, (_, offset) => keyOf((index + offset) % recordCount))
         for (const found of await raw.batchGet(keys)) checkSize(found)
       }
     case 'txn-load':
@@ -91,8 +91,8 @@ async function drive(run: (index: number, value: Uint8Array) => Promise<void>, d
   const startedAt = clock.now()
   const latencies: number[] = []
   let next = 0
-  const caller = async (number: number) => {
-    const random = seededRandom(Number(values.seed) * 1_000_003 + number)
+  const runCaller = async (callerIndex: number) => {
+    const random = seededRandom(Number(values.seed) * 1_000_003 + callerIndex)
     const value = Uint8Array.from({ length: valueBytes }, () => random.uint32() & 0xff)
     for (;;) {
       const index = isLoad ? next++ : random.uint32() % recordCount
@@ -103,7 +103,7 @@ async function drive(run: (index: number, value: Uint8Array) => Promise<void>, d
     }
   }
   const cpuBefore = process.cpuUsage()
-  await Promise.all(Array.from({ length: callerCount }, (_, number) => caller(number)))
+  await Promise.all(Array.from({ length: callerCount }, (_, callerIndex) => runCaller(callerIndex)))
   const cpu = process.cpuUsage(cpuBefore)
   const elapsedMs = clock.now() - startedAt
   latencies.sort((left, right) => left - right)

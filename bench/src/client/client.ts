@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Bench, BenchContext } from '../bench.ts'
-import { buildDriver, type DriveResult, type Driver } from '../kv/driver.ts'
+import { buildDriver, type Driver, type DriverResult } from '../kv/driver.ts'
 import { hasCommand, runCommand } from '../kv/process.ts'
 import { type ServerUnderTest, startStrata } from '../kv/servers.ts'
 import type { Report } from '../report.ts'
@@ -70,8 +70,8 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     const hasGo = await hasCommand('go', 'version')
     if (!hasGo) report.note('No baseline: client-go needs `go`, which is not on this machine.')
     const goDriver = hasGo ? await buildDriver(directory) : undefined
-    for (const each of cases) {
-      await compare(each, { report, directory, goDriver, seed, roundCount, durationMs, warmupMs, recordCount })
+    for (const benchCase of cases) {
+      await compare(benchCase, { report, directory, goDriver, seed, roundCount, durationMs, warmupMs, recordCount })
     }
     report.note(
       'ops/cpu-s: operations per second of CPU time of the client process (for in-process: of node and client together).',
@@ -86,23 +86,23 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
  * Uses fresh data for each case. The clients alternate within each round, so that changes in machine performance over
  * time affect all of them.
  */
-async function compare(each: Case, setting: Settings): Promise<void> {
-  const { report, goDriver, seed, roundCount } = setting
-  const directory = join(setting.directory, each.name)
+async function compare(benchCase: Case, settings: Settings): Promise<void> {
+  const { report, goDriver, seed, roundCount } = settings
+  const directory = join(settings.directory, benchCase.name)
   mkdirSync(directory)
   const server = await startStrata(directory)
   const variants: readonly Variant[] =
     goDriver === undefined ? ['in-process', 'grpc'] : ['in-process', 'grpc', 'client-go']
-  const results = callerCounts.map(() => new Map<Variant, DriveResult[]>(variants.map((variant) => [variant, []])))
+  const results = callerCounts.map(() => new Map<Variant, DriverResult[]>(variants.map((variant) => [variant, []])))
   try {
     const drive = (variant: Variant, operation: Operation, callerCount: number, driveSeed: number) =>
-      driveOnce(variant, { operation, callerCount, seed: driveSeed }, { ...setting, directory, server })
-    await drive('in-process', each.load, loadCallerCount, seed)
-    await drive('grpc', each.load, loadCallerCount, seed)
+      driveOnce(variant, { operation, callerCount, seed: driveSeed }, { ...settings, directory, server })
+    await drive('in-process', benchCase.load, loadCallerCount, seed)
+    await drive('grpc', benchCase.load, loadCallerCount, seed)
     for (let round = 0; round < roundCount; round++) {
       for (const [index, callerCount] of callerCounts.entries()) {
         for (const variant of variants) {
-          results[index]!.get(variant)!.push(await drive(variant, each.operation, callerCount, seed + round))
+          results[index]!.get(variant)!.push(await drive(variant, benchCase.operation, callerCount, seed + round))
         }
       }
     }
@@ -110,7 +110,7 @@ async function compare(each: Case, setting: Settings): Promise<void> {
     await server.stop()
   }
   for (const [index, callerCount] of callerCounts.entries())
-    reportResults(report, `${each.name}/${callerCount}`, results[index]!)
+    reportResults(report, `${benchCase.name}/${callerCount}`, results[index]!)
 }
 
 interface Trial {
@@ -122,12 +122,12 @@ interface Trial {
 async function driveOnce(
   variant: Variant,
   { operation, callerCount, seed }: Trial,
-  setting: Settings & { readonly server: ServerUnderTest },
-): Promise<DriveResult> {
-  const { durationMs, warmupMs, recordCount, server, directory } = setting
+  settings: Settings & { readonly server: ServerUnderTest },
+): Promise<DriverResult> {
+  const { durationMs, warmupMs, recordCount, server, directory } = settings
   const isLoad = operation === 'load' || operation === 'txn-load'
   const common = { callerCount, durationMs, warmupMs: isLoad ? 0 : warmupMs, recordCount, valueBytes, seed }
-  if (variant === 'client-go') return setting.goDriver!.drive(server, { ...common, operation })
+  if (variant === 'client-go') return settings.goDriver!.drive(server, { ...common, operation })
   const target = variant === 'grpc' ? ['--address', server.address] : ['--data-dir', join(directory, 'in-process')]
   const output = await runCommand(
     process.execPath,
@@ -140,11 +140,11 @@ async function driveOnce(
     ],
     directory,
   )
-  return JSON.parse(output) as DriveResult
+  return JSON.parse(output) as DriverResult
 }
 
-function reportResults(report: Report, name: string, results: ReadonlyMap<Variant, readonly DriveResult[]>): void {
-  const medianOf = (variant: Variant, metric: (result: DriveResult) => number): number => {
+function reportResults(report: Report, name: string, results: ReadonlyMap<Variant, readonly DriverResult[]>): void {
+  const medianOf = (variant: Variant, metric: (result: DriverResult) => number): number => {
     const values = results
       .get(variant)!
       .map(metric)

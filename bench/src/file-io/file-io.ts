@@ -26,7 +26,7 @@ interface Variant {
   readonly impl: string
   readonly fs: FileSystem
   readonly file: File
-  end(): Promise<void>
+  closeFileSystem(): Promise<void>
 }
 
 /** The samples of all trials of one backend. */
@@ -68,15 +68,20 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
       }
     }
     const fs = createNodeFileSystem()
-    variants.push({ impl: 'node', fs, file: await createFilledFile(fs, join(directory, 'node')), end: async () => {} })
+    variants.push({
+      impl: 'node',
+      fs,
+      file: await createFilledFile(fs, join(directory, 'node')),
+      closeFileSystem: async () => {},
+    })
     for (const scenario of scenarios) {
       for (const [label, sizeBytes] of sizes) {
         const samples = await measure(variants, { scenario, sizeBytes, roundCount, trialMs, random })
         reportCase({ report, name: `${label}/${scenario}`, variants, samples })
       }
     }
-    for (const { impl, fs: used } of variants) {
-      const fallback = 'fallback' in used ? used.fallback : undefined
+    for (const { impl, fs: variantFs } of variants) {
+      const fallback = 'fallback' in variantFs ? variantFs.fallback : undefined
       if (typeof fallback === 'string') report.note(`${impl} used a fallback: ${fallback}`)
     }
     report.note(
@@ -86,7 +91,7 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
   } finally {
     for (const variant of variants) {
       await variant.file.close()
-      await variant.end()
+      await variant.closeFileSystem()
     }
     await rm(directory, { recursive: true, force: true })
   }
@@ -94,13 +99,18 @@ async function run({ quick, report, seed }: BenchContext): Promise<void> {
 
 async function openNative(backend: NativeBackend, directory: string): Promise<Variant> {
   const fs = openNativeFileSystem({ backend })
-  return { impl: backend, fs, file: await createFilledFile(fs, join(directory, backend)), end: () => fs.close() }
+  return {
+    impl: backend,
+    fs,
+    file: await createFilledFile(fs, join(directory, backend)),
+    closeFileSystem: () => fs.close(),
+  }
 }
 
 async function createFilledFile(fs: FileSystem, path: string): Promise<File> {
   const file = await fs.open(path, 'create-new')
   const chunk = new Uint8Array(1024 * 1024).fill(1)
-  for (let at = 0; at < fileBytes; at += chunk.length) await file.writeAt([chunk], at)
+  for (let offset = 0; offset < fileBytes; offset += chunk.length) await file.writeAt([chunk], offset)
   await file.sync('all')
   return file
 }
@@ -144,13 +154,13 @@ async function measure(variants: readonly Variant[], options: MeasureOptions): P
 async function runTrial({ file }: Variant, data: Uint8Array, trialMs: number): Promise<number[]> {
   const latenciesMs: number[] = []
   const end = process.hrtime.bigint() + BigInt(Math.round(trialMs * 1e6))
-  let at = 0
+  let offset = 0
   for (let start = process.hrtime.bigint(); start < end; ) {
-    await file.writeAt([data], at, 'data')
+    await file.writeAt([data], offset, 'data')
     const now = process.hrtime.bigint()
     latenciesMs.push(Number(now - start) / 1e6)
     start = now
-    at = (at + data.length) % fileBytes
+    offset = (offset + data.length) % fileBytes
   }
   return latenciesMs
 }
@@ -175,10 +185,11 @@ function reportCase({ report, name, variants, samples }: CaseResults): void {
       const extraColumns = { writes: String(samples.get(impl)!.latenciesMs.length) }
       report.measure({ case: `${metric}/${name}`, impl, value, unit, better, extraColumns })
     }
-    const ours = values.get('native')
-    if (ours === undefined) continue
+    const nativeValue = values.get('native')
+    if (nativeValue === undefined) continue
     for (const [impl, value] of values) {
-      if (impl !== 'native') report.ratio({ case: `${metric}/${name}`, ratio: ours / value, against: impl, better })
+      if (impl !== 'native')
+        report.ratio({ case: `${metric}/${name}`, ratio: nativeValue / value, against: impl, better })
     }
   }
 }

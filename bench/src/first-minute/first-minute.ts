@@ -57,15 +57,15 @@ async function run({ report, quick, against }: BenchContext): Promise<void> {
     }
   }
   for (const name of Object.keys(cases) as Case[]) {
-    const [ours, theirs] = commits.map((commit) => {
+    const [headSeconds, baselineSeconds] = commits.map((commit) => {
       const measured = seconds.get(commit)![name]
       if (measured.length === 0) return undefined
       const value = median(measured)
       report.measure({ case: name, impl: commit, value, unit: 's', better: 'lower' })
       return value
     })
-    if (ours === undefined || theirs === undefined) continue
-    report.ratio({ case: name, ratio: ours / theirs, against: against!, better: 'lower' })
+    if (headSeconds === undefined || baselineSeconds === undefined) continue
+    report.ratio({ case: name, ratio: headSeconds / baselineSeconds, against: against!, better: 'lower' })
   }
   for (const [name, description] of Object.entries(cases)) report.note(`${name}: ${description}.`)
 }
@@ -80,7 +80,7 @@ async function measure(
   clock: Clock,
   lastStep: 'start' | 'build' | 'test' | 'all',
 ): Promise<void> {
-  using _removed = clone
+  using _disposeClone = clone
   const time = async (name: Case, body: () => Promise<unknown>): Promise<void> => {
     const startedAt = clock.now()
     await body()

@@ -55,11 +55,11 @@ const style = `
 export function drawChart(title: string, variants: readonly ChartedVariant[]): string {
   const width = margin.left + variants.length * (panel.width + gap.x) - gap.x + margin.right
   const height = margin.top + rows.length * (panel.height + gap.y) - gap.y + margin.bottom
-  const columns = variants.map(({ name }, at) => {
-    const x = margin.left + at * (panel.width + gap.x)
+  const columns = variants.map(({ name }, column) => {
+    const x = margin.left + column * (panel.width + gap.x)
     return `<text class="side" x="${x}" y="22">${name}</text>`
   })
-  const panels = rows.map((row, at) => drawRow(row, variants, margin.top + at * (panel.height + gap.y)))
+  const panels = rows.map((row, rowIndex) => drawRow(row, variants, margin.top + rowIndex * (panel.height + gap.y)))
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="title">
   <title id="title">${title}</title>
   <style>${style}</style>
@@ -76,7 +76,7 @@ function drawRow({ title, series, isLogarithmic }: Row, variants: readonly Chart
     ? scaleLog([1, Math.max(10, largest)], [panel.height, 0]).nice()
     : scaleLinear([0, largest], [panel.height, 0]).nice(4)
   const ticks = isLogarithmic ? y.ticks().filter((tick) => Number.isInteger(Math.log10(tick))) : y.ticks(4)
-  const panels = variants.map((variant, at) => {
+  const panels = variants.map((variant, column) => {
     const values = variant[series]
     const x = scaleLinear([0, values.length], [0, panel.width])
     // A second in which all writes were rejected has no p99.
@@ -87,16 +87,16 @@ function drawRow({ title, series, isLogarithmic }: Row, variants: readonly Chart
       .x((_, second) => x(second))
       .y(height)
       .digits(1)
-    const below = area<number>()
+    const filledArea = area<number>()
       .defined(isDrawn)
       .x((_, second) => x(second))
       .y0(panel.height)
       .y1(height)
       .digits(1)
     return [
-      `<g transform="translate(${margin.left + at * (panel.width + gap.x)} ${top})">`,
+      `<g transform="translate(${margin.left + column * (panel.width + gap.x)} ${top})">`,
       ...ticks.map((tick) => `<path class="grid" d="M0 ${y(tick).toFixed(1)}H${panel.width}"/>`),
-      ...(at > 0
+      ...(column > 0
         ? []
         : ticks.map(
             (tick) => `<text class="number" x="-6" y="${(y(tick) + 4).toFixed(1)}">${shortNumber(tick)}</text>`,
@@ -104,7 +104,7 @@ function drawRow({ title, series, isLogarithmic }: Row, variants: readonly Chart
       ...x
         .ticks(3)
         .map((second) => `<text class="second" x="${x(second).toFixed(1)}" y="${panel.height + 14}">${second}</text>`),
-      `<path class="area" d="${below(values) ?? ''}"/>`,
+      `<path class="area" d="${filledArea(values) ?? ''}"/>`,
       `<path class="line" d="${curve(values) ?? ''}"/>`,
       '</g>',
     ].join('')

@@ -10,8 +10,8 @@ import { buildSlowDisk } from '../raft-engine/slow-disk.ts'
 import type { Better } from '../report.ts'
 import { type ChartedVariant, drawChart } from './chart.ts'
 import { countLeaderChanges } from './leader-changes.ts'
-import { level0BySecond, level0Counts } from './level0-files.ts'
-import { buildTimelineDriver, type DriveTimeline, type Timeline, type TimelineLoad } from './timeline.ts'
+import { maxLevel0FilesPerSecond, parseLevel0Counts } from './level0-files.ts'
+import { buildTimelineDriver, type Timeline, type TimelineDriver, type TimelineLoad } from './timeline.ts'
 
 /** The configurations to compare, all with the same build. The first is the default configuration. */
 const variants = [
@@ -36,7 +36,7 @@ const defaultStoreCount = 3
  * with 32 MiB memtables at 12 MiB/s. Scaling both down lets nine stores run concurrently without saturating the CPU.
  */
 const diskBytes = MiB(256)
-const tableBytesPerSecond = MiB(1.5)
+const sstBytesPerSecond = MiB(1.5)
 
 /** Values are large to keep CPU usage low, because CPU time depends mostly on the number of writes. */
 const valueBytes = KiB(16)
@@ -67,20 +67,20 @@ interface Metric {
   readonly name: string
   readonly unit: string
   readonly better: Better
-  readonly of: (result: VariantResult) => number
+  readonly getValue: (result: VariantResult) => number
 }
 
 const metrics: readonly Metric[] = [
-  { name: 'p99', unit: 'ms', better: 'lower', of: ({ p99Ms }) => p99Ms },
-  { name: 'p999', unit: 'ms', better: 'lower', of: ({ p999Ms }) => p999Ms },
-  { name: 'longest-gap', unit: 'ms', better: 'lower', of: ({ longestGapMs }) => longestGapMs },
-  { name: 'throughput', unit: 'ops/s', better: 'higher', of: writesPerSecond },
-  { name: 'elections', unit: 'elections', better: 'lower', of: ({ elections }) => elections },
-  { name: 'read-p99', unit: 'ms', better: 'lower', of: ({ readP99Ms }) => readP99Ms },
-  { name: 'qps-swing', unit: 'of the mean', better: 'lower', of: qpsCoefficientOfVariation },
-  { name: 'debt-max', unit: 'files', better: 'lower', of: ({ level0Files }) => Math.max(...level0Files) },
-  { name: 'refused', unit: 'writes', better: 'lower', of: ({ rejected }) => rejected },
-  { name: 'failed', unit: 'writes', better: 'lower', of: ({ failed }) => failed },
+  { name: 'p99', unit: 'ms', better: 'lower', getValue: ({ p99Ms }) => p99Ms },
+  { name: 'p999', unit: 'ms', better: 'lower', getValue: ({ p999Ms }) => p999Ms },
+  { name: 'longest-gap', unit: 'ms', better: 'lower', getValue: ({ longestGapMs }) => longestGapMs },
+  { name: 'throughput', unit: 'ops/s', better: 'higher', getValue: writesPerSecond },
+  { name: 'elections', unit: 'elections', better: 'lower', getValue: ({ elections }) => elections },
+  { name: 'read-p99', unit: 'ms', better: 'lower', getValue: ({ readP99Ms }) => readP99Ms },
+  { name: 'qps-swing', unit: 'of the mean', better: 'lower', getValue: qpsCoefficientOfVariation },
+  { name: 'debt-max', unit: 'files', better: 'lower', getValue: ({ level0Files }) => Math.max(...level0Files) },
+  { name: 'refused', unit: 'writes', better: 'lower', getValue: ({ rejected }) => rejected },
+  { name: 'failed', unit: 'writes', better: 'lower', getValue: ({ failed }) => failed },
 ]
 
 /** Measures what clients see when they write more than compaction can keep up with. */
@@ -98,19 +98,19 @@ async function run(context: BenchContext): Promise<void> {
   const selectedLoads = loads
     .filter(({ name }) => variants.some(({ impl }) => isSelected(`${name}/${impl}`)))
     .slice(0, quick ? 1 : undefined)
-  const times = quick
+  const phaseSeconds = quick
     ? { fill: 1, sustained: 1, warmup: 1, load: 2 }
     : { fill: 90, sustained: 120, warmup: 60, load: 300 }
   // Starting nine stores would dominate a quick run.
   const storeCount = quick ? 1 : defaultStoreCount
   report.begin({
     storeCount,
-    tableBytesPerSecond,
+    tableBytesPerSecond: sstBytesPerSecond,
     diskBytes,
     valueBytes,
     recordCount,
-    warmupSeconds: times.warmup,
-    seconds: times.load,
+    warmupSeconds: phaseSeconds.warmup,
+    seconds: phaseSeconds.load,
     variants: selectedVariants.map(({ impl }) => impl),
     durability: 'a write is synced by a majority before it is acknowledged',
   })
@@ -131,26 +131,26 @@ async function run(context: BenchContext): Promise<void> {
       const serverDirectory = join(directory, impl)
       mkdirSync(serverDirectory)
       const cluster = await startStrataCluster(serverDirectory, storeCount, {
-        storeEnv: slowDisk.throttleSstWrites(tableBytesPerSecond, diskBytes),
+        storeEnv: slowDisk.throttleSstWrites(sstBytesPerSecond, diskBytes),
         // With leader balancing off, every leader change is an election.
         config: `[schedule]\nleader-schedule-limit = 0\n[storage.flow-control]\n${config}\n`,
       })
       running.push({ impl, cluster })
     }
     const common = { recordCount, valueBytes, seed }
-    const sustained = await measureSustained(running, drive, {
+    const sustainableRate = await measureSustainableRate(running, drive, {
       ...common,
       writesPerSecond: 0,
-      warmupSeconds: times.fill,
-      seconds: times.sustained,
+      warmupSeconds: phaseSeconds.fill,
+      seconds: phaseSeconds.sustained,
     })
-    report.note(`Compaction sustains ${sustained.toFixed(0)} writes per second.`)
+    report.note(`Compaction sustains ${sustainableRate.toFixed(0)} writes per second.`)
     for (const { name, factor } of selectedLoads) {
       if (!quick) await Promise.all(running.map(({ cluster }) => waitForIdle(cluster)))
-      const load = { ...common, warmupSeconds: times.warmup, seconds: times.load }
+      const load = { ...common, warmupSeconds: phaseSeconds.warmup, seconds: phaseSeconds.load }
       const cpuUtilization = startCpuUtilizationMeter()
       const results = await Promise.all(
-        running.map((variant) => measure(variant, drive, { ...load, writesPerSecond: sustained * factor })),
+        running.map((variant) => measure(variant, drive, { ...load, writesPerSecond: sustainableRate * factor })),
       )
       reportResults(context, name, results)
       report.note(
@@ -173,68 +173,71 @@ async function run(context: BenchContext): Promise<void> {
  * Fills the LSM trees of all variants. Returns the writes per second of the `off` variant, which only the engine's
  * write stalls throttle, or of the first variant if `off` is not selected.
  */
-async function measureSustained(
+async function measureSustainableRate(
   running: readonly Variant[],
-  drive: DriveTimeline,
+  drive: TimelineDriver,
   load: TimelineLoad,
 ): Promise<number> {
   const timelines = await Promise.all(running.map(({ cluster }) => drive(cluster.address, load)))
-  const baseline = running.findIndex(({ impl }) => impl === 'off')
+  const baselineIndex = running.findIndex(({ impl }) => impl === 'off')
   // A short run may complete no writes. Return at least 1, because the driver treats a rate of 0 as unthrottled.
-  return Math.max(1, writesPerSecond(timelines[Math.max(0, baseline)]!))
+  return Math.max(1, writesPerSecond(timelines[Math.max(0, baselineIndex)]!))
 }
 
-async function measure({ impl, cluster }: Variant, drive: DriveTimeline, load: TimelineLoad): Promise<VariantResult> {
-  const driving = drive(cluster.address, load)
-  const elections = await countLeaderChanges(cluster.address, driving)
-  const timeline = await driving
+async function measure({ impl, cluster }: Variant, drive: TimelineDriver, load: TimelineLoad): Promise<VariantResult> {
+  const timelinePromise = drive(cluster.address, load)
+  const elections = await countLeaderChanges(cluster.address, timelinePromise)
+  const timeline = await timelinePromise
   const { startedAt, seconds } = timeline
-  const countsByStore = cluster.stores.map((store) => level0BySecond(level0CountsOf(store), startedAt, seconds.length))
+  const countsByStore = cluster.stores.map((store) =>
+    maxLevel0FilesPerSecond(level0CountsOf(store), startedAt, seconds.length),
+  )
   const level0Files = seconds.map((_, second) => Math.max(...countsByStore.map((counts) => counts[second]!)))
   return { ...timeline, impl, elections, level0Files }
 }
 
 function level0CountsOf({ dataDirectory }: StrataCluster['stores'][number]) {
-  return level0Counts(readFileSync(join(dataDirectory, 'kv', 'LOG'), 'utf8'))
+  return parseLevel0Counts(readFileSync(join(dataDirectory, 'kv', 'LOG'), 'utf8'))
 }
 
 /** Resolves when all stores have applied the backlog of the previous load and compaction has caught up. */
 async function waitForIdle({ stores }: StrataCluster): Promise<void> {
   const clock = systemClock()
-  const end = clock.now() + maxIdleWaitMs
+  const deadline = clock.now() + maxIdleWaitMs
   const isIdle = () =>
     stores.every((store) => {
       const last = level0CountsOf(store).at(-1)
       return last === undefined || (last.count < level0CompactionTrigger && last.at < Date.now() - idleMs)
     })
   while (!isIdle()) {
-    if (clock.now() > end) throw new Error(`compaction has not caught up within ${maxIdleWaitMs / 1000} s`)
+    if (clock.now() > deadline) throw new Error(`compaction has not caught up within ${maxIdleWaitMs / 1000} s`)
     await sleep(clock, 1000)
   }
 }
 
-function reportResults({ report, quick }: BenchContext, load: string, results: readonly VariantResult[]): void {
+function reportResults({ report, quick }: BenchContext, loadName: string, results: readonly VariantResult[]): void {
   const ours = results.find(({ impl }) => impl === variants[0].impl)
-  for (const { name, unit, better, of } of metrics) {
-    const label = `${name}/${load}`
-    for (const result of results) report.measure({ case: label, impl: result.impl, value: of(result), unit, better })
+  for (const { name, unit, better, getValue } of metrics) {
+    const label = `${name}/${loadName}`
+    for (const result of results)
+      report.measure({ case: label, impl: result.impl, value: getValue(result), unit, better })
     if (ours === undefined) continue
     for (const result of results) {
-      if (result === ours || of(result) === 0) continue
-      report.ratio({ case: label, ratio: of(ours) / of(result), against: result.impl, better })
+      if (result === ours || getValue(result) === 0) continue
+      report.ratio({ case: label, ratio: getValue(ours) / getValue(result), against: result.impl, better })
     }
   }
   for (const { impl, seconds } of results) {
     const count = seconds.filter(({ written }) => written === 0).length
-    report.note(`${load}: ${impl} has ${count} of ${seconds.length} seconds without a write.`)
+    report.note(`${loadName}: ${impl} has ${count} of ${seconds.length} seconds without a write.`)
     if (impl === 'off' && count === 0 && !quick)
       report.note(
-        `${load} is not a valid comparison: the engine's write stalls never blocked all writes for a full second.`,
+        `${loadName} is not a valid comparison: the engine's write stalls never blocked all writes for a full second.`,
       )
   }
 }
 
-function chartOf(load: string, results: readonly VariantResult[]): string {
+function chartOf(loadName: string, results: readonly VariantResult[]): string {
   const charted = results.map(
     ({ impl, seconds, level0Files }): ChartedVariant => ({
       name: impl,
@@ -244,7 +247,7 @@ function chartOf(load: string, results: readonly VariantResult[]): string {
       level0Files,
     }),
   )
-  return drawChart(`Clients write ${load.replace('x', ' times')} as much as compaction sustains`, charted)
+  return drawChart(`Clients write ${loadName.replace('x', ' times')} as much as compaction sustains`, charted)
 }
 
 function writesPerSecond({ written, seconds }: Timeline): number {

@@ -13,10 +13,10 @@ interface RegionsJson {
 export async function countLeaderChanges(pdAddress: string, until: Promise<unknown>): Promise<number> {
   const clock = systemClock()
   let isDone = false
-  const end = () => {
+  const markDone = () => {
     isDone = true
   }
-  until.then(end, end)
+  until.then(markDone, markDone)
   const leaders = new Map<number, number>()
   let changeCount = 0
   while (!isDone) {

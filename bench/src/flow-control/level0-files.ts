@@ -14,7 +14,7 @@ const compactionPattern = /^compacted to: files\[ (\d+) /
  * file count after each compaction. Before the first compaction the count can be too high, because LevelDB places a
  * flushed file at a deeper level if it overlaps no other file.
  */
-export function level0Counts(log: string): Level0Count[] {
+export function parseLevel0Counts(log: string): Level0Count[] {
   const counts: Level0Count[] = []
   let count = 0
   for (const line of log.split('\n')) {
@@ -32,7 +32,7 @@ export function level0Counts(log: string): Level0Count[] {
 }
 
 /** Returns the maximum number of level-0 files in each second, starting at `startedAt`. */
-export function level0BySecond(counts: readonly Level0Count[], startedAt: number, seconds: number): number[] {
+export function maxLevel0FilesPerSecond(counts: readonly Level0Count[], startedAt: number, seconds: number): number[] {
   return Array.from({ length: seconds }, (_, second) => {
     const [from, to] = [startedAt + second * 1000, startedAt + (second + 1) * 1000]
     const before = counts.findLast(({ at }) => at < from)?.count ?? 0

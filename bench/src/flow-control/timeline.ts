@@ -44,10 +44,10 @@ export interface Timeline {
 }
 
 /** Runs a load against the cluster whose PD is at `address`. */
-export type DriveTimeline = (address: string, load: TimelineLoad) => Promise<Timeline>
+export type TimelineDriver = (address: string, load: TimelineLoad) => Promise<Timeline>
 
 /** @param directory the driver's working directory */
-export async function buildTimelineDriver(directory: string): Promise<DriveTimeline> {
+export async function buildTimelineDriver(directory: string): Promise<TimelineDriver> {
   const binary = await buildGoProgram('./timeline')
   return async (address, { writesPerSecond, warmupSeconds, seconds, recordCount, valueBytes, seed }) => {
     const flags = {

@@ -37,8 +37,8 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
         ['memory', metrics.bytesPerReplica / 1024, 'KiB/replica'],
         ['open', metrics.openDurationMs, 'ms'],
       ] as const
-      for (const [what, value, unit] of measured) {
-        report.measure({ case: `${name}/${what}`, impl: 'stratakv', value, unit, better: 'lower' })
+      for (const [metricName, value, unit] of measured) {
+        report.measure({ case: `${name}/${metricName}`, impl: 'stratakv', value, unit, better: 'lower' })
       }
     } finally {
       rmSync(directory, { recursive: true, force: true })
@@ -63,16 +63,16 @@ async function measure({ directory, replicaCount, regionCount, idleSeconds, tick
   const openAll = async (): Promise<IdleStore[]> => {
     const network = newNetwork()
     const stores: IdleStore[] = []
-    for (let at = 0; at < replicaCount; at++) {
-      const deps = { directory: join(directory, `store-${at}`), network, placementDriver, random, tickMs }
-      stores.push(await openIdleStore(deps, `127.0.0.1:${20_160 + at}`))
+    for (let index = 0; index < replicaCount; index++) {
+      const deps = { directory: join(directory, `store-${index}`), network, placementDriver, random, tickMs }
+      stores.push(await openIdleStore(deps, `127.0.0.1:${20_160 + index}`))
     }
     return stores
   }
-  const prepared = await openAll()
-  await createRegions(prepared, regionCount)
-  await waitForIdle(prepared, regionCount)
-  for (const store of prepared.splice(0)) await store.close()
+  const setupStores = await openAll()
+  await createRegions(setupStores, regionCount)
+  await waitForIdle(setupStores, regionCount)
+  for (const store of setupStores.splice(0)) await store.close()
   const bytesBefore = memoryBytes()
   const stores = await openAll()
   await waitForIdle(stores, regionCount)
@@ -95,13 +95,13 @@ async function createRegions([first, ...others]: readonly IdleStore[], regionCou
   await peer.waitForLeadership()
   let nextId = 1_000_000
   for (const { store: other } of others) {
-    const member: Peer = { id: nextId++, storeId: other.storeId, role: 'voter' }
-    const body = { type: 'change-peers', changes: [{ type: 'add-node', peer: member }] } as const
+    const newPeer: Peer = { id: nextId++, storeId: other.storeId, role: 'voter' }
+    const body = { type: 'change-peers', changes: [{ type: 'add-node', peer: newPeer }] } as const
     await peer.propose({ epoch: peer.region.epoch, body })
     await waitUntil(() => other.replicas.get(peer.regionId)?.isInitialized === true)
   }
-  const parts = Array.from({ length: regionCount - 1 }, (_, at) => ({
-    splitKey: new TextEncoder().encode(`key-${String(at).padStart(8, '0')}`),
+  const parts = Array.from({ length: regionCount - 1 }, (_, index) => ({
+    splitKey: new TextEncoder().encode(`key-${String(index).padStart(8, '0')}`),
     regionId: nextId++,
     peerIds: peer.region.peers.map(() => nextId++),
   }))
@@ -110,8 +110,8 @@ async function createRegions([first, ...others]: readonly IdleStore[], regionCou
 
 /** Waits until all regions have a leader and all replicas are idle. */
 async function waitForIdle(stores: readonly IdleStore[], regionCount: number): Promise<void> {
-  const leaders = () => stores.reduce((sum, { store }) => sum + leaderCount(store), 0)
-  await waitUntil(() => leaders() === regionCount)
+  const totalLeaderCount = () => stores.reduce((sum, { store }) => sum + leaderCount(store), 0)
+  await waitUntil(() => totalLeaderCount() === regionCount)
   await waitUntil(() => stores.every(({ store }) => [...store.replicas.values()].every(({ isIdle }) => isIdle)))
 }
 

@@ -47,15 +47,15 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
   const logEngine: RaftLogEngine = await openRaftEngine({ fileSystem, clock }, { directory: `${directory}/log` })
   const { storeId } = await joinCluster(engine, placementDriver, describeStore(address))
   const transport: Transport = network.connect(storeId)
-  const messages = new StoreTransport(transport)
+  const storeTransport = new StoreTransport(transport)
   const store = await RaftStore.open(
-    { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport: messages, clock, random },
+    { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport: storeTransport, clock, random },
     raftStoreOptions(completeConfig({ 'raftstore.raft-base-tick-interval': tickMs }), {
       storeId,
       snapshotDirectory: `${directory}/snapshots`,
     }),
   )
-  messages.deliverTo(store)
+  storeTransport.deliverTo(store)
   const openDurationMs = performance.now() - startedAt
   return {
     store,

@@ -19,23 +19,23 @@ export function topFunctionsBySelfTime(directory: string, count: number): readon
     .sort((left, right) => statSync(right).size - statSync(left).size)
   if (files[0] === undefined) return []
   const profile = JSON.parse(readFileSync(files[0], 'utf8')) as CpuProfile
-  const nameOf = new Map(
+  const namesByNodeId = new Map(
     profile.nodes.map(({ id, callFrame: { functionName, url, lineNumber } }) => [
       id,
       `${functionName || '(anonymous)'} ${url.split('/').slice(-3).join('/')}${url === '' ? '' : `:${lineNumber + 1}`}`,
     ]),
   )
   const selfTime = new Map<string, number>()
-  let busy = 0
+  let busyMicros = 0
   for (const [index, sample] of profile.samples.entries()) {
-    const name = nameOf.get(sample)!
+    const name = namesByNodeId.get(sample)!
     if (name.startsWith('(idle)')) continue
     const elapsed = profile.timeDeltas[index] ?? 0
-    busy += elapsed
+    busyMicros += elapsed
     selfTime.set(name, (selfTime.get(name) ?? 0) + elapsed)
   }
   return [...selfTime]
     .sort(([, left], [, right]) => right - left)
     .slice(0, count)
-    .map(([name, elapsed]) => `${((elapsed / busy) * 100).toFixed(1).padStart(5)}%  ${name}`)
+    .map(([name, elapsed]) => `${((elapsed / busyMicros) * 100).toFixed(1).padStart(5)}%  ${name}`)
 }

@@ -14,7 +14,7 @@ export type Operation =
   | 'txn-lock'
 
 /** The parameters of one run of the Go driver. */
-export interface DriveOptions {
+export interface DriverOptions {
   readonly operation: Operation
   /** Number of concurrent callers. Each keeps one operation in flight. */
   readonly callerCount: number
@@ -32,7 +32,7 @@ export interface DriveOptions {
 }
 
 /** The JSON output of the Go driver. */
-export interface DriveResult {
+export interface DriverResult {
   readonly opsPerSecond: number
   readonly operations: number
   readonly retries: number
@@ -48,33 +48,33 @@ export interface DriveResult {
 }
 
 export interface Driver {
-  drive(server: ServerUnderTest, drive: DriveOptions): Promise<DriveResult>
+  drive(server: ServerUnderTest, drive: DriverOptions): Promise<DriverResult>
 }
 
 /** @param directory the driver's working directory */
 export async function buildDriver(directory: string): Promise<Driver> {
   const binary = await buildGoProgram('.')
   return {
-    async drive(server, drive) {
+    async drive(server, options) {
       const output = await runCommand(
         binary,
         [
-          ...['-target', server.target, '-address', server.address, '-operation', drive.operation],
+          ...['-target', server.target, '-address', server.address, '-operation', options.operation],
           ...(server.apiVersion === 2 ? ['-v2'] : []),
           ...[
             '-callers',
-            `${drive.callerCount}`,
+            `${options.callerCount}`,
             '-duration',
-            `${drive.durationMs}ms`,
+            `${options.durationMs}ms`,
             '-warmup',
-            `${drive.warmupMs ?? 0}ms`,
+            `${options.warmupMs ?? 0}ms`,
           ],
-          ...['-rate', `${drive.ratePerSecond ?? 0}`],
-          ...['-records', `${drive.recordCount}`, '-value-size', `${drive.valueBytes}`, '-seed', `${drive.seed}`],
+          ...['-rate', `${options.ratePerSecond ?? 0}`],
+          ...['-records', `${options.recordCount}`, '-value-size', `${options.valueBytes}`, '-seed', `${options.seed}`],
         ],
         directory,
       )
-      return JSON.parse(output) as DriveResult
+      return JSON.parse(output) as DriverResult
     },
   }
 }

@@ -7,11 +7,11 @@ const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
  * Output directory for binaries. It is kept between runs, so that Go relinks a binary only when its sources have
  * changed.
  */
-const programDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
+const binaryDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
 /** Builds a main package of the Go module `go-kv`, for example `./phases`. @returns the path of the binary */
 export async function buildGoProgram(command: '.' | './phases' | './timeline'): Promise<string> {
-  const binary = join(programDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
+  const binary = join(binaryDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
   await runCommand('go', ['build', '-o', binary, command], moduleDirectory)
   return binary
 }

@@ -6,9 +6,9 @@ import { Clone } from '../clone.ts'
 import type { Report } from '../report.ts'
 import { rotateForRound } from '../rounds.ts'
 import { topFunctionsBySelfTime } from './cpu-profile.ts'
-import { buildDriver, type DriveResult, type Driver, type Operation } from './driver.ts'
+import { buildDriver, type Driver, type DriverResult, type Operation } from './driver.ts'
 import { hasCommand } from './process.ts'
-import { type OtherBuild, type ServerUnderTest, startEtcd, startStrata } from './servers.ts'
+import { type BaselineBuild, type ServerUnderTest, startEtcd, startStrata } from './servers.ts'
 
 const valueBytes = 1024
 const callerCounts = [32, 256]
@@ -76,7 +76,7 @@ interface Comparison {
   readonly report: Report
   readonly seed: number
   /** Another build to compare with. */
-  readonly build: OtherBuild | undefined
+  readonly build: BaselineBuild | undefined
   readonly hasEtcd: boolean
   readonly roundCount: number
   readonly durationMs: number
@@ -101,13 +101,13 @@ async function compare(comparison: Comparison): Promise<void> {
     for (const server of servers) {
       await driver.drive(server, { ...common, operation: workload.load, callerCount: loadCallerCount, seed })
     }
-    const results = new Map<string, DriveResult[]>()
+    const results = new Map<string, DriverResult[]>()
     for (let round = 0; round < roundCount; round++) {
       for (const callerCount of callerCounts) {
         for (const server of rotateForRound(servers, round)) {
-          const drive = { ...common, operation: workload.name, callerCount, seed: seed + round }
+          const options = { ...common, operation: workload.name, callerCount, seed: seed + round }
           const name = `${callerCount}/${server.impl}`
-          results.set(name, [...(results.get(name) ?? []), await driver.drive(server, drive)])
+          results.set(name, [...(results.get(name) ?? []), await driver.drive(server, options)])
         }
       }
     }
@@ -123,19 +123,19 @@ async function compare(comparison: Comparison): Promise<void> {
   }
 }
 
-interface ResultSpec {
+interface WorkloadResults {
   readonly report: Report
   readonly workload: Workload
   readonly callerCount: number
   /** The results of all rounds, keyed by `callerCount/impl`. */
-  readonly results: ReadonlyMap<string, readonly DriveResult[]>
+  readonly results: ReadonlyMap<string, readonly DriverResult[]>
   /** Implementation names, with the current StrataKV build first. */
   readonly impls: readonly string[]
 }
 
-function reportResults({ report, workload, callerCount, results, impls }: ResultSpec): void {
+function reportResults({ report, workload, callerCount, results, impls }: WorkloadResults): void {
   const name = `${workload.name}/${callerCount}`
-  const medianOf = (impl: string, metric: (result: DriveResult) => number): number => {
+  const medianOf = (impl: string, metric: (result: DriverResult) => number): number => {
     const values = results
       .get(`${callerCount}/${impl}`)!
       .map(metric)
@@ -153,7 +153,7 @@ function reportResults({ report, workload, callerCount, results, impls }: Result
     report.measure({ case: name, impl, value, unit: 'ops/s', better: 'higher', extraColumns })
     return value
   })
-  for (const [at, against] of impls.entries()) {
-    if (at > 0) report.ratio({ case: name, ratio: throughputs[0]! / throughputs[at]!, against, better: 'higher' })
+  for (const [index, against] of impls.entries()) {
+    if (index > 0) report.ratio({ case: name, ratio: throughputs[0]! / throughputs[index]!, against, better: 'higher' })
   }
 }

@@ -27,37 +27,37 @@ export interface ServerOptions {
 }
 
 /** Starts a server and resolves when it reports that it is ready. */
-export async function startServer(start: ServerOptions): Promise<ServerProcess> {
-  const { command, args, cwd, useProcessGroup = false, env = {} } = start
+export async function startServer(options: ServerOptions): Promise<ServerProcess> {
+  const { command, args, cwd, useProcessGroup = false, env = {} } = options
   const child = spawn(command, args, {
     cwd,
     env: { ...process.env, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: useProcessGroup,
   })
-  const ended = new Promise<void>((resolve) => child.once('close', () => resolve()))
-  const output = await waitForReady(child, start)
+  const exited = new Promise<void>((resolve) => child.once('close', () => resolve()))
+  const output = await waitForReady(child, options)
   return {
     output,
     pid: child.pid!,
     async stop(signal = 'SIGTERM') {
       process.kill(useProcessGroup ? -child.pid! : child.pid!, signal)
-      await ended
+      await exited
     },
   }
 }
 
-function waitForReady(child: ChildProcess, start: ServerOptions): Promise<string> {
-  const { readyTimeoutMs = 30_000 } = start
+function waitForReady(child: ChildProcess, options: ServerOptions): Promise<string> {
+  const { readyTimeoutMs = 30_000 } = options
   return new Promise((resolve, reject) => {
     let output = ''
     const timer = setTimeout(() => {
       child.kill('SIGKILL')
-      reject(new Error(`${start.command} was not ready within ${readyTimeoutMs} ms:\n${output}`))
+      reject(new Error(`${options.command} was not ready within ${readyTimeoutMs} ms:\n${output}`))
     }, readyTimeoutMs)
     const onData = (chunk: Buffer) => {
       output += chunk.toString()
-      if (output.includes(start.readyText)) settle(() => resolve(output))
+      if (output.includes(options.readyText)) settle(() => resolve(output))
     }
     const settle = (finish: () => void) => {
       clearTimeout(timer)
@@ -72,7 +72,7 @@ function waitForReady(child: ChildProcess, start: ServerOptions): Promise<string
     child.stderr!.on('data', onData)
     child.once('error', (error) => settle(() => reject(error)))
     child.once('exit', (code) =>
-      settle(() => reject(new Error(`${start.command} exited with ${code} before it was ready:\n${output}`))),
+      settle(() => reject(new Error(`${options.command} exited with ${code} before it was ready:\n${output}`))),
     )
   })
 }
@@ -87,17 +87,17 @@ export function runCommand(
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] })
     let output = ''
-    let errors = ''
+    let stderr = ''
     child.stdout.on('data', (chunk: Buffer) => {
       output += chunk.toString()
     })
     child.stderr.on('data', (chunk: Buffer) => {
-      errors += chunk.toString()
+      stderr += chunk.toString()
     })
     child.once('error', reject)
     child.once('close', (code) => {
       if (code === 0) resolve(output)
-      else reject(new Error(`${command} ${args.join(' ')} exited with ${code}:\n${errors}`))
+      else reject(new Error(`${command} ${args.join(' ')} exited with ${code}:\n${stderr}`))
     })
   })
 }

@@ -15,14 +15,14 @@ export interface ServerUnderTest extends Pick<ServerProcess, 'stop'> {
 }
 
 /** A server that consists of a single process. */
-export interface SingleServer extends ServerUnderTest {
+export interface SingleProcessServer extends ServerUnderTest {
   readonly pid: number
 }
 
 export const commandPath = fileURLToPath(new URL('../../../packages/stratakv/dist/main.js', import.meta.url))
 
 /** A build of another commit, for comparison. */
-export interface OtherBuild {
+export interface BaselineBuild {
   readonly commit: string
   /** Path of that build's `stratakv` executable. */
   readonly command: string
@@ -32,7 +32,7 @@ export interface StrataOptions {
   /** Directory in which a CPU profile is written on exit. */
   readonly profileDirectory?: string | undefined
   /** Default: the build of this commit. */
-  readonly build?: OtherBuild | undefined
+  readonly build?: BaselineBuild | undefined
   /** Path of a TOML config file. */
   readonly configPath?: string
 }
@@ -41,7 +41,7 @@ export interface StrataOptions {
 export async function startStrata(
   directory: string,
   { profileDirectory, build, configPath }: StrataOptions = {},
-): Promise<SingleServer> {
+): Promise<SingleProcessServer> {
   const impl = build?.commit ?? 'stratakv'
   const profile = profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`]
   const anyPort = '127.0.0.1:0'
@@ -66,7 +66,7 @@ export async function startStrata(
  * Starts etcd with its defaults, which sync every write before acknowledging it. etcd cannot listen on port 0, so free
  * ports are found first.
  */
-export async function startEtcd(directory: string): Promise<SingleServer> {
+export async function startEtcd(directory: string): Promise<SingleProcessServer> {
   const [client, peer] = [await findFreeAddress(), await findFreeAddress()]
   const server = await startServer({
     command: 'etcd',

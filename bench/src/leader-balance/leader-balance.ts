@@ -5,7 +5,8 @@ import { createEvenRegions, rebalanceLeaders } from './restarted-store.ts'
 /** Measures how fast PD transfers leaders back to a restarted store, which starts with no leaders. */
 export const leaderBalanceBench: Bench = {
   name: 'leader-balance',
-  summary: 'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive policy and PD 6.1 policy',
+  summary:
+    'leader rebalancing after a store restart: simulated time, transfers and CPU; adaptive policy and PD 6.1 policy',
   hasParts: true,
   run,
 }
@@ -16,7 +17,7 @@ interface Variant {
   readonly settings: { readonly batch?: number }
 }
 
-const defaultLimit = 4
+const defaultLeaderScheduleLimit = 4
 
 const variants: readonly Variant[] = [
   { impl: 'adaptive', placement: {}, settings: {} },
@@ -30,7 +31,7 @@ const variants: readonly Variant[] = [
  * variant raises the limit to that number.
  */
 function createBatchVariant(batch: number): Variant {
-  const leaderScheduleLimit = defaultLimit - 1 + batch
+  const leaderScheduleLimit = defaultLeaderScheduleLimit - 1 + batch
   return { impl: `batch-${batch}`, placement: { leaderBalance: 'tikv-6.1', leaderScheduleLimit }, settings: { batch } }
 }
 
@@ -54,15 +55,21 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
       const result = await rebalanceLeaders({
         ...{ storeCount, regions, transferMs, passMs, placement, settings, seed },
       })
-      const { balancedSeconds, transferCount, minTransferCount, repeatedCount, maxInFlight, cpuMicrosPerTransfer } =
-        result
+      const {
+        balancedSeconds,
+        transferCount,
+        minTransferCount,
+        repeatedTransferCount,
+        maxInFlight,
+        cpuMicrosPerTransfer,
+      } = result
       report.measure({
         ...{ case: `time-to-balance/${name}`, impl, value: balancedSeconds, unit: 's', better: 'lower' },
         extraColumns: { 'transfers at a time': maxInFlight.toString() },
       })
       report.measure({
         ...{ case: `moves/${name}`, impl, value: transferCount / minTransferCount, unit: 'x least', better: 'lower' },
-        extraColumns: { moves: transferCount.toString(), 'moved twice': repeatedCount.toString() },
+        extraColumns: { moves: transferCount.toString(), 'moved twice': repeatedTransferCount.toString() },
       })
       report.measure({ case: `cpu/${name}`, impl, value: cpuMicrosPerTransfer, unit: 'us/move', better: 'lower' })
       if (ours === undefined) ours = balancedSeconds

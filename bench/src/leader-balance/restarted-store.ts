@@ -3,7 +3,7 @@ import { createMemoryDisk } from '@stratakv/memory'
 import { openPlacementDriver, type PlacementConfig } from '@stratakv/pd-scheduler'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describeStore } from '../placement-driver.ts'
-import { busyLoop } from './busy-loop.ts'
+import { simulateEventLoop } from './simulated-event-loop.ts'
 
 /** A cluster in which a store has just restarted: it has replicas, but no leaders. */
 export interface RestartedStoreCase {
@@ -25,7 +25,7 @@ export interface RestartedStoreResult {
   /** Minimum number of transfers that balances all stores. */
   readonly minTransferCount: number
   /** Number of transfers of regions whose leader had already been transferred in this run. */
-  readonly repeatedCount: number
+  readonly repeatedTransferCount: number
   /** Maximum number of concurrent transfers. */
   readonly maxInFlight: number
   /** CPU time per transfer in microseconds, including region heartbeats, schedulers, and the simulated stores. */
@@ -41,7 +41,7 @@ const storeHeartbeatMs = 10_000
 const idleMs = 12_000
 const stepMs = 1000
 const persistWaitMs = 10_000
-const scheduler = 'balance-leader-scheduler'
+const schedulerName = 'balance-leader-scheduler'
 
 /** Creates regions that cover the whole key space, with three replicas each, spread evenly over the stores. */
 export function createEvenRegions(regionCount: number, storeCount: number): Region[] {
@@ -72,45 +72,58 @@ export function createEvenRegions(regionCount: number, storeCount: number): Regi
 export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<RestartedStoreResult> {
   const { storeCount, regions, transferMs, seed } = scenario
   const time = simulatedClock()
-  const loop = busyLoop(time, scenario.passMs)
+  const loop = simulateEventLoop(time, scenario.passMs)
   const random = seededRandom(seed)
   const pd = await openPlacementDriver(
     { fs: createMemoryDisk({ random }), clock: loop.clock, random, telemetry: loop.telemetry },
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'], placement: scenario.placement },
   )
-  const stores = Array.from({ length: storeCount }, (_, index) => index + 1)
-  const first = { id: 1, startKey: new Uint8Array(0), endKey: new Uint8Array(0), epoch: { version: 1, confVer: 1 } }
-  await pd.bootstrap({ ...describeStore('store1'), id: 1 }, { ...first, peers: [{ id: 2, storeId: 1, role: 'voter' }] })
-  for (const id of stores.slice(1)) await pd.putStore({ ...describeStore(`store${id}`), id })
+  const storeIds = Array.from({ length: storeCount }, (_, index) => index + 1)
+  const firstRegion = {
+    id: 1,
+    startKey: new Uint8Array(0),
+    endKey: new Uint8Array(0),
+    epoch: { version: 1, confVer: 1 },
+  }
+  await pd.bootstrap(
+    { ...describeStore('store1'), id: 1 },
+    { ...firstRegion, peers: [{ id: 2, storeId: 1, role: 'voter' }] },
+  )
+  for (const id of storeIds.slice(1)) await pd.putStore({ ...describeStore(`store${id}`), id })
   // Remove the other schedulers, whose cost is not measured here.
   for (const { name } of pd.coordinator.schedulers.list()) {
-    if (name !== scheduler) await pd.coordinator.schedulers.remove(name)
+    if (name !== schedulerName) await pd.coordinator.schedulers.remove(name)
   }
-  await pd.coordinator.schedulers.configure(scheduler, scenario.settings)
+  await pd.coordinator.schedulers.configure(schedulerName, scenario.settings)
   for (const name of ['split', 'rule', 'merge']) pd.coordinator.checkers.pause(name, Number.POSITIVE_INFINITY)
 
-  const restarted = storeCount
+  const restartedStoreId = storeCount
   const leaders = new Map<RegionId, Peer>()
-  const counts = new Map<StoreId, number>(stores.map((id) => [id, 0]))
+  const leaderCounts = new Map<StoreId, number>(storeIds.map((id) => [id, 0]))
   const terms = new Map<RegionId, number>()
-  const byId = new Map(regions.map((region) => [region.id, region]))
+  const regionsById = new Map(regions.map((region) => [region.id, region]))
   const setLeader = (region: Region, leader: Peer) => {
-    const former = leaders.get(region.id)
-    if (former !== undefined) counts.set(former.storeId, counts.get(former.storeId)! - 1)
-    counts.set(leader.storeId, counts.get(leader.storeId)! + 1)
+    const previousLeader = leaders.get(region.id)
+    if (previousLeader !== undefined)
+      leaderCounts.set(previousLeader.storeId, leaderCounts.get(previousLeader.storeId)! - 1)
+    leaderCounts.set(leader.storeId, leaderCounts.get(leader.storeId)! + 1)
     leaders.set(region.id, leader)
     const term = (terms.get(region.id) ?? 5) + 1
     terms.set(region.id, term)
-    pd.reportRegion({ ...idleRegion, region, leader, term })
+    pd.reportRegion({ ...idleRegionStats, region, leader, term })
   }
   for (const region of regions) {
-    const others = region.peers.filter(({ storeId }) => storeId !== restarted)
+    const others = region.peers.filter(({ storeId }) => storeId !== restartedStoreId)
     // The leaders that the restarted store lost are spread evenly over the other stores.
-    const fewest = others.reduce((best, peer) => (counts.get(peer.storeId)! < counts.get(best.storeId)! ? peer : best))
-    setLeader(region, fewest)
+    const leastLoadedPeer = others.reduce((best, peer) =>
+      leaderCounts.get(peer.storeId)! < leaderCounts.get(best.storeId)! ? peer : best,
+    )
+    setLeader(region, leastLoadedPeer)
   }
   const mean = regions.length / storeCount
-  const minTransferCount = Math.floor([...counts.values()].reduce((sum, count) => sum + Math.max(0, count - mean), 0))
+  const minTransferCount = Math.floor(
+    [...leaderCounts.values()].reduce((sum, count) => sum + Math.max(0, count - mean), 0),
+  )
 
   let inFlightCount = 0
   let maxInFlight = 0
@@ -118,29 +131,29 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   let lastTransferAt = 0
   let transferCount = 0
   const transferred = new Set<RegionId>()
-  const due: { readonly at: number; readonly operators: RegionOperator[] }[] = []
-  const execute = ({ regionId, step: dispatch }: RegionOperator) => {
+  const pendingBatches: { readonly at: number; readonly operators: RegionOperator[] }[] = []
+  const execute = ({ regionId, step }: RegionOperator) => {
     inFlightCount--
-    if (dispatch.type !== 'transfer-leader')
-      throw new Error(`expected a transfer-leader step for region ${regionId}, got ${dispatch.type}`)
+    if (step.type !== 'transfer-leader')
+      throw new Error(`expected a transfer-leader step for region ${regionId}, got ${step.type}`)
     transferCount++
     transferred.add(regionId)
     lastTransferAt = loop.clock.now()
-    setLeader(byId.get(regionId)!, dispatch.peer)
-    const isBalanced = [...counts.values()].every((count) => Math.abs(count - mean) <= mean * balanceTolerance)
+    setLeader(regionsById.get(regionId)!, step.peer)
+    const isBalanced = [...leaderCounts.values()].every((count) => Math.abs(count - mean) <= mean * balanceTolerance)
     if (isBalanced) balancedAt ??= lastTransferAt
   }
   const dispatch = (operator: RegionOperator) => {
     maxInFlight = Math.max(maxInFlight, ++inFlightCount)
     const at = loop.clock.now() + transferMs
-    const last = due.at(-1)
+    const last = pendingBatches.at(-1)
     if (last?.at === at) {
       last.operators.push(operator)
       return
     }
-    due.push({ at, operators: [operator] })
+    pendingBatches.push({ at, operators: [operator] })
     time.after(at - time.now(), () => {
-      for (const each of due.shift()!.operators) execute(each)
+      for (const operator of pendingBatches.shift()!.operators) execute(operator)
     })
   }
 
@@ -149,25 +162,25 @@ export async function rebalanceLeaders(scenario: RestartedStoreCase): Promise<Re
   await time.advance(persistWaitMs)
   const startedAt = time.now()
   const cpuBefore = process.cpuUsage()
-  const heartbeats = stores.map((id) => pd.openRegionHeartbeats(id, dispatch))
+  const heartbeatStreams = storeIds.map((id) => pd.openRegionHeartbeats(id, dispatch))
   for (let at = startedAt; at - Math.max(startedAt, lastTransferAt) < idleMs; at += stepMs) {
-    if ((at - startedAt) % storeHeartbeatMs === 0) for (const id of stores) await pd.storeHeartbeat(statsOf(id))
+    if ((at - startedAt) % storeHeartbeatMs === 0) for (const id of storeIds) await pd.storeHeartbeat(statsOf(id))
     await time.advance(stepMs)
   }
-  for (const each of heartbeats) each.close()
+  for (const stream of heartbeatStreams) stream.close()
   const { user, system } = process.cpuUsage(cpuBefore)
   await pd.close()
   return {
     balancedSeconds: balancedAt === undefined ? Number.POSITIVE_INFINITY : (balancedAt - startedAt) / 1000,
     transferCount,
     minTransferCount,
-    repeatedCount: transferCount - transferred.size,
+    repeatedTransferCount: transferCount - transferred.size,
     maxInFlight,
     cpuMicrosPerTransfer: (user + system) / Math.max(1, transferCount),
   }
 }
 
-const idleRegion = {
+const idleRegionStats = {
   bytesWritten: 0,
   keysWritten: 0,
   bytesRead: 0,

@@ -46,11 +46,11 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       const { pdAddress } = cluster
       await writer.split(pdAddress, { regionCount, recordCount })
       await waitForLeaderBalance(pdAddress, regionCount, clock)
-      const limit = await driver.drive(
+      const peak = await driver.drive(
         { target: 'stratakv', impl: 'stratakv', address: pdAddress, stop: async () => {} },
         { operation: 'raw-put', callerCount: 32, durationMs: steadySeconds * 1000, recordCount, valueBytes, seed },
       )
-      const writesPerSecond = limit.opsPerSecond / 2
+      const writesPerSecond = peak.opsPerSecond / 2
       const writing = writer.write(pdAddress, { writesPerSecond, recordCount, valueBytes, seed })
       // Let the client fill its region cache first.
       await sleep(clock, steadySeconds * 1000)
@@ -61,9 +61,9 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       await store.stop('SIGTERM')
       await cluster.restart(store)
       writing.nextPhase()
-      const returnedAt = clock.now()
+      const restartedAt = clock.now()
       await waitForLeaderBalance(pdAddress, regionCount, clock)
-      const balancedMs = clock.now() - returnedAt
+      const balancedMs = clock.now() - restartedAt
       writing.nextPhase()
       await sleep(clock, steadySeconds * 1000)
       const phases = await writing.end()

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
-import { buildDriver, type DriveResult, type Driver } from '../kv/driver.ts'
+import { buildDriver, type Driver, type DriverResult } from '../kv/driver.ts'
 import { hasCommand } from '../kv/process.ts'
 import { type StrataCluster, startStrataCluster } from '../raft/clusters.ts'
 import { writtenBytesOf } from '../raft-engine/process-usage.ts'
@@ -38,7 +38,7 @@ const disks = [
   { name: '1ms', delayUs: 1000 },
 ] as const
 
-interface Trial extends DriveResult {
+interface Trial extends DriverResult {
   readonly writtenBytes: number
 }
 
@@ -123,18 +123,18 @@ async function compare(
     callerCount: 128,
     seed,
   })
-  const written = () => cluster.stores.reduce((sum, { pid }) => sum + writtenBytesOf(pid), 0)
+  const totalWrittenBytes = () => cluster.stores.reduce((sum, { pid }) => sum + writtenBytesOf(pid), 0)
   for (const { name, recordCount: fullCount } of tables) {
     const recordCount = quick ? Math.min(fullCount, quickRecordCount) : fullCount
     const trials = new Map<Variant, Trial[]>(variants.map((variant) => [variant, []]))
     for (let round = 0; round < roundCount; round++) {
       for (const variant of rotateForRound(variants, round)) {
         await configure(cluster, variant)
-        const drive = { ...common, operation: 'txn-lock', recordCount, seed: seed + round } as const
-        await driver.drive(cluster, { ...drive, durationMs: durationMs / 4 })
-        const writtenBefore = written()
-        const result = await driver.drive(cluster, drive)
-        trials.get(variant)!.push({ ...result, writtenBytes: written() - writtenBefore })
+        const options = { ...common, operation: 'txn-lock', recordCount, seed: seed + round } as const
+        await driver.drive(cluster, { ...options, durationMs: durationMs / 4 })
+        const writtenBefore = totalWrittenBytes()
+        const result = await driver.drive(cluster, options)
+        trials.get(variant)!.push({ ...result, writtenBytes: totalWrittenBytes() - writtenBefore })
       }
     }
     for (const { name: metric, unit, better, of } of metrics) {

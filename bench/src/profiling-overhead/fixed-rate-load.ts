@@ -32,9 +32,9 @@ export async function driveAtFixedRate(
   const runOperation = (index: number): Promise<unknown> => {
     const key = `${(index * 7919) % keyCount}`
     if (index % 10 === 0) {
-      return txn(async (writes) => {
-        await writes.get(`t${key}`)
-        writes.put(`t${key}`, value)
+      return txn(async (transaction) => {
+        await transaction.get(`t${key}`)
+        transaction.put(`t${key}`, value)
       })
     }
     return index % 2 === 0 ? raw.get(`r${key}`) : raw.put(`r${key}`, value)
@@ -42,8 +42,8 @@ export async function driveAtFixedRate(
   for (let next = 0; next < operationCount; ) {
     const dueCount = Math.min(operationCount, Math.ceil(((clock.now() - startedAt) / 1000) * perSecond))
     for (; next < dueCount; next++) {
-      const dueAt = startedAt + (next / perSecond) * 1000
-      const done = runOperation(next).then(() => void latencies.push(clock.now() - dueAt))
+      const scheduledAt = startedAt + (next / perSecond) * 1000
+      const done = runOperation(next).then(() => void latencies.push(clock.now() - scheduledAt))
       running.add(done)
       void done.finally(() => running.delete(done)).catch(() => {})
     }

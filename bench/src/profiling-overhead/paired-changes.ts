@@ -18,8 +18,8 @@ export interface Pair {
  * measurement per node. The change under test is applied to the first node in `firstTrial`, and to the second node in
  * `secondTrial`. Taking geometric means cancels out the differences between the nodes and between the trials.
  */
-export function combineCrossover(one: readonly [number, number], other: readonly [number, number]): Pair {
-  return { before: Math.sqrt(one[1] * other[0]), after: Math.sqrt(one[0] * other[1]) }
+export function combineCrossover(firstTrial: readonly [number, number], secondTrial: readonly [number, number]): Pair {
+  return { before: Math.sqrt(firstTrial[1] * secondTrial[0]), after: Math.sqrt(firstTrial[0] * secondTrial[1]) }
 }
 
 const resampleCount = 4000
@@ -42,7 +42,7 @@ export function medianChange(pairs: readonly Pair[], random: Random): RelativeCh
 /** Returns a quantile, with linear interpolation. */
 export function quantile(values: readonly number[], fraction: number): number {
   const sorted = values.toSorted((left, right) => left - right)
-  const at = (sorted.length - 1) * fraction
-  const lower = sorted[Math.floor(at)]!
-  return lower + (sorted[Math.ceil(at)]! - lower) * (at % 1)
+  const rank = (sorted.length - 1) * fraction
+  const lower = sorted[Math.floor(rank)]!
+  return lower + (sorted[Math.ceil(rank)]! - lower) * (rank % 1)
 }

@@ -38,7 +38,7 @@ const profiler = await startProfiler(
   { directory: join(directory, 'profiles'), isEnabled: false, intervalMs: Number(intervalMs) },
 )
 
-let cpu = process.cpuUsage()
+let cpuAtBegin = process.cpuUsage()
 
 async function handleCommand(command: Command): Promise<unknown> {
   if (command === 'on' || command === 'off') {
@@ -47,12 +47,12 @@ async function handleCommand(command: Command): Promise<unknown> {
     return { switchDurationMs: clock.now() - startedAt }
   }
   if (command === 'begin') {
-    cpu = process.cpuUsage()
+    cpuAtBegin = process.cpuUsage()
     pausesMs = []
     return {}
   }
   if (command === 'end') {
-    const { user, system } = process.cpuUsage(cpu)
+    const { user, system } = process.cpuUsage(cpuAtBegin)
     const usage: Usage = { cpuMs: (user + system) / 1000, pausesMs }
     return usage
   }

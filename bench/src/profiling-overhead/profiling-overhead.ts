@@ -26,13 +26,13 @@ const intervalMs = 10_000
  * Operations per second per node. The rate is far below a node's capacity, because p99 latency on a saturated machine
  * is not meaningful.
  */
-const perSecond = 1000
+const opsPerSecond = 1000
 
 /**
  * Warm-up time after starting the profiler. V8 does extra work for a while after the profiler starts. That work is not
  * measured, because in production it happens only once per process.
  */
-const settleMs = 2000
+const warmupMs = 2000
 
 /** Which node has its profiler on. */
 type Variant = 'neither' | 'neither again' | 'first' | 'second'
@@ -46,11 +46,11 @@ interface Trial {
 async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const roundCount = quick ? 1 : 16
   const trialMs = quick ? 2000 : intervalMs
-  const operationCount = (perSecond * trialMs) / 1000
+  const operationCount = (opsPerSecond * trialMs) / 1000
   report.begin({
     operation: 'raw put (50 %), raw get (40 %), transaction with a read and a write (10 %), 256 bytes',
     nodes: 2,
-    perSecondAndNode: perSecond,
+    perSecondAndNode: opsPerSecond,
     engine: 'memory',
     rounds: roundCount,
     trial: `${operationCount} operations on each node at the same time; profiler on at the first, the second, neither, neither, in random order each round`,
@@ -60,20 +60,20 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   const random = seededRandom(seed)
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-profiling-'))
   const pausesMs: number[] = []
-  const startsMs: number[] = []
+  const startDurationsMs: number[] = []
   const rounds: Record<Variant, Trial>[] = []
   let profilerCpuFractions: number[]
   try {
     await using first = await ProfiledProcess.start(directory, 'first', trialMs)
     await using second = await ProfiledProcess.start(directory, 'second', trialMs)
     const nodes = [first, second] as const
-    const trial = async (variant: Variant): Promise<Trial> => {
+    const runTrial = async (variant: Variant): Promise<Trial> => {
       for (const node of nodes) {
         const isOn = variant === (node === first ? 'first' : 'second')
         const switchDurationMs = await node.switchProfiler(isOn ? 'on' : 'off')
-        if (isOn) startsMs.push(switchDurationMs)
+        if (isOn) startDurationsMs.push(switchDurationMs)
       }
-      await driveAll(nodes, clock, (perSecond * (quick ? settleMs / 10 : settleMs)) / 1000)
+      await driveAll(nodes, clock, (opsPerSecond * (quick ? warmupMs / 10 : warmupMs)) / 1000)
       await Promise.all(nodes.map((node) => node.beginUsage()))
       const p99Ms = await driveAll(nodes, clock, operationCount)
       const usages = await Promise.all([first.endUsage(), second.endUsage()])
@@ -81,14 +81,14 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
       return { cpuMs: [usages[0].cpuMs, usages[1].cpuMs], p99Ms }
     }
     // Warm up the JIT on both nodes.
-    for (const variant of ['first', 'second'] as const) await trial(variant)
+    for (const variant of ['first', 'second'] as const) await runTrial(variant)
     pausesMs.length = 0
     for (let round = 0; round < roundCount; round++) {
       const order: Variant[] = ['neither', 'neither again', 'first', 'second']
       const trials: Partial<Record<Variant, Trial>> = {}
       while (order.length > 0) {
         const [variant] = order.splice(randomBelow(random, order.length), 1)
-        trials[variant!] = await trial(variant!)
+        trials[variant!] = await runTrial(variant!)
       }
       rounds.push(trials as Record<Variant, Trial>)
     }
@@ -97,21 +97,23 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
     rmSync(directory, { recursive: true, force: true })
   }
 
-  const toPercent = (part: number) => part * 100
+  const toPercent = (fraction: number) => fraction * 100
   for (const metric of ['cpuMs', 'p99Ms'] as const) {
     const name = metric === 'cpuMs' ? 'cpu' : 'p99'
-    for (const [impl, one, other] of [
+    for (const [impl, firstVariant, secondVariant] of [
       ['profiler on', 'first', 'second'],
       ['null pair', 'neither', 'neither again'],
     ] as const) {
-      const pairs = rounds.map((trials) => combineCrossover(trials[one][metric], trials[other][metric]))
+      const pairs = rounds.map((trials) =>
+        combineCrossover(trials[firstVariant][metric], trials[secondVariant][metric]),
+      )
       const { median, low, high } = medianChange(pairs, random)
-      for (const [part, value] of [
+      for (const [suffix, value] of [
         ['', median],
         ['/low', low],
         ['/high', high],
       ] as const) {
-        report.measure({ case: `${name}${part}`, impl, value: toPercent(value), unit: '% more', better: 'lower' })
+        report.measure({ case: `${name}${suffix}`, impl, value: toPercent(value), unit: '% more', better: 'lower' })
       }
       if (impl === 'profiler on') report.ratio({ case: name, ratio: 1 + median, against: 'off', better: 'lower' })
     }
@@ -123,7 +125,7 @@ async function run({ report, quick, seed }: BenchContext): Promise<void> {
   report.measure({ case: 'cpu/own', impl, value: toPercent(profilerCpuFraction), unit: '% of all', better: 'lower' })
   report.measure({ case: 'pause/longest', impl, value: Math.max(...pausesMs), unit: 'ms', better: 'lower' })
   report.measure({ case: 'pause/median', impl, value: quantile(pausesMs, 0.5), unit: 'ms', better: 'lower' })
-  report.measure({ case: 'start', impl, value: quantile(startsMs, 0.5), unit: 'ms', better: 'lower' })
+  report.measure({ case: 'start', impl, value: quantile(startDurationsMs, 0.5), unit: 'ms', better: 'lower' })
   report.note('start: the node pauses once when the profiler starts. No other metric includes this pause.')
   report.note(
     `Each trial records one profiling interval of ${trialMs} ms; the default interval is 60 s. Nodes and load generator share the machine.`,
@@ -136,10 +138,10 @@ async function driveAll(
   clock: Clock,
   operationCount: number,
 ): Promise<readonly [number, number]> {
-  const load = { operationCount, perSecond }
-  const [one, other] = await Promise.all([
+  const load = { operationCount, perSecond: opsPerSecond }
+  const [firstResult, secondResult] = await Promise.all([
     driveAtFixedRate(first.client, clock, load),
     driveAtFixedRate(second.client, clock, load),
   ])
-  return [one.p99Ms, other.p99Ms]
+  return [firstResult.p99Ms, secondResult.p99Ms]
 }

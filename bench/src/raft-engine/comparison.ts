@@ -18,8 +18,8 @@ export interface CaseResult {
   readonly extraColumns?: ReadonlyMap<string, Readonly<Record<string, string>>>
 }
 
-const ours = 'raft-engine'
-const crate = 'raft-engine-rs'
+const ourImpl = 'raft-engine'
+const crateImpl = 'raft-engine-rs'
 
 /**
  * Reports each engine's result, and the ratios of our Raft Engine to the better KV engine and to the Rust crate.
@@ -38,23 +38,23 @@ export function reportComparison(report: Report, result: CaseResult): readonly s
       ...(extraColumns === undefined ? {} : { extraColumns }),
     })
   }
-  const own = values.get(ours)
-  if (own === undefined) return []
-  const kvResults = [...values].filter(([impl]) => impl !== ours && impl !== crate)
+  const ourValue = values.get(ourImpl)
+  if (ourValue === undefined) return []
+  const kvResults = [...values].filter(([impl]) => impl !== ourImpl && impl !== crateImpl)
   const best = kvResults.sort(([, left], [, right]) => (better === 'higher' ? right - left : left - right))[0]
   const missed: string[] = []
   const reportRatio = (impl: string, value: number, goal: number | undefined): void => {
     // A value of 0 means that nothing was measured, for example because no write overlapped a purge.
     if (value === 0) return
-    const ratio = own / value
+    const ratio = ourValue / value
     report.ratio({ case: result.case, ratio, against: impl, better })
     if (goal === undefined || (better === 'higher' ? ratio >= goal : ratio <= goal)) return
     const bound = better === 'higher' ? 'at least' : 'at most'
     missed.push(`${result.case}: ${ratio.toFixed(2)} against ${impl}, ${bound} ${goal} is the goal`)
   }
   if (best !== undefined) reportRatio(best[0], best[1], result.goals.kvEngine)
-  const theirs = values.get(crate)
-  if (theirs !== undefined) reportRatio(crate, theirs, result.goals.crate)
+  const crateValue = values.get(crateImpl)
+  if (crateValue !== undefined) reportRatio(crateImpl, crateValue, result.goals.crate)
   return missed
 }
 

@@ -22,13 +22,13 @@ class LoadRun {
   private readonly engine: RaftLogEngine
   private readonly load: Load
   private readonly clock: Clock
-  private readonly pool: readonly Uint8Array[]
+  private readonly payloadPool: readonly Uint8Array[]
   /** Last index of each region. */
   private readonly lastIndexes: Float64Array
   private readonly samples: { readonly scheduledStart: number; readonly elapsed: number }[] = []
   private readonly purges: { readonly from: number; readonly done: number; readonly loopDelayMs: number }[] = []
-  private readonly beginsAt: number
-  private readonly measuresFrom: number
+  private readonly startsAt: number
+  private readonly warmupEndsAt: number
   private readonly endsAt: number
   private userBytes = 0
 
@@ -36,50 +36,51 @@ class LoadRun {
     this.engine = engine
     this.load = load
     this.clock = clock
-    this.pool = Array.from({ length: payloadPoolSize }, (_, at) => {
-      return dataBytes({ kind: load.kind, seed: (load.seed + at) >>> 0, length: load.entryBytes })
+    this.payloadPool = Array.from({ length: payloadPoolSize }, (_, index) => {
+      return dataBytes({ kind: load.kind, seed: (load.seed + index) >>> 0, length: load.entryBytes })
     })
     this.lastIndexes = new Float64Array(load.regions)
-    this.beginsAt = clock.now()
-    this.measuresFrom = this.beginsAt + load.warmupMs
-    this.endsAt = this.measuresFrom + load.durationMs
+    this.startsAt = clock.now()
+    this.warmupEndsAt = this.startsAt + load.warmupMs
+    this.endsAt = this.warmupEndsAt + load.durationMs
   }
 
   async run(): Promise<LoadResult> {
     const { load } = this
-    const all = Array.from({ length: load.regions }, (_, region) => region)
+    const allRegions = Array.from({ length: load.regions }, (_, region) => region)
     let before: ProcessUsage | undefined
     this.clock.after(load.warmupMs, () => {
       before = processUsage()
     })
     const background = [
-      this.every(load.compactMs, () => this.compact(all)),
-      this.every(load.purgeMs, () => this.purge()),
+      this.runPeriodically(load.compactMs, () => this.compact(allRegions)),
+      this.runPeriodically(load.purgeMs, () => this.purge()),
     ]
     await Promise.all(Array.from({ length: load.writers }, (_, writer) => this.write(writer)))
-    const loaded = processUsage()
+    const afterLoad = processUsage()
     await Promise.all(background)
     await this.engine.close()
-    const closed = processUsage()
+    const afterClose = processUsage()
     if (before === undefined) throw new Error('the load ended within its warm-up')
 
-    const elapsed = this.samples.map((sample) => sample.elapsed).sort((left, right) => left - right)
-    const at = (fraction: number): number => elapsed[Math.max(0, Math.ceil(elapsed.length * fraction) - 1)] ?? 0
-    const purges = this.purges.filter(({ done }) => done > this.measuresFrom)
+    const latencies = this.samples.map((sample) => sample.elapsed).sort((left, right) => left - right)
+    const quantile = (fraction: number): number =>
+      latencies[Math.max(0, Math.ceil(latencies.length * fraction) - 1)] ?? 0
+    const purges = this.purges.filter(({ done }) => done > this.warmupEndsAt)
     const overlapping = this.samples.filter((sample) => {
       return purges.some(
         ({ from, done }) => sample.scheduledStart < done && sample.scheduledStart + sample.elapsed > from,
       )
     })
     return {
-      operations: elapsed.length,
+      operations: latencies.length,
       seconds: load.durationMs / 1000,
       userBytes: this.userBytes,
-      writtenBytes: closed.writtenBytes - before.writtenBytes,
-      cpuSeconds: loaded.cpuSeconds - before.cpuSeconds,
-      p50Ms: at(0.5),
-      p99Ms: at(0.99),
-      maxMs: at(1),
+      writtenBytes: afterClose.writtenBytes - before.writtenBytes,
+      cpuSeconds: afterLoad.cpuSeconds - before.cpuSeconds,
+      p50Ms: quantile(0.5),
+      p99Ms: quantile(0.99),
+      maxMs: quantile(1),
       purges: purges.length,
       purgePauseMs: maxOrZero(overlapping.map((sample) => sample.elapsed)),
       purgeLoopDelayMs: maxOrZero(purges.map(({ loopDelayMs }) => loopDelayMs)),
@@ -87,30 +88,30 @@ class LoadRun {
   }
 
   private async write(writer: number): Promise<void> {
-    const { load, clock, lastIndexes, pool } = this
-    const next = splitmix32((load.seed + writer) >>> 0)
+    const { load, clock, lastIndexes, payloadPool } = this
+    const nextRandom = splitmix32((load.seed + writer) >>> 0)
     // Each writer has its own regions, because the writes of one region must be ordered.
-    const ownCount = Math.ceil((load.regions - writer) / load.writers)
+    const ownedRegionCount = Math.ceil((load.regions - writer) / load.writers)
     // These buffers are reused for every write, because the engine uses them only until the write's promise settles.
     const arena = Buffer.alloc(load.maxEntries * (maxEntryHeaderBytes + load.entryBytes))
     const value = Buffer.alloc(stateBytes)
     for (let iteration = 0; ; iteration++) {
       const { rate } = load
       const scheduledAt =
-        rate === undefined ? undefined : this.beginsAt + ((iteration * load.writers + writer) / rate) * 1000
+        rate === undefined ? undefined : this.startsAt + ((iteration * load.writers + writer) / rate) * 1000
       // A timer may fire a millisecond late, and the delay counts as latency, equally for all engines that run in
       // Node. Busy-polling the clock would avoid the delay, but would take a core away from the writer threads.
       if (scheduledAt !== undefined && scheduledAt > clock.now()) await sleep(clock, scheduledAt - clock.now())
       const scheduledStart = scheduledAt ?? clock.now()
       if (clock.now() >= this.endsAt) return
-      const region = writer + load.writers * (next() % ownCount)
-      const count = 1 + (next() % load.maxEntries)
+      const region = writer + load.writers * (nextRandom() % ownedRegionCount)
+      const count = 1 + (nextRandom() % load.maxEntries)
       const firstIndex = lastIndexes[region]! + 1
       const entries: Uint8Array[] = []
       let end = 0
       for (let index = firstIndex; index < firstIndex + count; index++) {
         const start = end
-        end = writeEntry(arena, start, 6, index, pool[next() % payloadPoolSize]!)
+        end = writeEntry(arena, start, 6, index, payloadPool[nextRandom() % payloadPoolSize]!)
         entries.push(arena.subarray(start, end))
       }
       const userBytes = end + stateKey.length + stateBytes
@@ -122,7 +123,7 @@ class LoadRun {
       await this.engine.write(changes, { sync: true })
       lastIndexes[region] = firstIndex + count - 1
       const finished = clock.now()
-      if (finished < this.measuresFrom || finished >= this.endsAt) continue
+      if (finished < this.warmupEndsAt || finished >= this.endsAt) continue
       this.samples.push({ scheduledStart, elapsed: finished - scheduledStart })
       this.userBytes += userBytes
     }
@@ -150,10 +151,10 @@ class LoadRun {
     await this.compact(regions.map((region) => region - 1))
   }
 
-  private async every(intervalMs: number, body: () => Promise<void>): Promise<void> {
+  private async runPeriodically(intervalMs: number, body: () => Promise<void>): Promise<void> {
     for (;;) {
-      const at = this.clock.now() + intervalMs
-      if (at >= this.endsAt) return
+      const nextRunAt = this.clock.now() + intervalMs
+      if (nextRunAt >= this.endsAt) return
       await sleep(this.clock, intervalMs)
       await body()
     }
@@ -161,5 +162,5 @@ class LoadRun {
 }
 
 function maxOrZero(values: readonly number[]): number {
-  return values.reduce((most, value) => Math.max(most, value), 0)
+  return values.reduce((max, value) => Math.max(max, value), 0)
 }

@@ -21,7 +21,7 @@ export interface EngineOptions {
 }
 
 /** The recommended `maxPointDeletes` for RocksDB. To delete more entries than this, a range delete is cheaper. */
-const maxRocksdbInlineDropCount = 100
+const rocksdbMaxPointDeletes = 100
 
 /**
  * Opens the file system for our Raft Engine, with the backend named by `STRATA_BENCH_IO` (`node`, `native`,
@@ -62,7 +62,7 @@ export async function openEngine(name: VariantName, clock: Clock, options: Engin
     case 'leveldb':
       return openLogOnKvEngine(await openLevelEngine({ path: directory }))
     case 'rocksdb':
-      return openLogOnKvEngine(await openRocksdbEngine({ path: directory }), maxRocksdbInlineDropCount)
+      return openLogOnKvEngine(await openRocksdbEngine({ path: directory }), rocksdbMaxPointDeletes)
   }
 }
 

@@ -10,7 +10,7 @@ import { canDropPageCache, compareRecovery } from './recovery-case.ts'
 import { buildSlowDisk } from './slow-disk.ts'
 import type { MemoryResult } from './trial.ts'
 import { createCrateVariant, createNodeVariant, runTrial, type Variant } from './variants.ts'
-import { compareWrites, type Disk, shapeName } from './write-cases.ts'
+import { compareWrites, type Disk, workloadName } from './write-cases.ts'
 
 /**
  * Compares our Raft Engine with Raft logs on LevelDB and RocksDB, and with the Rust raft-engine crate, whose file
@@ -24,7 +24,7 @@ export const raftEngineBench: Bench = {
   run,
 }
 
-const shapes = [256, 4096].flatMap((entryBytes) => {
+const workloads = [256, 4096].flatMap((entryBytes) => {
   return (['incompressible', 'json'] as const).map((kind) => ({ entryBytes, kind }))
 })
 
@@ -33,7 +33,7 @@ const delayedDisk: Disk = { suffix: '/1ms-sync', syncDelayUs: 1000 }
 
 /** The memtables for this many live entries must fit in 1 GiB. */
 const liveEntries = 10_000_000
-const maxIndexBytes = 2 ** 30
+const maxMemtableBytes = 2 ** 30
 
 async function run({ report, quick, seed, isSelected }: BenchContext): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'stratakv-bench-raft-engine-'))
@@ -61,18 +61,23 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
   try {
     const crate = await createCrateVariant()
     if ('missing' in crate) report.note(`Skipped raft-engine-rs: ${crate.missing}.`)
-    const own = createNodeVariant('raft-engine')
-    const crates = 'missing' in crate ? [] : [crate]
-    const variants: readonly Variant[] = [own, createNodeVariant('leveldb'), createNodeVariant('rocksdb'), ...crates]
+    const ourVariant = createNodeVariant('raft-engine')
+    const crateVariants = 'missing' in crate ? [] : [crate]
+    const variants: readonly Variant[] = [
+      ourVariant,
+      createNodeVariant('leveldb'),
+      createNodeVariant('rocksdb'),
+      ...crateVariants,
+    ]
     const slowDisk = await buildSlowDisk(directory)
     if (slowDisk === undefined) report.note('Skipped the slow disk: it needs Linux and a C compiler (`cc`).')
 
     const missed: string[] = []
     for (const disk of slowDisk === undefined ? [realDisk] : [realDisk, delayedDisk]) {
       // A quick run uses one compressible workload on the real disk, and one workload on the slow disk.
-      for (const shape of !quick ? shapes : disk === delayedDisk ? shapes.slice(0, 1) : shapes.slice(-1)) {
-        if (!isSelected(shapeName(shape, disk))) continue
-        const load: Load = { ...common, ...shape, ...purgeSizes(shape.entryBytes, quick) }
+      for (const workload of !quick ? workloads : disk === delayedDisk ? workloads.slice(0, 1) : workloads.slice(-1)) {
+        if (!isSelected(workloadName(workload, disk))) continue
+        const load: Load = { ...common, ...workload, ...purgeSizes(workload.entryBytes, quick) }
         missed.push(...(await compareWrites({ load, disk, variants, slowDisk, directory, roundCount, random, report })))
       }
     }
@@ -87,7 +92,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
             purgeThreshold: MiB(10 * 1024),
             compressionThreshold: 0,
           },
-          variants: [own, ...crates],
+          variants: [ourVariant, ...crateVariants],
           roundCount,
           random,
           report,
@@ -97,7 +102,7 @@ async function run({ report, quick, seed, isSelected }: BenchContext): Promise<v
     }
     if (isSelected('memory')) missed.push(...(await measureMemory(directory, quick, seed, report)))
     if (process.env.STRATA_BENCH_PROFILE !== undefined) {
-      await profile(directory, { ...common, ...shapes[0]!, ...purgeSizes(shapes[0]!.entryBytes, quick) }, report)
+      await profile(directory, { ...common, ...workloads[0]!, ...purgeSizes(workloads[0]!.entryBytes, quick) }, report)
     }
     if (!quick) for (const each of missed) report.note(`Missed goal: ${each}.`)
   } finally {
@@ -131,7 +136,7 @@ async function measureMemory(
   const {
     bytes,
     residentBytes,
-    entries: live,
+    entries: liveCount,
   } = await runTrial<MemoryResult>(
     {
       type: 'memory',
@@ -145,7 +150,7 @@ async function measureMemory(
   report.measure({
     case: quick ? 'memory/100k-entries' : 'memory/10M-entries',
     impl: 'raft-engine',
-    value: bytes / live,
+    value: bytes / liveCount,
     unit: 'B/entry',
     better: 'lower',
     extraColumns: {
@@ -153,8 +158,8 @@ async function measureMemory(
       'resident MiB': `${Math.round(residentBytes / 2 ** 20)}`,
     },
   })
-  if (bytes * (liveEntries / live) <= maxIndexBytes) return []
-  return [`${liveEntries} live entries take more than ${maxIndexBytes / 2 ** 20} MiB`]
+  if (bytes * (liveEntries / liveCount) <= maxMemtableBytes) return []
+  return [`${liveEntries} live entries take more than ${maxMemtableBytes / 2 ** 20} MiB`]
 }
 
 /** Takes a CPU profile in a separate run, because the profiler slows the engine by a few percent. */

@@ -41,7 +41,9 @@ export async function compareRecovery(benchCase: RecoveryCase): Promise<readonly
     unit: 'ms',
     better: 'lower',
     goals: { crate: crateGoal },
-    values: new Map([...results].map(([variant, opened]) => [variant, median(opened.map(({ openMs }) => openMs))])),
+    values: new Map(
+      [...results].map(([variant, recoveries]) => [variant, median(recoveries.map(({ openMs }) => openMs))]),
+    ),
   })
 }
 

@@ -10,10 +10,10 @@ const payloadPoolSize = 4096
 const clock = systemClock()
 
 async function main(trial: Trial): Promise<unknown> {
-  const openedFrom = clock.now()
+  const openStartedAt = clock.now()
   const { variant, options } = trial
   const engine = await openEngine(variant, clock, options)
-  const openMs = clock.now() - openedFrom
+  const openMs = clock.now() - openStartedAt
   switch (trial.type) {
     case 'load':
       return runLoad(engine, trial.load, clock)
@@ -43,17 +43,17 @@ async function main(trial: Trial): Promise<unknown> {
 
 /** Interleaves the regions, so that each has entries throughout the log. */
 async function fill(engine: RaftLogEngine, { regions, entryBytes, entries, seed }: Fill): Promise<void> {
-  const pool = Array.from({ length: payloadPoolSize }, (_, at) => {
-    return dataBytes({ kind: 'incompressible', seed: (seed + at) >>> 0, length: entryBytes })
+  const pool = Array.from({ length: payloadPoolSize }, (_, index) => {
+    return dataBytes({ kind: 'incompressible', seed: (seed + index) >>> 0, length: entryBytes })
   })
-  const perWrite = Math.ceil(fillBatchBytes / entryBytes)
-  const perChange = Math.ceil(perWrite / regions)
-  const perRegion = Math.ceil(entries / regions)
-  for (let firstIndex = 1; firstIndex <= perRegion; firstIndex += perChange) {
-    const count = Math.min(perChange, perRegion - firstIndex + 1)
+  const entriesPerWrite = Math.ceil(fillBatchBytes / entryBytes)
+  const entriesPerAppend = Math.ceil(entriesPerWrite / regions)
+  const entriesPerRegion = Math.ceil(entries / regions)
+  for (let firstIndex = 1; firstIndex <= entriesPerRegion; firstIndex += entriesPerAppend) {
+    const count = Math.min(entriesPerAppend, entriesPerRegion - firstIndex + 1)
     const changes = Array.from({ length: regions }, (_, region): RaftLogChange => {
-      const payloads = Array.from({ length: count }, (_, at) => {
-        return encodeEntry(6, firstIndex + at, pool[(region + firstIndex + at) % payloadPoolSize]!)
+      const payloads = Array.from({ length: count }, (_, offset) => {
+        return encodeEntry(6, firstIndex + offset, pool[(region + firstIndex + offset) % payloadPoolSize]!)
       })
       return { type: 'append', regionId: region + 1, firstIndex, entries: payloads }
     })

@@ -92,19 +92,19 @@ async function runForJson<T>(
   const clock = systemClock()
   const lines: string[] = []
   let resultLine: string | undefined
-  let deadline = clock.after(maxTrialMs, () => child.signal('SIGKILL'))
+  let killTimer = clock.after(maxTrialMs, () => child.signal('SIGKILL'))
   const child = new ChildProgram(command, args, {
     env,
     onLine: (line) => {
       lines.push(line)
       if (!line.startsWith('{')) return
       resultLine = line
-      deadline.cancel()
-      deadline = clock.after(exitTimeoutMs, () => child.signal('SIGKILL'))
+      killTimer.cancel()
+      killTimer = clock.after(exitTimeoutMs, () => child.signal('SIGKILL'))
     },
   })
   const { code, signal } = await child.exited
-  deadline.cancel()
+  killTimer.cancel()
   if (resultLine === undefined)
     throw new Error(`${name} exited with ${signal ?? code}:\n${lines.slice(-20).join('\n')}`)
   return JSON.parse(resultLine) as T

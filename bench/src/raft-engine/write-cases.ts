@@ -96,7 +96,7 @@ const metrics: readonly Metric[] = [
 ]
 
 /** Returns the common part of the case names for one workload on one disk, for example `256B-json/1ms-sync`. */
-export function shapeName({ entryBytes, kind }: Pick<Load, 'entryBytes' | 'kind'>, { suffix }: Disk): string {
+export function workloadName({ entryBytes, kind }: Pick<Load, 'entryBytes' | 'kind'>, { suffix }: Disk): string {
   const size = entryBytes >= 1024 ? `${entryBytes / 1024}KiB` : `${entryBytes}B`
   return `${size}-${kind}${suffix}`
 }
@@ -109,10 +109,10 @@ export async function compareWrites(benchCase: WriteCase): Promise<readonly stri
     ...benchCase.load,
     rate: Math.max(1, Math.floor(slowest * offeredLoadFraction)),
   })
-  const shape = shapeName(benchCase.load, benchCase.disk)
+  const workload = workloadName(benchCase.load, benchCase.disk)
   return metrics.flatMap((metric) => {
     const results = metric.runs === 'fixed-rate' ? fixedRate : closedLoop
-    return reportComparison(benchCase.report, toCaseResult(metric, shape, results))
+    return reportComparison(benchCase.report, toCaseResult(metric, workload, results))
   })
 }
 
@@ -120,7 +120,11 @@ function opsPerSecond({ operations, seconds }: LoadResult): number {
   return operations / seconds
 }
 
-function toCaseResult(metric: Metric, shape: string, results: ReadonlyMap<string, readonly TrialResult[]>): CaseResult {
+function toCaseResult(
+  metric: Metric,
+  workload: string,
+  results: ReadonlyMap<string, readonly TrialResult[]>,
+): CaseResult {
   const extraColumns = [...results].map(([variant, measured]) => {
     const columns = new Map<string, number[]>()
     for (const result of measured) {
@@ -132,7 +136,7 @@ function toCaseResult(metric: Metric, shape: string, results: ReadonlyMap<string
     return [variant, Object.fromEntries(cells) as Record<string, string>] as const
   })
   return {
-    case: `${metric.name}/${shape}`,
+    case: `${metric.name}/${workload}`,
     unit: metric.unit,
     better: metric.better,
     goals: metric.goals,
@@ -171,10 +175,10 @@ async function measureRounds(benchCase: WriteCase, load: Load): Promise<Readonly
 export function shuffled<T>(items: readonly T[], random: SeededRandom): readonly T[] {
   const order = [...items]
   for (let last = order.length - 1; last > 0; last--) {
-    const drawn = randomBelow(random, last + 1)
-    const moved = order[last]!
-    order[last] = order[drawn]!
-    order[drawn] = moved
+    const randomIndex = randomBelow(random, last + 1)
+    const swapped = order[last]!
+    order[last] = order[randomIndex]!
+    order[randomIndex] = swapped
   }
   return order
 }

@@ -80,7 +80,7 @@ async function measure(
   disk: Disk,
   env: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const trial = async (poolSize: number, rate: number, round: number): Promise<AsyncTrialResult> => {
+  const runTrial = async (poolSize: number, rate: number, round: number): Promise<AsyncTrialResult> => {
     const script = fileURLToPath(new URL('async-trial.js', import.meta.url))
     const { seconds } = disk
     const args = [script, '--pool', poolSize, '--seconds', seconds, '--rate', rate, '--seed', seed + round].map(String)
@@ -90,35 +90,35 @@ async function measure(
   const closedLoop = new Map<number, AsyncTrialResult[]>(poolSizes.map((poolSize) => [poolSize, []]))
   const runRounds = async (results: typeof fixedRate, rate: number) => {
     for (let round = 0; round < disk.rounds; round++) {
-      for (const poolSize of poolSizes) results.get(poolSize)!.push(await trial(poolSize, rate, round))
+      for (const poolSize of poolSizes) results.get(poolSize)!.push(await runTrial(poolSize, rate, round))
     }
   }
   if (disk.rate === undefined) await runRounds(closedLoop, 0)
   const throughputs = [...closedLoop.values()].map((results) => median(results.map(({ opsPerSecond }) => opsPerSecond)))
-  const offered = disk.rate ?? Math.floor(Math.min(...throughputs.map((value) => value ?? 0)) / 2)
-  await runRounds(fixedRate, offered)
-  report.note(`${disk.name}: latencies at ${offered} writes per second.`)
+  const offeredRate = disk.rate ?? Math.floor(Math.min(...throughputs.map((value) => value ?? 0)) / 2)
+  await runRounds(fixedRate, offeredRate)
+  report.note(`${disk.name}: latencies at ${offeredRate} writes per second.`)
   const cases: readonly (readonly [
     string,
     typeof fixedRate,
     string,
     'lower' | 'higher',
-    (one: AsyncTrialResult) => number,
+    (result: AsyncTrialResult) => number,
   ])[] = [
     ['write-p99', fixedRate, 'ms', 'lower', ({ p99Ms }) => p99Ms],
     ['write-throughput', closedLoop, 'ops/s', 'higher', ({ opsPerSecond }) => opsPerSecond],
     ['loop-delay-p99', fixedRate, 'ms', 'lower', ({ loopDelayP99Ms }) => loopDelayP99Ms],
     ['elections', fixedRate, 'elections', 'lower', ({ elections }) => elections],
   ]
-  for (const [what, results, unit, better, metric] of cases) {
-    const name = `${disk.name}/${what}`
+  for (const [metricName, results, unit, better, metric] of cases) {
+    const name = `${disk.name}/${metricName}`
     const values = poolSizes.map((poolSize) => median(results.get(poolSize)!.map(metric)))
     if (values.some((value) => value === undefined)) continue
-    for (const [at, poolSize] of poolSizes.entries()) {
+    for (const [index, poolSize] of poolSizes.entries()) {
       const impl = poolSize === 0 ? 'inline' : `pool-${poolSize}`
-      report.measure({ case: poolSize === 0 ? name : `${name}/${poolSize}`, impl, value: values[at]!, unit, better })
+      report.measure({ case: poolSize === 0 ? name : `${name}/${poolSize}`, impl, value: values[index]!, unit, better })
       if (poolSize > 0 && values[0]! > 0) {
-        report.ratio({ case: `${name}/${poolSize}`, ratio: values[at]! / values[0]!, against: 'inline', better })
+        report.ratio({ case: `${name}/${poolSize}`, ratio: values[index]! / values[0]!, against: 'inline', better })
       }
     }
   }

@@ -34,14 +34,14 @@ interface Store {
   close(): Promise<void>
 }
 
-const regions: readonly Region[] = Array.from({ length: regionCount }, (_, at) => ({
-  id: at + 1,
-  startKey: at === 0 ? new Uint8Array(0) : keyOf(at, 0).subarray(0, 4),
-  endKey: at === regionCount - 1 ? new Uint8Array(0) : keyOf(at + 1, 0).subarray(0, 4),
+const regions: readonly Region[] = Array.from({ length: regionCount }, (_, index) => ({
+  id: index + 1,
+  startKey: index === 0 ? new Uint8Array(0) : keyOf(index, 0).subarray(0, 4),
+  endKey: index === regionCount - 1 ? new Uint8Array(0) : keyOf(index + 1, 0).subarray(0, 4),
   epoch: { confVer: 1, version: 1 },
-  peers: Array.from({ length: storeCount }, (_, store) => ({
-    id: 1000 + at * 10 + store,
-    storeId: store + 1,
+  peers: Array.from({ length: storeCount }, (_, storeIndex) => ({
+    id: 1000 + index * 10 + storeIndex,
+    storeId: storeIndex + 1,
     role: 'voter' as const,
   })),
 }))
@@ -65,7 +65,7 @@ async function openStore(
     'raftstore.store-io-pool-size': poolSize,
   })
   const transport = network.connect(storeId)
-  const messages = new StoreTransport(transport)
+  const storeTransport = new StoreTransport(transport)
   const store = await RaftStore.open(
     {
       engine,
@@ -74,11 +74,11 @@ async function openStore(
       clock,
       random: systemRandom(),
       checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
-      transport: messages,
+      transport: storeTransport,
     },
     raftStoreOptions(config, { storeId, snapshotDirectory: join(directory, `snap-${storeId}`) }),
   )
-  messages.deliverTo(store)
+  storeTransport.deliverTo(store)
   const diskSpace = new DiskSpaceGuard({ reserveBytes: 0 })
   return {
     store,
@@ -113,25 +113,26 @@ async function run(): Promise<AsyncTrialResult> {
     while (regions.some(({ id }) => leaderOf(id) === undefined)) await sleep(clock, 50)
     // Wait for any split votes to resolve and for leases to be established.
     await sleep(clock, 3000)
-    const termsOf = () => regions.map(({ id }) => Math.max(...stores.map(({ store }) => store.replicas.get(id)!.term)))
-    const termsBefore = termsOf()
+    const currentTerms = () =>
+      regions.map(({ id }) => Math.max(...stores.map(({ store }) => store.replicas.get(id)!.term)))
+    const termsBefore = currentTerms()
     const latencies: number[] = []
     let failed = 0
     const value = Uint8Array.from({ length: valueBytes }, () => randomBelow(random, 256))
     const write = async (startedAt: number) => {
-      const at = randomBelow(random, regionCount)
+      const regionIndex = randomBelow(random, regionCount)
       try {
-        const leader = leaderOf(at + 1)
+        const leader = leaderOf(regionIndex + 1)
         if (leader === undefined) throw new Error('no leader')
-        await leader.kv.write({ regionId: at + 1 }, [
-          { type: 'put', cf: 'default', key: keyOf(at, randomBelow(random, 1000)), value },
+        await leader.kv.write({ regionId: regionIndex + 1 }, [
+          { type: 'put', cf: 'default', key: keyOf(regionIndex, randomBelow(random, 1000)), value },
         ])
         latencies.push(performance.now() - startedAt)
       } catch {
         failed++
       }
     }
-    const load = async (ms: number) => {
+    const runLoad = async (ms: number) => {
       const startedAt = performance.now()
       const end = startedAt + ms
       if (rate === 0) {
@@ -143,25 +144,25 @@ async function run(): Promise<AsyncTrialResult> {
       }
       const running: Promise<void>[] = []
       for (let count = 0; ; count++) {
-        const due = startedAt + (count / rate) * 1000
-        if (due >= end) break
-        if (due > performance.now()) await sleep(clock, due - performance.now())
-        running.push(write(due))
+        const scheduledAt = startedAt + (count / rate) * 1000
+        if (scheduledAt >= end) break
+        if (scheduledAt > performance.now()) await sleep(clock, scheduledAt - performance.now())
+        running.push(write(scheduledAt))
       }
       await Promise.all(running)
     }
     // Warm up first: JIT compilation at start-up would distort the latencies.
-    await load(warmUpMs)
+    await runLoad(warmUpMs)
     latencies.length = 0
     failed = 0
     const delay = monitorEventLoopDelay({ resolution: 1 })
     delay.enable()
     const startedAt = performance.now()
-    await load(seconds * 1000)
+    await runLoad(seconds * 1000)
     delay.disable()
     const elapsedMs = performance.now() - startedAt
     latencies.sort((left, right) => left - right)
-    const elections = termsOf().reduce((sum, term, at) => sum + term - termsBefore[at]!, 0)
+    const elections = currentTerms().reduce((sum, term, index) => sum + term - termsBefore[index]!, 0)
     return {
       opsPerSecond: (latencies.length / elapsedMs) * 1000,
       p99Ms: latencies[Math.floor(latencies.length * 0.99)] ?? Number.NaN,

@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ServerProcess, startServer } from '../kv/process.ts'
-import { commandPath, findFreeAddress, type OtherBuild, type ServerUnderTest } from '../kv/servers.ts'
+import { type BaselineBuild, commandPath, findFreeAddress, type ServerUnderTest } from '../kv/servers.ts'
 
 const anyPort = '127.0.0.1:0'
 const pollIntervalMs = 50
 
 export interface StrataClusterOptions {
   /** Default: the build of this commit. */
-  readonly build?: OtherBuild | undefined
+  readonly build?: BaselineBuild | undefined
   /** Environment of the stores. */
   readonly storeEnv?: Readonly<Record<string, string>>
   /** Additional configuration in TOML, including the table headers. */
@@ -30,14 +30,14 @@ export interface StrataCluster extends ServerUnderTest {
 export async function startStrataCluster(
   directory: string,
   storeCount: number,
-  { build, storeEnv = {}, config: ownConfig = '' }: StrataClusterOptions = {},
+  { build, storeEnv = {}, config: extraConfig = '' }: StrataClusterOptions = {},
 ): Promise<StrataCluster> {
   // Use a 100 ms tick, so that the election timeout matches etcd's default of one second.
   const config = `[raftstore]
 raft-base-tick-interval = "100ms"
 pd-heartbeat-tick-interval = "1s"
 pd-store-heartbeat-tick-interval = "1s"
-${ownConfig}`
+${extraConfig}`
   const processes: ServerProcess[] = []
   const stop: ServerProcess['stop'] = async (signal) => {
     for (const process of processes.reverse()) await process.stop(signal)
@@ -60,9 +60,9 @@ ${ownConfig}`
     const pd = await start('pd', ['pd', '--addr', anyPort])
     const address = /placement driver {2,}(\S+)/.exec(pd.output)![1]!
     const stores: StrataStore[] = []
-    for (let at = 0; at < storeCount; at++) {
+    for (let index = 0; index < storeCount; index++) {
       const args = ['server', '--addr', anyPort, '--status-addr', anyPort, '--pd-endpoints', address]
-      const name = `store-${at}`
+      const name = `store-${index}`
       const { pid, output } = await start(name, args, storeEnv)
       const statusAddress = /http:\/\/([^/]+)\/metrics/.exec(output)![1]!
       stores.push({ pid, statusAddress, dataDirectory: join(directory, name) })
@@ -84,8 +84,8 @@ async function voterCount(pdAddress: string): Promise<number> {
 /** Starts an etcd cluster, one process per member. The client gets all endpoints. */
 export async function startEtcdCluster(directory: string, memberCount: number): Promise<ServerUnderTest> {
   const members: { name: string; client: string; peer: string }[] = []
-  for (let at = 0; at < memberCount; at++) {
-    members.push({ name: `m${at}`, client: await findFreeAddress(), peer: await findFreeAddress() })
+  for (let index = 0; index < memberCount; index++) {
+    members.push({ name: `m${index}`, client: await findFreeAddress(), peer: await findFreeAddress() })
   }
   const cluster = members.map(({ name, peer }) => `${name}=http://${peer}`).join(',')
   const starting = members.map(({ name, client, peer }) =>

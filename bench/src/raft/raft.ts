@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Bench, BenchContext } from '../bench.ts'
 import { Clone } from '../clone.ts'
-import { buildDriver, type DriveResult, type Driver } from '../kv/driver.ts'
+import { buildDriver, type Driver, type DriverResult } from '../kv/driver.ts'
 import { hasCommand } from '../kv/process.ts'
-import type { OtherBuild, ServerUnderTest } from '../kv/servers.ts'
+import type { BaselineBuild, ServerUnderTest } from '../kv/servers.ts'
 import { rotateForRound } from '../rounds.ts'
 import { startEtcdCluster, startStrataCluster } from './clusters.ts'
 import { measureOverhead } from './single-replica.ts'
@@ -63,7 +63,7 @@ async function compare(
   context: BenchContext,
   driver: Driver,
   directory: string,
-  { hasEtcd, build }: { readonly hasEtcd: boolean; readonly build: OtherBuild | undefined },
+  { hasEtcd, build }: { readonly hasEtcd: boolean; readonly build: BaselineBuild | undefined },
 ): Promise<void> {
   const { quick, report, seed } = context
   const roundCount = quick ? 1 : 5
@@ -84,11 +84,11 @@ async function compare(
       await driver.drive(server, { ...common, operation: 'load', callerCount: 64 })
     }
     const runRounds = async (callerCount: number, ratePerSecond: number) => {
-      const results = new Map<string, DriveResult[]>(servers.map(({ impl }) => [impl, []]))
+      const results = new Map<string, DriverResult[]>(servers.map(({ impl }) => [impl, []]))
       for (let round = 0; round < roundCount; round++) {
         for (const server of rotateForRound(servers, round)) {
-          const drive = { ...common, callerCount, ratePerSecond, warmupMs: durationMs / 8, seed: seed + round }
-          results.get(server.impl)!.push(await driver.drive(server, drive))
+          const options = { ...common, callerCount, ratePerSecond, warmupMs: durationMs / 8, seed: seed + round }
+          results.get(server.impl)!.push(await driver.drive(server, options))
         }
       }
       return results
@@ -102,11 +102,11 @@ async function compare(
         slowest = Math.min(...[...results.values()].map((all) => median(all.map(({ opsPerSecond }) => opsPerSecond))))
       }
     }
-    const offered = Math.floor(slowest / 2)
-    const results = await runRounds(callerCounts.at(-1)!, offered)
+    const offeredRate = Math.floor(slowest / 2)
+    const results = await runRounds(callerCounts.at(-1)!, offeredRate)
     reportResults(context, 'write-p99', results, 'ms', 'lower', ({ p99Ms }) => p99Ms)
     report.note(
-      `write-p99 is at ${offered} writes per second, half of the slowest system’s throughput, measured from each scheduled start.`,
+      `write-p99 is at ${offeredRate} writes per second, half of the slowest system’s throughput, measured from each scheduled start.`,
     )
   } finally {
     for (const server of servers) await server.stop()
@@ -120,10 +120,10 @@ function recordCountOf({ quick }: BenchContext): number {
 function reportResults(
   { report }: BenchContext,
   name: string,
-  results: ReadonlyMap<string, readonly DriveResult[]>,
+  results: ReadonlyMap<string, readonly DriverResult[]>,
   unit: string,
   better: 'higher' | 'lower',
-  metric: (result: DriveResult) => number,
+  metric: (result: DriverResult) => number,
 ): void {
   const values = new Map<string, number>()
   for (const [impl, all] of results) {

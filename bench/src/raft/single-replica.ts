@@ -65,10 +65,10 @@ export async function measureOverhead({ report, quick, seed }: BenchContext): Pr
       const name = `single-replica-overhead/${load.name}`
       const medians = [...samples].map(([impl, all]) => {
         const sorted = all.sort((left, right) => left - right)
-        const at = (fraction: number) => sorted[Math.floor(sorted.length * fraction)]!
-        const extraColumns = { 'p50 ms': at(0.5).toFixed(3), 'p99 ms': at(0.99).toFixed(3) }
-        report.measure({ case: name, impl, value: at(0.5), unit: 'ms', better: 'lower', extraColumns })
-        return at(0.5)
+        const quantile = (fraction: number) => sorted[Math.floor(sorted.length * fraction)]!
+        const extraColumns = { 'p50 ms': quantile(0.5).toFixed(3), 'p99 ms': quantile(0.99).toFixed(3) }
+        report.measure({ case: name, impl, value: quantile(0.5), unit: 'ms', better: 'lower', extraColumns })
+        return quantile(0.5)
       })
       report.ratio({ case: name, ratio: medians[0]! / medians[1]!, against: 'local', better: 'lower' })
     }
@@ -110,7 +110,7 @@ async function readBack(kv: Kv, region: Region, key: Uint8Array): Promise<void> 
   if (value?.length !== valueBytes) throw new Error('an acknowledged write could not be read back')
 }
 
-const createDiskSpaceGate = () => new DiskSpaceGuard({ reserveBytes: 0 })
+const createDiskSpaceGuard = () => new DiskSpaceGuard({ reserveBytes: 0 })
 const raftEntryMaxBytes = 8 * 1024 * 1024
 
 async function bootstrapEngine(path: string): Promise<{ engine: KvEngine; region: Region; storeId: StoreId }> {
@@ -150,7 +150,7 @@ async function openRaft(directory: string): Promise<Variant> {
     raftStoreOptions(completeConfig({}), { storeId, snapshotDirectory: `${directory}-snap` }),
   )
   await store.waitForSoleVoterLeaders()
-  const kv = new RaftKv({ store, diskSpace: createDiskSpaceGate() }, { raftEntryMaxBytes })
+  const kv = new RaftKv({ store, diskSpace: createDiskSpaceGuard() }, { raftEntryMaxBytes })
   return {
     impl: 'raft',
     kv,

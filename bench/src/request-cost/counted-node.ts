@@ -17,7 +17,7 @@ export interface Counts {
 }
 
 const repository = fileURLToPath(new URL('../../../', import.meta.url))
-const dependencies = `${sep}node_modules${sep}`
+const nodeModulesSegment = `${sep}node_modules${sep}`
 /** Excluded from the counts, because the promise hook in this file runs for every promise. */
 const thisFile = fileURLToPath(import.meta.url)
 
@@ -26,7 +26,7 @@ session.connect()
 await session.post('Profiler.enable')
 
 let promiseCount = 0
-const promises = createHook({
+const promiseHook = createHook({
   init(_id, type) {
     if (type === 'PROMISE') promiseCount++
   },
@@ -35,18 +35,18 @@ const promises = createHook({
 async function begin(): Promise<void> {
   await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
   promiseCount = 0
-  promises.enable()
+  promiseHook.enable()
 }
 
 async function end(): Promise<Counts> {
-  promises.disable()
+  promiseHook.disable()
   const { result } = await session.post('Profiler.takePreciseCoverage')
   await session.post('Profiler.stopPreciseCoverage')
   const files: [string, number][] = []
   for (const { url, functions } of result) {
     if (!url.startsWith('file:')) continue
     const path = fileURLToPath(url)
-    if (!path.startsWith(repository) || path.includes(dependencies) || path === thisFile) continue
+    if (!path.startsWith(repository) || path.includes(nodeModulesSegment) || path === thisFile) continue
     const callCount = functions.reduce((sum, { ranges }) => sum + (ranges[0]?.count ?? 0), 0)
     if (callCount > 0) files.push([path.slice(repository.length), callCount])
   }

@@ -77,18 +77,18 @@ type Request = (index: number) => Promise<unknown>
 async function prepareRequests({ raw, txn, snapshot }: Client): Promise<Readonly<Record<string, Request>>> {
   const encoder = new TextEncoder()
   const value = new Uint8Array(valueBytes).fill(7)
-  const keys = Array.from({ length: keyCount }, (_, at) => encoder.encode(`key-${at}`))
-  const txnKeys = Array.from({ length: keyCount }, (_, at) => encoder.encode(`txn-${at}`))
+  const keys = Array.from({ length: keyCount }, (_, index) => encoder.encode(`key-${index}`))
+  const txnKeys = Array.from({ length: keyCount }, (_, index) => encoder.encode(`txn-${index}`))
   for (const key of keys) await raw.put(key, value)
-  await txn((writes) => {
-    for (const key of txnKeys) writes.put(key, value)
+  await txn((transaction) => {
+    for (const key of txnKeys) transaction.put(key, value)
   })
   // Use one timestamp for all reads, because otherwise the TSO requests to the embedded PD would be counted too.
-  const reads = await snapshot()
+  const readSnapshot = await snapshot()
   return {
     'raw-put': (index) => raw.put(keys[index % keyCount]!, value),
     'raw-get': (index) => raw.get(keys[index % keyCount]!),
-    'txn-get': (index) => reads.get(txnKeys[index % keyCount]!),
+    'txn-get': (index) => readSnapshot.get(txnKeys[index % keyCount]!),
   }
 }
 

@@ -10,29 +10,34 @@ const [key, value] = [Uint8Array.of(107), Uint8Array.of(118)]
 const options = { timeoutMs: 10_000 }
 
 /** Puts a key and gets it back over a new connection, like a client that knows only PD's address. */
-export function putAndGetTikv(placementDriver: string): Promise<void> {
+export function putAndGetTikv(pdAddress: string): Promise<void> {
   return withRpc(async (rpc) => {
-    const { header } = await rpc.unary(placementDriver, pdMethods.getMembers, GetMembersRequest.create(), options)
+    const { header } = await rpc.unary(pdAddress, pdMethods.getMembers, GetMembersRequest.create(), options)
     const requestHeader = RequestHeader.create({ clusterId: header!.clusterId })
     const route = await rpc.unary(
-      placementDriver,
+      pdAddress,
       pdMethods.getRegion,
       GetRegionRequest.create({ header: requestHeader, regionKey: key }),
       options,
     )
     const peer = route.region!.peers[0]!
     const { store } = await rpc.unary(
-      placementDriver,
+      pdAddress,
       pdMethods.getStore,
       GetStoreRequest.create({ header: requestHeader, storeId: peer.storeId }),
       options,
     )
     const context = Context.create({ regionId: route.region!.id, regionEpoch: route.region!.regionEpoch, peer })
     const put = RawPutRequest.create({ context, key, value })
-    const written = await rpc.unary(store!.address, tikvMethods.rawPut, put, options)
-    if (written.error !== '' || written.regionError !== undefined) throw new Error('stratakv rejected the put')
-    const got = await rpc.unary(store!.address, tikvMethods.rawGet, RawGetRequest.create({ context, key }), options)
-    expectValue('stratakv', got.value)
+    const putResponse = await rpc.unary(store!.address, tikvMethods.rawPut, put, options)
+    if (putResponse.error !== '' || putResponse.regionError !== undefined) throw new Error('stratakv rejected the put')
+    const getResponse = await rpc.unary(
+      store!.address,
+      tikvMethods.rawGet,
+      RawGetRequest.create({ context, key }),
+      options,
+    )
+    expectValue('stratakv', getResponse.value)
   })
 }
 
@@ -53,6 +58,6 @@ async function withRpc(run: (rpc: Rpc) => Promise<void>): Promise<void> {
   }
 }
 
-function expectValue(server: string, got: Uint8Array | undefined): void {
-  if (got?.length !== 1 || got[0] !== value[0]) throw new Error(`${server} did not return the value`)
+function expectValue(server: string, actual: Uint8Array | undefined): void {
+  if (actual?.length !== 1 || actual[0] !== value[0]) throw new Error(`${server} did not return the value`)
 }

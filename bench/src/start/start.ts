@@ -41,7 +41,7 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
   const hasEtcd = await hasCommand('etcd', '--version')
   if (!hasEtcd) report.note('No baseline: install etcd (Debian: etcd-server) to compare.')
   const directory = mkdtempSync(join(root, 'stratakv-bench-start-'))
-  using other = against === undefined ? undefined : await Clone.createAndBuild(against)
+  using baselineClone = against === undefined ? undefined : await Clone.createAndBuild(against)
   const loadedMs: number[] = []
   /** Times until the command reports that it is ready, for this commit and for the `--against` commit. */
   const readyMs = { ours: [] as number[], theirs: [] as number[] }
@@ -55,8 +55,8 @@ async function run({ report, quick, seed, against }: BenchContext): Promise<void
     process: async () => {
       const trial = await playgroundTrial(commandPath)
       readyMs.ours.push(trial.readyMs)
-      if (other !== undefined) {
-        const { readyMs: theirs } = await playgroundTrial(other.command)
+      if (baselineClone !== undefined) {
+        const { readyMs: theirs } = await playgroundTrial(baselineClone.command)
         readyMs.theirs.push(theirs)
       }
       return trial
@@ -127,10 +127,10 @@ function median(values: readonly number[]): number {
 function shuffled<T>(values: readonly T[], random: Random): T[] {
   const order = [...values]
   for (let last = order.length - 1; last > 0; last--) {
-    const drawn = randomBelow(random, last + 1)
-    const moved = order[last]!
-    order[last] = order[drawn]!
-    order[drawn] = moved
+    const randomIndex = randomBelow(random, last + 1)
+    const swapped = order[last]!
+    order[last] = order[randomIndex]!
+    order[randomIndex] = swapped
   }
   return order
 }

@@ -57,13 +57,13 @@ export async function playgroundTrial(command: string): Promise<ProcessTrial> {
 
 /** Runs a single-member etcd under `directory`. It starts empty, like the node. */
 export async function etcdTrial(directory: string): Promise<Trial> {
-  const data = mkdtempSync(join(directory, 'etcd-'))
+  const dataDirectory = mkdtempSync(join(directory, 'etcd-'))
   const startedAt = clock.now()
-  const server = await startEtcd(data)
+  const server = await startEtcd(dataDirectory)
   await putAndGetEtcd(server.address)
   const respondedAt = clock.now()
   await server.stop()
   const stoppedAt = clock.now()
-  rmSync(data, { recursive: true })
+  rmSync(dataDirectory, { recursive: true })
   return { respondedMs: respondedAt - startedAt, stoppedMs: stoppedAt - respondedAt }
 }

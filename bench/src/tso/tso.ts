@@ -28,7 +28,7 @@ export const tsoBench: Bench = {
   run,
 }
 
-interface Round {
+interface RoundResult {
   /** Timestamps allocated per second. */
   readonly perSecond: number
   /** Timestamps allocated per second of PD's CPU time. */
@@ -58,7 +58,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
       await using clients = openClients(address, clientCount)
       // The first round warms up the JIT and the connections.
       await measure(clients.all, placementDriver, roundMs / 2)
-      const rounds: Round[] = []
+      const rounds: RoundResult[] = []
       for (let round = 0; round < roundCount; round++) {
         rounds.push(await measure(clients.all, placementDriver, roundMs))
       }
@@ -75,8 +75,8 @@ async function run({ report, quick }: BenchContext): Promise<void> {
   }
 }
 
-function reportResults(report: BenchContext['report'], name: string, rounds: readonly Round[]): void {
-  const medianOf = (read: (round: Round) => number) => {
+function reportResults(report: BenchContext['report'], name: string, rounds: readonly RoundResult[]): void {
+  const medianOf = (read: (round: RoundResult) => number) => {
     const values = rounds.map(read).toSorted((left, right) => left - right)
     return values[Math.floor(values.length / 2)]!
   }
@@ -122,35 +122,35 @@ async function measure(
   clients: readonly PdClient[],
   placementDriver: ChildProcess,
   durationMs: number,
-): Promise<Round> {
-  const waitsMs: number[] = []
+): Promise<RoundResult> {
+  const latenciesMs: number[] = []
   const lastTimestamps = clients.map((): Timestamp => 0n)
   const before = await usageOf(placementDriver)
   const startedAt = performance.now()
   const endsAt = startedAt + durationMs
-  const caller = async (index: number) => {
+  const caller = async (clientIndex: number) => {
     for (let requestedAt = performance.now(); requestedAt < endsAt; ) {
-      const timestamp = await clients[index]!.timestamps(1)
+      const timestamp = await clients[clientIndex]!.timestamps(1)
       // A client serves its callers in order, so each timestamp must exceed the previous one, whichever caller
       // received it.
-      if (timestamp <= lastTimestamps[index]!)
-        throw new Error(`timestamp ${timestamp} was returned after ${lastTimestamps[index]}`)
-      lastTimestamps[index] = timestamp
+      if (timestamp <= lastTimestamps[clientIndex]!)
+        throw new Error(`timestamp ${timestamp} was returned after ${lastTimestamps[clientIndex]}`)
+      lastTimestamps[clientIndex] = timestamp
       const now = performance.now()
-      waitsMs.push(now - requestedAt)
+      latenciesMs.push(now - requestedAt)
       requestedAt = now
     }
   }
-  await Promise.all(Array.from({ length: callerCount }, (_, each) => caller(each % clients.length)))
+  await Promise.all(Array.from({ length: callerCount }, (_, callerIndex) => caller(callerIndex % clients.length)))
   const seconds = (performance.now() - startedAt) / 1000
   const after = await usageOf(placementDriver)
-  waitsMs.sort((left, right) => left - right)
+  latenciesMs.sort((left, right) => left - right)
   return {
-    perSecond: waitsMs.length / seconds,
-    perCpuSecond: waitsMs.length / (after.cpuSeconds - before.cpuSeconds),
+    perSecond: latenciesMs.length / seconds,
+    perCpuSecond: latenciesMs.length / (after.cpuSeconds - before.cpuSeconds),
     durableWritesPerMinute: ((after.durableWriteCount - before.durableWriteCount) / seconds) * 60,
-    p50Ms: waitsMs[Math.floor(waitsMs.length * 0.5)]!,
-    p99Ms: waitsMs[Math.floor(waitsMs.length * 0.99)]!,
+    p50Ms: latenciesMs[Math.floor(latenciesMs.length * 0.5)]!,
+    p99Ms: latenciesMs[Math.floor(latenciesMs.length * 0.99)]!,
   }
 }
 

@@ -10,7 +10,7 @@ export class ChaosNode {
   /**
    * For each other node, the proxies that carry this node's connections to it: one for its store and one for its PD.
    */
-  readonly links = new Map<ChaosNode, LinkProxy[]>()
+  readonly outboundProxies = new Map<ChaosNode, LinkProxy[]>()
   readonly #clock: Clock
   readonly #env = { CHAOS_CLOCK_OFFSET_MS: '0', CHAOS_ROUTES: '{}' }
   #confirmedOffsetMs: number | undefined
@@ -19,7 +19,7 @@ export class ChaosNode {
   constructor(machine: Machine, directory: string, clock: Clock, fail: (error: Error) => void) {
     this.machine = machine
     this.#clock = clock
-    const log = join(directory, `${this.name.replace(' ', '-')}.log`)
+    const logPath = join(directory, `${this.name.replace(' ', '-')}.log`)
     machine.process.options = {
       nodeArgs: ['--import', new URL('preload.js', import.meta.url).href],
       env: this.#env,
@@ -27,7 +27,7 @@ export class ChaosNode {
       onUnexpectedExit: fail,
       onLine: (line) => {
         // Prefix each line with the runner's time, because clock jumps distort the node's own timestamps.
-        appendFileSync(log, `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
+        appendFileSync(logPath, `${(clock.now() / 1000).toFixed(3)} ${line}\n`)
         const confirmed = /^chaos: clock offset (.+)/.exec(line)
         if (confirmed) this.#confirmedOffsetMs = Number(confirmed[1])
       },
@@ -38,11 +38,11 @@ export class ChaosNode {
     return this.machine.process.name
   }
 
-  async route(nodes: readonly ChaosNode[]): Promise<void> {
+  async setUpProxies(nodes: readonly ChaosNode[]): Promise<void> {
     const routes: Record<number, number> = {}
     for (const node of nodes.filter((other) => other !== this)) {
       const proxies: LinkProxy[] = []
-      this.links.set(node, proxies)
+      this.outboundProxies.set(node, proxies)
       for (const address of [node.machine.storeAddress, node.machine.pdAddress]) {
         const port = Number(address.split(':')[1])
         const proxy = new LinkProxy(port)
@@ -60,10 +60,10 @@ export class ChaosNode {
    * @throws ProgramFailedError if the restart fails
    */
   async kill(durationMs: number): Promise<boolean> {
-    const end = await this.machine.process.stop('SIGKILL')
+    const exitStatus = await this.machine.process.stop('SIGKILL')
     await sleep(this.#clock, durationMs)
     await this.machine.process.start(this.#clock)
-    return end === 'SIGKILL'
+    return exitStatus === 'SIGKILL'
   }
 
   /**

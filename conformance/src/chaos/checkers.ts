@@ -41,11 +41,11 @@ export async function findRegisterAnomalies(
   await writeRecords(path, operations)
   const { code, signal, lines } = await runProgram(porcupine, [path, `${keyTimeoutMs}ms`], maxPorcupineMs)
   if (code !== 0) return [`inconclusive: Porcupine ended with ${signal ?? code}: ${lines.at(-1)}`]
-  const verdicts = new Set(lines)
+  const resultLines = new Set(lines)
   const anomalies = [...new Set(operations.map(({ key }) => key))]
-    .filter((key) => !verdicts.has(`Ok ${key}`))
+    .filter((key) => !resultLines.has(`Ok ${key}`))
     .map((key) =>
-      verdicts.has(`Illegal ${key}`) ? `${key} is not linearizable` : `inconclusive: no verdict on ${key}`,
+      resultLines.has(`Illegal ${key}`) ? `${key} is not linearizable` : `inconclusive: no verdict on ${key}`,
     )
   if (!operations.some(({ outcome }) => outcome === 'swapped')) anomalies.push('no progress: no swap succeeded')
   return anomalies
@@ -75,17 +75,17 @@ export function* findTxnAnomalies(txns: readonly RecordedTxn[], lists: FinalStat
  * and no later than the checkpoint that covers it.
  */
 export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): Iterable<string> {
-  let earliest = 0n
+  let minNextTs = 0n
   for (const { changes, checkpoint } of history.batches) {
     for (const { key, timestamp } of changes) {
-      if (timestamp < earliest || timestamp > checkpoint) {
-        yield `${key} at ${timestamp} is out of order: expected ${earliest} to ${checkpoint}`
-      } else earliest = timestamp
+      if (timestamp < minNextTs || timestamp > checkpoint) {
+        yield `${key} at ${timestamp} is out of order: expected ${minNextTs} to ${checkpoint}`
+      } else minNextTs = timestamp
     }
-    if (checkpoint + 1n < earliest) yield `the checkpoint went back to ${checkpoint}`
-    earliest = checkpoint + 1n
+    if (checkpoint + 1n < minNextTs) yield `the checkpoint went back to ${checkpoint}`
+    minNextTs = checkpoint + 1n
   }
-  if (earliest <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
+  if (minNextTs <= final.timestamp) yield `inconclusive: the stream did not reach ${final.timestamp}`
 
   // A CAS that timed out may be applied after the final read and still get a lower timestamp than that read, because
   // stores prefetch timestamps. Such writes are excluded from the comparison.
@@ -99,23 +99,23 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
     .filter(({ value, timestamp }) => timestamp <= final.timestamp && !lateWrites.has(value))
   if (changes.length === 0) yield 'no progress: no change was delivered'
   const delivered = groupBy(changes, ({ key }) => key)
-  const expected = versionsOf(history, final)
+  const expected = expectedVersions(history, final)
   for (const key of new Set([...expected.keys(), ...delivered.keys()])) {
-    const [wanted, got] = [expected.get(key) ?? [], delivered.get(key) ?? []]
-    for (let at = 0; at < Math.max(wanted.length, got.length); at++) {
-      if (wanted[at] === got[at]?.value) continue
-      yield `version ${at + 1} of ${key}: expected ${wanted[at] ?? 'nothing'}, got ${got[at]?.value ?? 'nothing'}`
+    const [expectedValues, deliveredChanges] = [expected.get(key) ?? [], delivered.get(key) ?? []]
+    for (let index = 0; index < Math.max(expectedValues.length, deliveredChanges.length); index++) {
+      if (expectedValues[index] === deliveredChanges[index]?.value) continue
+      yield `version ${index + 1} of ${key}: expected ${expectedValues[index] ?? 'nothing'}, got ${deliveredChanges[index]?.value ?? 'nothing'}`
       break
     }
   }
 
-  const commits = new Map<number, Timestamp | undefined>(history.txns.map(({ id, commitTs }) => [id, commitTs]))
+  const commitTsByTxnId = new Map<number, Timestamp | undefined>(history.txns.map(({ id, commitTs }) => [id, commitTs]))
   for (const { key, value, timestamp } of changes) {
     if (!final.lists.has(key)) continue
     const id = Number(value.split(',').at(-1))
     // If the commit was not acknowledged, all changes of the transaction must still have the same timestamp.
-    const commitTs = commits.get(id) ?? timestamp
-    commits.set(id, commitTs)
+    const commitTs = commitTsByTxnId.get(id) ?? timestamp
+    commitTsByTxnId.set(id, commitTs)
     if (timestamp !== commitTs) yield `${key} changed at ${timestamp}, but transaction ${id} committed at ${commitTs}`
   }
 }
@@ -124,28 +124,28 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
  * Returns the expected versions of each key, oldest first: the prefixes of a list, or the chain of swaps that led to a
  * register's final value.
  */
-function versionsOf({ registers }: ChaosHistory, final: FinalState): Map<string, string[]> {
+function expectedVersions({ registers }: ChaosHistory, final: FinalState): Map<string, string[]> {
   const versions = new Map<string, string[]>()
   for (const [key, list] of final.lists)
     versions.set(
       key,
-      list.map((_, at) => list.slice(0, at + 1).join()),
+      list.map((_, index) => list.slice(0, index + 1).join()),
     )
-  const replaced = new Map(registers.map(({ written, found }) => [written, found]))
+  const previousValues = new Map(registers.map(({ written, found }) => [written, found]))
   for (const [key, last] of final.registers) {
     const values: string[] = []
-    for (let value = last; value !== ''; value = replaced.get(value) ?? '') values.unshift(value)
+    for (let value = last; value !== ''; value = previousValues.get(value) ?? '') values.unshift(value)
     versions.set(key, values)
   }
   return versions
 }
 
-function groupBy<T>(items: Iterable<T>, nameOf: (item: T) => string): Map<string, T[]> {
+function groupBy<T>(items: Iterable<T>, groupKeyOf: (item: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>()
   for (const item of items) {
-    const name = nameOf(item)
-    if (!groups.has(name)) groups.set(name, [])
-    groups.get(name)!.push(item)
+    const groupKey = groupKeyOf(item)
+    if (!groups.has(groupKey)) groups.set(groupKey, [])
+    groups.get(groupKey)!.push(item)
   }
   return groups
 }

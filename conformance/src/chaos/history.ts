@@ -63,11 +63,11 @@ export function generationOf(key: string): string {
 
 /** Writes each record as one JSON line. Bigints are written as strings, and maps as objects. */
 export function writeRecords(path: string, records: Iterable<unknown>): Promise<void> {
-  const plain = (_: string, value: unknown) => {
+  const replacer = (_: string, value: unknown) => {
     if (value instanceof Map) return Object.fromEntries(value)
     return typeof value === 'bigint' ? String(value) : value
   }
   return pipeline(function* () {
-    for (const record of records) yield `${JSON.stringify(record, plain)}\n`
+    for (const record of records) yield `${JSON.stringify(record, replacer)}\n`
   }, createWriteStream(path))
 }

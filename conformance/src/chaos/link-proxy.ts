@@ -15,7 +15,7 @@ export class LinkProxy {
   readonly #server = createServer({ noDelay: true }, (socket) => this.#accept(socket))
   readonly #targetPort: number
   readonly #sockets = new Set<Socket>()
-  readonly #stalled: (() => void)[] = []
+  readonly #resumeCallbacks: (() => void)[] = []
   #state: LinkState = 'open'
   #blockedCount = 0
 
@@ -34,9 +34,9 @@ export class LinkProxy {
     return (this.#server.address() as AddressInfo).port
   }
 
-  set(state: LinkState): void {
+  setState(state: LinkState): void {
     this.#state = state
-    for (const resume of this.#stalled.splice(0)) resume()
+    for (const resume of this.#resumeCallbacks.splice(0)) resume()
   }
 
   close(): void {
@@ -68,7 +68,7 @@ export class LinkProxy {
       if (this.#state === 'reset') source.destroy()
       else {
         source.pause().unshift(chunk)
-        this.#stalled.push(() => source.resume())
+        this.#resumeCallbacks.push(() => source.resume())
       }
     })
   }

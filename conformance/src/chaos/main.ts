@@ -52,7 +52,7 @@ const workloads = new Workloads(clock, random)
 const nemesis = new Nemesis({ cluster, nodes, clock, random, log, waitForRecovery })
 const reporter = new TestReporter(console.log)
 let longestRecoveryMs = 0
-let final: FinalState | undefined
+let finalState: FinalState | undefined
 
 try {
   await Promise.race([run(), failure])
@@ -61,7 +61,7 @@ try {
   reporter.fail('cluster', String(error))
   await writeRecords(join(cluster.directory, 'regions.jsonl'), await cluster.regions().catch(() => []))
 }
-await check()
+await checkHistory()
 if (reporter.exitCode === 0) await cluster.remove()
 console.log(reporter.summary())
 if (reporter.exitCode !== 0) console.log(`seed ${seed}: logs, history and data are kept in ${cluster.directory}`)
@@ -69,22 +69,37 @@ if (reporter.exitCode !== 0) console.log(`seed ${seed}: logs, history and data a
 process.exit(reporter.exitCode)
 
 async function run(): Promise<void> {
-  for (const node of nodes) await node.route(nodes)
+  for (const node of nodes) await node.setUpProxies(nodes)
   await cluster.start()
   const pd = cluster.machines.map(({ pdAddress }) => pdAddress)
-  const open = () => poll(clock, maxRecoveryMs, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
-  workloads.recordChanges(await open()).catch(fail)
+  const connectClient = () =>
+    poll(clock, maxRecoveryMs, 'no client connected', () => connect({ pd, keyspace: 'DEFAULT' }))
+  workloads.recordChanges(await connectClient()).catch(fail)
   await poll(clock, maxRecoveryMs, 'the change stream did not start', () => workloads.assertDelivered(0n))
-  workloads.start(await Promise.all(Array.from({ length: clientCount }, open)))
-  const timestamps = new TimestampChecker(pd, clock, 100)
+  workloads.start(await Promise.all(Array.from({ length: clientCount }, connectClient)))
+  const timestampChecker = new TimestampChecker(pd, clock, 100)
   await waitForReplication()
   await waitForRecovery()
   await nemesis.run(seconds * 1000)
   await waitForRecovery()
-  await withTimeout(clock, maxRecoveryMs, 'calls did not return', Promise.all([workloads.stop(), timestamps.stop()]))
-  report('timestamps', String(timestamps.count), timestamps.count > 0 ? timestamps.violations : ['no progress'])
-  final = await withTimeout(clock, maxRecoveryMs, 'the final scan did not end', workloads.readFinalState(await open()))
-  const { timestamp } = final
+  await withTimeout(
+    clock,
+    maxRecoveryMs,
+    'calls did not return',
+    Promise.all([workloads.stop(), timestampChecker.stop()]),
+  )
+  report(
+    'timestamps',
+    String(timestampChecker.count),
+    timestampChecker.count > 0 ? timestampChecker.violations : ['no progress'],
+  )
+  finalState = await withTimeout(
+    clock,
+    maxRecoveryMs,
+    'the final scan did not end',
+    workloads.readFinalState(await connectClient()),
+  )
+  const { timestamp } = finalState
   await poll(clock, maxRecoveryMs, 'the change stream did not catch up', () => workloads.assertDelivered(timestamp))
   await waitForReplication()
 }
@@ -113,7 +128,7 @@ function waitForReplication(): Promise<void> {
   })
 }
 
-async function check(): Promise<void> {
+async function checkHistory(): Promise<void> {
   // Stop the workloads first: a CAS in flight is not in the history yet, although other clients may have read its
   // value.
   await withTimeout(clock, maxRecoveryMs, 'calls did not return', workloads.stop()).catch((error) =>
@@ -129,11 +144,15 @@ async function check(): Promise<void> {
   report('errors', formatCounts(workloads.errorCounts), unexpectedErrors)
   report('registers', formatOutcomes(registers), await findRegisterAnomalies(porcupine, cluster.directory, registers))
   const inconclusive = ['inconclusive: the final state was not read']
-  report('transactions', formatOutcomes(txns), final ? findTxnAnomalies(txns, final.lists) : inconclusive)
+  report('transactions', formatOutcomes(txns), finalState ? findTxnAnomalies(txns, finalState.lists) : inconclusive)
   const changeCount = batches.reduce((sum, { changes }) => sum + changes.length, 0)
-  report('changes', `${changeCount} delivered`, final ? findChangeAnomalies(history, final) : inconclusive)
+  report('changes', `${changeCount} delivered`, finalState ? findChangeAnomalies(history, finalState) : inconclusive)
   if (reporter.exitCode === 0) return
-  for (const [name, records] of Object.entries({ transactions: txns, changes: batches, final: final ? [final] : [] })) {
+  for (const [name, records] of Object.entries({
+    transactions: txns,
+    changes: batches,
+    final: finalState ? [finalState] : [],
+  })) {
     await writeRecords(join(cluster.directory, `${name}.jsonl`), records)
   }
 }

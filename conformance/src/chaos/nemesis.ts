@@ -54,16 +54,16 @@ export class Nemesis {
    */
   async run(durationMs: number): Promise<void> {
     const { clock } = this.#deps
-    const end = clock.now() + durationMs
+    const deadline = clock.now() + durationMs
     const repeat = async (name: string, step: (random: Random) => Promise<void>) => {
       const random = this.#deps.random.fork(name)
-      while (clock.now() < end + (this.missingKinds.length > 0 ? maxOvertimeMs : 0)) {
+      while (clock.now() < deadline + (this.missingKinds.length > 0 ? maxOvertimeMs : 0)) {
         await sleep(clock, 500 + randomBelow(random, 3000))
         await step(random)
       }
     }
     await Promise.all([
-      repeat('outages', (random) => this.#outage(random)),
+      repeat('outages', (random) => this.#injectOutage(random)),
       repeat('clocks', (random) => this.#jumpClock(random)),
       repeat('regions', (random) => this.#changeRegion(random)),
     ])
@@ -76,14 +76,14 @@ export class Nemesis {
     this.#deps.log(`${kind} ${detail}: ${tookEffect ? 'done' : 'no effect observed'}`)
   }
 
-  async #outage(random: Random): Promise<void> {
+  async #injectOutage(random: Random): Promise<void> {
     const { nodes, waitForRecovery } = this.#deps
     if (this.#remainingOutages.length === 0)
       this.#remainingOutages = [...outageKinds, 'kill', 'kill', 'pause', 'pause', 'partition', 'partition']
     const kind = this.#remainingOutages.splice(randomBelow(random, this.#remainingOutages.length), 1)[0]!
     const node = pick(random, nodes)
     const durationMs = 500 + randomBelow(random, 6000)
-    const killAll = async () => (await Promise.all(nodes.map((each) => each.kill(durationMs / 4)))).every(Boolean)
+    const killAll = async () => (await Promise.all(nodes.map((target) => target.kill(durationMs / 4)))).every(Boolean)
     await Promise.all([
       kind === 'kill-all' && this.#inject(kind, 'machines', killAll),
       (kind === 'kill' || kind === 'pause') && this.#inject(kind, node.name, () => node[kind](durationMs)),
@@ -95,19 +95,19 @@ export class Nemesis {
 
   #partition(random: Random): Promise<void> {
     const node = pick(random, this.#deps.nodes)
-    const outbound = [...node.links.keys()].map((other) => [node, other] as const)
+    const outbound = [...node.outboundProxies.keys()].map((other) => [node, other] as const)
     const inbound = outbound.map(([, other]) => [other, node] as const)
     const pairs = pick(random, [outbound, inbound, [pick(random, outbound)], [...outbound, ...inbound]])
     const state = pick(random, ['stall', 'reset'] as const)
     const durationMs = 2000 + randomBelow(random, 6000)
-    const proxies = pairs.flatMap(([from, to]) => from.links.get(to)!)
+    const proxies = pairs.flatMap(([from, to]) => from.outboundProxies.get(to)!)
     const blockedCount = () => proxies.reduce((sum, proxy) => sum + proxy.blockedCount, 0)
     const detail = `(${state}) ${pairs.map(([from, to]) => `${from.name} -> ${to.name}`).join(', ')}`
     return this.#inject('partition', detail, async () => {
       const before = blockedCount()
-      for (const proxy of proxies) proxy.set(state)
+      for (const proxy of proxies) proxy.setState(state)
       await sleep(this.#deps.clock, durationMs)
-      for (const proxy of proxies) proxy.set('open')
+      for (const proxy of proxies) proxy.setState('open')
       return blockedCount() > before
     })
   }
@@ -130,7 +130,7 @@ export class Nemesis {
     const machine = pick(random, cluster.machines)
     const mode = pick(random, ['raw', 'txn'] as const)
     const key = keyOf(mode, 1 + randomBelow(random, slotCount - 1), 0)
-    const mergesLeft = randomBelow(random, 2) === 0
+    const mergesIntoLeft = randomBelow(random, 2) === 0
     const boundary = toHex(regionKey({ version: 'v2' }, mode, 0, key)).toUpperCase()
     const locate = async () => {
       const regions = await cluster.regions(machine)
@@ -144,7 +144,7 @@ export class Nemesis {
     try {
       const { left, right } = await locate()
       const isSplit = right === undefined
-      const [source, target] = mergesLeft ? [right, left] : [left, right]
+      const [source, target] = mergesIntoLeft ? [right, left] : [left, right]
       const operator = isSplit
         ? { name: 'split-region', region_id: left, policy: 'usekey', keys: [boundary] }
         : { name: 'merge-region', source_region_id: source, target_region_id: target }

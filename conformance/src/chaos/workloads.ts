@@ -65,7 +65,7 @@ export class Workloads {
   readonly #clock: Clock
   readonly #random: SeededRandom
   /** Start time of the latest acknowledged write to each slot. A slot is identified by its key in generation 0. */
-  readonly #writtenAt = new Map<string, number>()
+  readonly #lastWriteStartedAt = new Map<string, number>()
   /** The last value that any caller observed in each register. It is the expected value of the next CAS. */
   readonly #lastSeen = new Map<string, string>()
   #operationCount = 0
@@ -87,9 +87,11 @@ export class Workloads {
   start(clients: readonly TikvClient[]): void {
     this.#running = Promise.all(
       clients.flatMap((client, index) => [
-        this.#repeat('register', index, (random, signal) => this.#register(client, index, random, signal)),
+        this.#repeat('register', index, (random, signal) => this.#runRegisterOperation(client, index, random, signal)),
         this.#repeat('txn', index, (random, signal) =>
-          randomBelow(random, 5) === 0 ? this.#snapshot(client, random, signal) : this.#txn(client, random, signal),
+          randomBelow(random, 5) === 0
+            ? this.#runSnapshotRead(client, random, signal)
+            : this.#runTxn(client, random, signal),
         ),
       ]),
     )
@@ -119,7 +121,10 @@ export class Workloads {
   assertWritten(since: number): void {
     for (const mode of ['raw', 'txn'] as const) {
       for (let slot = 0; slot < slotCount; slot++) {
-        assert((this.#writtenAt.get(keyOf(mode, slot, 0)) ?? -1) >= since, `no write to ${mode}${slot}/ succeeded`)
+        assert(
+          (this.#lastWriteStartedAt.get(keyOf(mode, slot, 0)) ?? -1) >= since,
+          `no write to ${mode}${slot}/ succeeded`,
+        )
       }
     }
   }
@@ -167,9 +172,9 @@ export class Workloads {
       } catch (error) {
         // Without a backoff, transactions on a busy machine mostly abort each other and rarely commit.
         if (name === 'txn') backoffMs = Math.min(3 * (this.#clock.now() - startedAt), maxBackoffMs)
-        const type = (error as Error).name
-        this.errorCounts[type] = (this.errorCounts[type] ?? 0) + 1
-        if (!expectedErrors.some((kind) => error instanceof kind)) {
+        const errorName = (error as Error).name
+        this.errorCounts[errorName] = (this.errorCounts[errorName] ?? 0) + 1
+        if (!expectedErrors.some((errorClass) => error instanceof errorClass)) {
           this.unexpectedErrors.push(`${name} at ${(this.#clock.now() / 1000).toFixed(3)} s: ${error}`)
         }
       }
@@ -182,13 +187,18 @@ export class Workloads {
    * Runs one register operation. Writes use CAS with unique values instead of plain puts, because the client may
    * execute a put twice. That behavior is documented, but it is not linearizable.
    */
-  async #register({ raw }: TikvClient, client: number, random: Random, signal: AbortSignal): Promise<void> {
+  async #runRegisterOperation(
+    { raw }: TikvClient,
+    clientIndex: number,
+    random: Random,
+    signal: AbortSignal,
+  ): Promise<void> {
     const id = ++this.#operationCount
     const slot = randomBelow(random, slotCount)
     const key = keyOf('raw', slot, Math.floor(id / operationsPerGeneration))
     const invokedUs = this.#nowUs()
     const record = (result: Pick<RegisterOperation, 'outcome' | 'found' | 'written'>) => {
-      this.history.registers.push({ client, key, ...result, invokedUs, returnedUs: this.#nowUs() })
+      this.history.registers.push({ client: clientIndex, key, ...result, invokedUs, returnedUs: this.#nowUs() })
       if (result.outcome !== 'unknown') this.#lastSeen.set(key, result.written ?? result.found)
     }
     if (randomBelow(random, 3) !== 0) {
@@ -200,7 +210,7 @@ export class Workloads {
       const result = await raw.compareAndSwap(key, { previous: found || undefined, value: written }, { signal })
       if (!result.swapped) return record({ outcome: 'read', found: textOf(result.previous) })
       record({ outcome: 'swapped', found, written })
-      this.#writtenAt.set(keyOf('raw', slot, 0), invokedUs / 1000)
+      this.#lastWriteStartedAt.set(keyOf('raw', slot, 0), invokedUs / 1000)
     } catch (error) {
       if (error instanceof UndeterminedError) record({ outcome: 'unknown', found, written })
       throw error
@@ -208,13 +218,13 @@ export class Workloads {
   }
 
   /** Reads all lists of a generation from followers, half of the time as a stale read. */
-  async #snapshot(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
+  async #runSnapshotRead(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
     const isStale = randomBelow(random, 2) === 0
     const minStartTs = isStale ? 0n : this.#lastCommitTs
     const snapshot = await client.snapshot({ readFrom: 'follower', signal, ...(isStale && { ageMs: 1500 }) })
     const values = await snapshot.batchGet(keys, { signal })
-    const reads = new Map(keys.map((key, at) => [key, parseList(values[at])]))
+    const reads = new Map(keys.map((key, index) => [key, parseList(values[index])]))
     this.history.txns.push({
       id,
       startTs: snapshot.timestamp,
@@ -225,7 +235,7 @@ export class Workloads {
     })
   }
 
-  async #txn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
+  async #runTxn(client: TikvClient, random: Random, signal: AbortSignal): Promise<void> {
     const { id, keys } = this.#nextTxn()
     const slots = new Set([
       id % slotCount,
@@ -246,9 +256,9 @@ export class Workloads {
       // Locking reads can see newer data than the snapshot, so only the writes of pessimistic transactions are
       // recorded and checked.
       if (mode === 'optimistic') {
-        const read = keys.filter((_, slot) => slots.has(slot) || randomBelow(random, 4) === 0)
-        for (const [at, value] of (await txn.batchGet(read, { signal })).entries())
-          reads.set(read[at]!, parseList(value))
+        const readKeys = keys.filter((_, slot) => slots.has(slot) || randomBelow(random, 4) === 0)
+        for (const [index, value] of (await txn.batchGet(readKeys, { signal })).entries())
+          reads.set(readKeys[index]!, parseList(value))
       }
       for (const slot of slots) {
         const key = keys[slot]!
@@ -259,7 +269,7 @@ export class Workloads {
       const commitTs = (await txn.commit({ signal }))!
       record({ outcome: 'committed', commitTs })
       if (commitTs > this.#lastCommitTs) this.#lastCommitTs = commitTs
-      for (const slot of slots) this.#writtenAt.set(keyOf('txn', slot, 0), startedAt)
+      for (const slot of slots) this.#lastWriteStartedAt.set(keyOf('txn', slot, 0), startedAt)
     } catch (error) {
       record({ outcome: error instanceof UndeterminedCommitError ? 'unknown' : 'aborted' })
       if (txn.state === 'active') await txn.rollback()

@@ -5,9 +5,9 @@ import { seededRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { checkLog, convertLog } from '@stratakv/raft-engine/tools'
 import { summarizeDirectory } from './directory-summary.ts'
-import { ExchangeError } from './exchange.ts'
 import { createAppendStep } from './final-steps.ts'
 import type { LogImplementation } from './implementations.ts'
+import { InteropError } from './interop.ts'
 import { firstDifference, LogModel, type RegionDump } from './log-model.ts'
 import { randomScript } from './random-script.ts'
 import type { Script } from './script.ts'
@@ -30,7 +30,7 @@ export async function checkConversion(
     const formatVersion = writer.formatVersions.at(-1)!
     const dir = join(directory, 'written')
     const model = new LogModel()
-    const open = { formatVersion, targetFileSize: 131_072, compressionThreshold: 8192 } as const
+    const openOptions = { formatVersion, targetFileSize: 131_072, compressionThreshold: 8192 } as const
     const script = randomScript({
       random: seededRandom(seed).fork(`convert ${writer.name}`),
       model,
@@ -39,13 +39,13 @@ export async function checkConversion(
       // The older crate cannot recover overwritten log tails once the file with the original entries has been purged.
       overwritesLogTails: false,
       emptiesLogs: false,
-      open,
-      between: writer.rewritesOnDemand ? [{ step: { type: 'rewrite-append' }, every: 30 }] : [],
+      open: openOptions,
+      periodicSteps: writer.rewritesOnDemand ? [{ step: { type: 'rewrite-append' }, every: 30 }] : [],
     })
-    const groups: Script = writer.rewritesOnDemand
+    const atomicGroupSteps: Script = writer.rewritesOnDemand
       ? [createAppendStep(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }]
       : []
-    await writer.run(dir, [...script, ...groups, { type: 'crash' }], join(directory, 'written.script'))
+    await writer.run(dir, [...script, ...atomicGroupSteps, { type: 'crash' }], join(directory, 'written.script'))
     const { hasAtomicGroups } = await summarizeDirectory(dir)
     failIf(
       hasAtomicGroups === writer.rewritesOnDemand ? undefined : 'atomic groups were unexpectedly present or missing',
@@ -69,7 +69,7 @@ export async function checkConversion(
     }
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error)
-    throw new ExchangeError(`${text} (seed ${seed})`, { cause: error })
+    throw new InteropError(`${text} (seed ${seed})`, { cause: error })
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
@@ -87,5 +87,5 @@ async function dumpCopy(implementation: LogImplementation, dir: string): Promise
 }
 
 function failIf(failure: string | undefined): void {
-  if (failure !== undefined) throw new ExchangeError(failure)
+  if (failure !== undefined) throw new InteropError(failure)
 }

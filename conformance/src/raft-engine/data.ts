@@ -5,7 +5,7 @@ export type Data =
 
 export function dataBytes(data: Data): Uint8Array {
   if (data.kind === 'bytes') return data.bytes
-  return data.kind === 'json' ? json(data.seed, data.length) : incompressible(data.seed, data.length)
+  return data.kind === 'json' ? generateJson(data.seed, data.length) : generateIncompressible(data.seed, data.length)
 }
 
 /** Formats data in script syntax. */
@@ -29,29 +29,29 @@ export const maxEntryHeaderBytes = 3 * (1 + 8)
 
 /** Like {@link encodeEntry}, but writes into `bytes` at `start`. Returns the end offset. */
 export function writeEntry(bytes: Uint8Array, start: number, term: number, index: number, data: Uint8Array): number {
-  let at = writeField(bytes, start, 0x10, term)
-  at = writeField(bytes, at, 0x18, index)
-  at = writeField(bytes, at, 0x22, data.length)
-  bytes.set(data, at)
-  return at + data.length
+  let offset = writeField(bytes, start, 0x10, term)
+  offset = writeField(bytes, offset, 0x18, index)
+  offset = writeField(bytes, offset, 0x22, data.length)
+  bytes.set(data, offset)
+  return offset + data.length
 }
 
 /** Size of a tag and a varint. */
 function fieldBytes(value: number): number {
   if (value === 0) return 0
   let count = 2
-  for (let left = value; left >= 0x80; left = Math.floor(left / 0x80)) count++
+  for (let remaining = value; remaining >= 0x80; remaining = Math.floor(remaining / 0x80)) count++
   return count
 }
 
 function writeField(bytes: Uint8Array, start: number, tag: number, value: number): number {
   if (value === 0) return start
-  let at = start
-  bytes[at++] = tag
-  let left = value
-  for (; left >= 0x80; left = Math.floor(left / 0x80)) bytes[at++] = (left % 0x80) | 0x80
-  bytes[at++] = left
-  return at
+  let offset = start
+  bytes[offset++] = tag
+  let remaining = value
+  for (; remaining >= 0x80; remaining = Math.floor(remaining / 0x80)) bytes[offset++] = (remaining % 0x80) | 0x80
+  bytes[offset++] = remaining
+  return offset
 }
 
 /** The 32-bit SplitMix generator: a counter that advances by the golden ratio, mixed by multiplications and shifts. */
@@ -66,25 +66,25 @@ export function splitmix32(seed: number): () => number {
 }
 
 /** Generates `length` random bytes, writing each random number as four little-endian bytes. */
-function incompressible(seed: number, length: number): Uint8Array {
+function generateIncompressible(seed: number, length: number): Uint8Array {
   const next = splitmix32(seed)
   const bytes = Buffer.alloc(length + 3)
-  for (let at = 0; at < length; at += 4) if (at + 4 <= bytes.length) bytes.writeUInt32LE(next(), at)
+  for (let offset = 0; offset < length; offset += 4) if (offset + 4 <= bytes.length) bytes.writeUInt32LE(next(), offset)
   return new Uint8Array(bytes.subarray(0, length))
 }
 
-const words = ['pending', 'active', 'suspended', 'closed']
+const states = ['pending', 'active', 'suspended', 'closed']
 
 /**
  * Generates JSON records, truncated to `length`. Each record uses three random numbers: the ID, the state (from the low
  * two bits), and a balance below 100,000.
  */
-function json(seed: number, length: number): Uint8Array {
+function generateJson(seed: number, length: number): Uint8Array {
   const next = splitmix32(seed)
   let text = ''
   while (text.length < length) {
-    const [id, word, balance] = [next(), next(), next()]
-    text += `{"id":${id},"state":"${words[word & 3]}","balance":${balance % 100_000}},`
+    const [id, stateBits, balance] = [next(), next(), next()]
+    text += `{"id":${id},"state":"${states[stateBits & 3]}","balance":${balance % 100_000}},`
   }
   return new TextEncoder().encode(text.slice(0, length))
 }

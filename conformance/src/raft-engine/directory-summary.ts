@@ -41,23 +41,23 @@ export async function summarizeDirectory(dir: string): Promise<DirectorySummary>
     if (bytes.length < magicBytes + 8) continue
     const version = bytes[magicBytes + 7]!
     formatVersions.add(version)
-    let at = magicBytes + (version === 2 ? 16 : 8)
-    for (let batch = batchAt(bytes, at); batch !== undefined; batch = batchAt(bytes, at)) {
+    let offset = magicBytes + (version === 2 ? 16 : 8)
+    for (let batch = parseBatchHeader(bytes, offset); batch !== undefined; batch = parseBatchHeader(bytes, offset)) {
       counts[batch.compressed ? 'compressedCount' : 'uncompressedCount']++
       if (queue === 'rewrite') {
         counts.rewrittenCount++
-        const footer = bytes.subarray(at + batch.footerOffset, at + batch.length)
+        const footer = bytes.subarray(offset + batch.footerOffset, offset + batch.length)
         hasAtomicGroups ||= footer.includes(atomicGroupPut)
       }
-      at += batch.length
+      offset += batch.length
     }
-    const tail = bytes.subarray(at)
+    const tail = bytes.subarray(offset)
     if (tail.every((byte) => byte === 0)) hasZeroTail ||= tail.length > 0
     else hasStaleTail = true
   }
   sequences.sort((left, right) => left - right)
   const isPurged = sequences[0] !== 1
-  const hasGap = sequences.some((sequence, at) => at > 0 && sequence !== sequences[at - 1]! + 1)
+  const hasGap = sequences.some((sequence, index) => index > 0 && sequence !== sequences[index - 1]! + 1)
   return { formatVersions, ...counts, hasAtomicGroups, isPurged, hasGap, hasZeroTail, hasStaleTail }
 }
 
@@ -65,14 +65,14 @@ export async function summarizeDirectory(dir: string): Promise<DirectorySummary>
  * Parses the two 64-bit words of a batch header, without reading the body. Returns `undefined` if the header is
  * invalid.
  */
-function batchAt(
+function parseBatchHeader(
   bytes: Buffer,
-  at: number,
+  offset: number,
 ): { readonly length: number; readonly footerOffset: number; readonly compressed: boolean } | undefined {
-  if (at + 16 > bytes.length) return undefined
-  const word = bytes.readBigUInt64BE(at)
+  if (offset + 16 > bytes.length) return undefined
+  const word = bytes.readBigUInt64BE(offset)
   const [length, type] = [Number(word >> 8n), Number(word & 0xffn)]
-  const footerOffset = Number(bytes.readBigUInt64BE(at + 8))
-  const isValid = type <= 1 && footerOffset >= 16 && footerOffset < length && at + length <= bytes.length
+  const footerOffset = Number(bytes.readBigUInt64BE(offset + 8))
+  const isValid = type <= 1 && footerOffset >= 16 && footerOffset < length && offset + length <= bytes.length
   return isValid ? { length, footerOffset, compressed: type === 1 } : undefined
 }

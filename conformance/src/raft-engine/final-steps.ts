@@ -13,16 +13,22 @@ export function createPutStep(valueBytes: number): Step {
  * turns most of the rewrite queue into garbage, so the second purge rewrites the rewrite queue itself.
  */
 export function createAtomicGroupPurgeSteps(model: LogModel): Script {
-  const garbage = Array.from({ length: 30 }, (_, at) => 1_000 + at)
+  const temporaryRegions = Array.from({ length: 30 }, (_, index) => 1_000 + index)
   const entries = Array.from({ length: 20 }, () => ({ kind: 'bytes', bytes: Uint8Array.of(1) }) as const)
-  const appends = garbage.map((region) => ({ type: 'append' as const, region, firstIndex: 1, term: 1, entries }))
+  const appends = temporaryRegions.map((region) => ({
+    type: 'append' as const,
+    region,
+    firstIndex: 1,
+    term: 1,
+    entries,
+  }))
   return [
     compactAll(model),
     createAppendStep(model, 8, 50_000),
     { type: 'write', changes: appends, sync: true },
     ...Array.from({ length: 20 }, () => createPutStep(17_000)),
     { type: 'purge' },
-    { type: 'write', changes: garbage.map((region) => ({ type: 'clean' as const, region })), sync: true },
+    { type: 'write', changes: temporaryRegions.map((region) => ({ type: 'clean' as const, region })), sync: true },
     { type: 'purge' },
   ]
 }

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RaftLogCorruptionError, seededRandom } from '@stratakv/core'
 import { summarizeDirectory } from './directory-summary.ts'
-import { ExchangeError, smallFiles } from './exchange.ts'
 import { compactAll, createPutStep } from './final-steps.ts'
 import type { LogImplementation } from './implementations.ts'
+import { InteropError, smallFileOptions } from './interop.ts'
 import { firstDifference, LogModel } from './log-model.ts'
 import { dumpWithOurEngine } from './our-implementation.ts'
 import { randomScript } from './random-script.ts'
@@ -29,30 +29,30 @@ export async function checkFileSequenceGap(writer: LogImplementation, seed: numb
       maxDataBytes: 4_000,
       overwritesLogTails: true,
       emptiesLogs: false,
-      open: { formatVersion: 2, ...smallFiles },
-      between: [{ step: { type: 'purge' }, every: 10 }],
+      open: { formatVersion: 2, ...smallFileOptions },
+      periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
     })
     // Purge more files in one go than can be kept for recycling.
-    const end: Script = [
+    const finalSteps: Script = [
       compactAll(model),
       ...Array.from({ length: 20 }, () => createPutStep(17_000)),
       { type: 'purge' },
       createPutStep(10),
       { type: 'crash' },
     ]
-    await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
-    if (!(await summarizeDirectory(dir)).hasGap) throw new ExchangeError(`no gap between the files (seed ${seed})`)
+    await writer.run(dir, [...script, ...finalSteps], join(directory, 'written.script'))
+    if (!(await summarizeDirectory(dir)).hasGap) throw new InteropError(`no gap between the files (seed ${seed})`)
 
-    const theirs = join(directory, 'theirs')
-    await cp(dir, theirs, { recursive: true })
-    const expected = await writer.dump(theirs)
+    const crateCopy = join(directory, 'theirs')
+    await cp(dir, crateCopy, { recursive: true })
+    const expected = await writer.dump(crateCopy)
     const rejected = await dumpWithOurEngine(dir).then(
       () => false,
       (error: unknown) => error instanceof RaftLogCorruptionError,
     )
-    if (!rejected) throw new ExchangeError(`a directory with a gap was not rejected (seed ${seed})`)
+    if (!rejected) throw new InteropError(`a directory with a gap was not rejected (seed ${seed})`)
     const difference = firstDifference(expected, await dumpWithOurEngine(dir, 'tolerate-any-corruption'))
-    if (difference !== undefined) throw new ExchangeError(`${difference} (seed ${seed})`)
+    if (difference !== undefined) throw new InteropError(`${difference} (seed ${seed})`)
   } finally {
     await rm(directory, { recursive: true, force: true })
   }

@@ -42,7 +42,7 @@ const maxProgramMs = 60_000
 export function createCrateImplementation(
   name: string,
   program: ClientProgram,
-  traits: Omit<LogImplementation, 'name' | 'run' | 'dump'>,
+  capabilities: Omit<LogImplementation, 'name' | 'run' | 'dump'>,
 ): LogImplementation {
   const call = async (...args: readonly string[]): Promise<readonly string[]> => {
     const { code, signal, lines, timedOut } = await runProgram(
@@ -53,14 +53,14 @@ export function createCrateImplementation(
       { env: { RUST_BACKTRACE: '0' } },
     )
     if (code === 0) return lines
-    const end = timedOut ? `timed out after ${maxProgramMs / 1000} s` : `exited with ${signal ?? code}`
-    throw new ProgramFailedError(name, `${args.join(' ')} ${end}: ${lines.slice(-4).join(' | ')}`)
+    const exitDescription = timedOut ? `timed out after ${maxProgramMs / 1000} s` : `exited with ${signal ?? code}`
+    throw new ProgramFailedError(name, `${args.join(' ')} ${exitDescription}: ${lines.slice(-4).join(' | ')}`)
   }
   return {
     name,
-    ...traits,
+    ...capabilities,
     async run(dir, script, scriptPath) {
-      await writeFile(scriptPath, formatScript(script, traits.formatVersions.length > 1))
+      await writeFile(scriptPath, formatScript(script, capabilities.formatVersions.length > 1))
       await call('run', dir, scriptPath)
     },
     async dump(dir) {

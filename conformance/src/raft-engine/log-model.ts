@@ -93,7 +93,7 @@ export class LogModel {
         region,
         first: payloads.length === 0 ? null : first,
         last: payloads.length === 0 ? null : first + payloads.length - 1,
-        entries: payloads.map((payload, at) => [first + at, payload] as const),
+        entries: payloads.map((payload, offset) => [first + offset, payload] as const),
         pairs: [...pairs].sort(([left], [right]) => (left < right ? -1 : 1)),
       }))
       .filter(isNotEmpty)
@@ -106,24 +106,24 @@ export function isNotEmpty({ entries, pairs }: RegionDump): boolean {
 }
 
 /** A short description of the first difference between two dumps; undefined if they are equal. */
-export function firstDifference(expected: readonly RegionDump[], got: readonly RegionDump[]): string | undefined {
-  const wanted = new Map(expected.map((region) => [region.region, region]))
-  for (const region of got) {
-    const other = wanted.get(region.region)
-    if (other === undefined) return `unexpected region ${region.region}: ${describeRegion(region)}`
-    wanted.delete(region.region)
-    if (JSON.stringify(other) === JSON.stringify(region)) continue
-    const part = other.entries.find(([, payload], at) => region.entries[at]?.[1] !== payload)
-    const pair = other.pairs.find(
-      ([key, value], at) => region.pairs[at]?.[0] !== key || region.pairs[at]?.[1] !== value,
+export function firstDifference(expected: readonly RegionDump[], actual: readonly RegionDump[]): string | undefined {
+  const expectedByRegion = new Map(expected.map((region) => [region.region, region]))
+  for (const region of actual) {
+    const expectedRegion = expectedByRegion.get(region.region)
+    if (expectedRegion === undefined) return `unexpected region ${region.region}: ${describeRegion(region)}`
+    expectedByRegion.delete(region.region)
+    if (JSON.stringify(expectedRegion) === JSON.stringify(region)) continue
+    const differingEntry = expectedRegion.entries.find(([, payload], index) => region.entries[index]?.[1] !== payload)
+    const differingPair = expectedRegion.pairs.find(
+      ([key, value], index) => region.pairs[index]?.[0] !== key || region.pairs[index]?.[1] !== value,
     )
     return [
-      `region ${region.region} is ${describeRegion(region)}, should be ${describeRegion(other)}`,
-      part === undefined ? '' : `; entry ${part[0]} differs or is missing`,
-      pair === undefined ? '' : `; key ${pair[0]} differs or is missing`,
+      `region ${region.region} is ${describeRegion(region)}, should be ${describeRegion(expectedRegion)}`,
+      differingEntry === undefined ? '' : `; entry ${differingEntry[0]} differs or is missing`,
+      differingPair === undefined ? '' : `; key ${differingPair[0]} differs or is missing`,
     ].join('')
   }
-  for (const region of wanted.values()) return `region ${region.region} is missing: ${describeRegion(region)}`
+  for (const region of expectedByRegion.values()) return `region ${region.region} is missing: ${describeRegion(region)}`
   return undefined
 }
 
@@ -135,21 +135,21 @@ export function firstDifference(expected: readonly RegionDump[], got: readonly R
  */
 export function firstDifferenceAfterPurge(
   expected: readonly RegionDump[],
-  got: readonly RegionDump[],
+  actual: readonly RegionDump[],
 ): string | undefined {
-  const wanted = new Map(expected.map((region) => [region.region, region]))
-  const trimmed = got.flatMap((region) => {
-    const other = wanted.get(region.region)
+  const expectedByRegion = new Map(expected.map((region) => [region.region, region]))
+  const trimmed = actual.flatMap((region) => {
+    const expectedRegion = expectedByRegion.get(region.region)
     // The region was fully compacted and its keys were deleted, so any of its data may have reappeared.
-    if (other === undefined) return []
-    const keys = new Set(other.pairs.map(([key]) => key))
-    const entries = region.entries.filter(([index]) => other.first === null || index >= other.first)
+    if (expectedRegion === undefined) return []
+    const keys = new Set(expectedRegion.pairs.map(([key]) => key))
+    const entries = region.entries.filter(([index]) => expectedRegion.first === null || index >= expectedRegion.first)
     return [
       {
         region: region.region,
-        first: other.first === null ? null : (entries[0]?.[0] ?? null),
-        last: other.first === null ? null : region.last,
-        entries: other.first === null ? [] : entries,
+        first: expectedRegion.first === null ? null : (entries[0]?.[0] ?? null),
+        last: expectedRegion.first === null ? null : region.last,
+        entries: expectedRegion.first === null ? [] : entries,
         pairs: region.pairs.filter(([key]) => keys.has(key)),
       },
     ]

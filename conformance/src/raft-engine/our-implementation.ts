@@ -81,7 +81,7 @@ function toRaftLogChange(change: ScriptChange): RaftLogChange {
   switch (change.type) {
     case 'append': {
       const { region: regionId, firstIndex, term } = change
-      const entries = change.entries.map((data, at) => encodeEntry(term, firstIndex + at, dataBytes(data)))
+      const entries = change.entries.map((data, offset) => encodeEntry(term, firstIndex + offset, dataBytes(data)))
       return { type: 'append', regionId, firstIndex, entries }
     }
     case 'put':
@@ -103,7 +103,7 @@ async function dumpRegion(engine: RaftEngine, region: number): Promise<RegionDum
     region,
     first: first ?? null,
     last: last ?? null,
-    entries: payloads.map((payload, at) => [first! + at, toHex(payload)]),
+    entries: payloads.map((payload, offset) => [first! + offset, toHex(payload)]),
     pairs: values.map(([key, value]) => [toHex(key), toHex(value)]),
   }
 }

@@ -10,7 +10,7 @@ export interface RandomScriptOptions {
   readonly writeCount: number
   readonly open: OpenOptions
   /** Steps inserted between writes, each once per `every` writes. */
-  readonly between?: readonly { readonly step: Step; readonly every: number }[]
+  readonly periodicSteps?: readonly { readonly step: Step; readonly every: number }[]
   /** If true, appends occasionally overwrite the tail of a log, as after a leader change. */
   readonly overwritesLogTails: boolean
   /**
@@ -36,13 +36,13 @@ export function randomScript(options: RandomScriptOptions): Script {
   const steps: Step[] = [{ type: 'open', options: options.open }]
   for (let write = 1; write <= options.writeCount; write++) {
     const changes: ScriptChange[] = []
-    for (let left = 1 + randomBelow(random, 4); left > 0; left--) {
+    for (let remaining = 1 + randomBelow(random, 4); remaining > 0; remaining--) {
       const change = randomChange(options, model)
       model.apply(change)
       changes.push(change)
     }
     steps.push({ type: 'write', changes, sync: randomBelow(random, 3) === 0 })
-    for (const { step, every } of options.between ?? []) if (write % every === 0) steps.push(step)
+    for (const { step, every } of options.periodicSteps ?? []) if (write % every === 0) steps.push(step)
   }
   return steps
 }
@@ -63,8 +63,8 @@ function randomChange(
     const index = emptiesLogs && randomBelow(random, 12) === 0 ? next : first + randomBelow(random, next - first)
     return { type: 'compact', region, index }
   }
-  const replaces = overwritesLogTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
-  const overlap = replaces ? randomBelow(random, next - first) : 0
+  const overwritesTail = overwritesLogTails && first !== undefined && next !== undefined && randomBelow(random, 8) === 0
+  const overlap = overwritesTail ? randomBelow(random, next - first) : 0
   // An empty log restarts at a higher index, as after a snapshot. Lower indexes are avoided: raft-engine 0.2.0 accepts
   // an append to the compacted range, but then panics on recovery.
   const firstIndex = next === undefined ? model.floorIndex(region) + 1 + randomBelow(random, 1_000) : next - overlap

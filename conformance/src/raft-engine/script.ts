@@ -47,7 +47,7 @@ export function formatScript(script: Script, withFormatVersion: boolean): string
 function stepLines(step: Step, withFormatVersion: boolean): readonly string[] {
   switch (step.type) {
     case 'open':
-      return [`open ${optionWords(step.options, withFormatVersion).join(' ')}`]
+      return [`open ${formatOptions(step.options, withFormatVersion).join(' ')}`]
     case 'write':
       return [...step.changes.map(changeLine), step.sync ? 'write sync' : 'write']
     default:
@@ -55,7 +55,7 @@ function stepLines(step: Step, withFormatVersion: boolean): readonly string[] {
   }
 }
 
-function optionWords(options: OpenOptions, withFormatVersion: boolean): readonly string[] {
+function formatOptions(options: OpenOptions, withFormatVersion: boolean): readonly string[] {
   return [
     ['format-version', withFormatVersion ? options.formatVersion : undefined],
     ['target-file-size', options.targetFileSize],

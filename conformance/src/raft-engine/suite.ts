@@ -1,9 +1,9 @@
 import type { Suite, SuiteContext } from '../client-suites.ts'
 import type { TestReporter } from '../test-reporter.ts'
 import { checkConversion } from './conversion.ts'
-import { canWrite, exchange, scenarios } from './exchange.ts'
 import { checkFileSequenceGap } from './gap.ts'
 import { createCrateImplementation, type LogImplementation } from './implementations.ts'
+import { canWrite, runInteropCase, scenarios } from './interop.ts'
 import { ourImplementation } from './our-implementation.ts'
 
 /** The seed if `--seed` is not given. */
@@ -13,14 +13,14 @@ const longSeedCount = 20
 const caseConcurrency = 3
 
 export const raftEngineSuites: readonly Suite[] = [
-  { name: 'raft-engine', languages: ['raft-engine'], run: exchangeAll },
+  { name: 'raft-engine', languages: ['raft-engine'], run: runInteropSuite },
 ]
 
 /**
  * Runs every combination of writer, format version, compression and scenario. Every implementation that supports the
  * resulting directory reads it and then writes more data to a copy.
  */
-async function exchangeAll({ programs, reporter, long, seed }: SuiteContext): Promise<void> {
+async function runInteropSuite({ programs, reporter, long, seed }: SuiteContext): Promise<void> {
   const implementations: readonly LogImplementation[] = [
     createCrateImplementation('0.2.0', programs.get('raftEngine02'), {
       formatVersions: [1],
@@ -41,7 +41,7 @@ async function exchangeAll({ programs, reporter, long, seed }: SuiteContext): Pr
     ourImplementation,
   ]
   const firstSeed = seed ?? defaultSeed
-  const seeds = Array.from({ length: long ? longSeedCount : 1 }, (_, at) => firstSeed + at)
+  const seeds = Array.from({ length: long ? longSeedCount : 1 }, (_, index) => firstSeed + index)
   const cases = implementations.flatMap((writer) =>
     writer.formatVersions.flatMap((formatVersion) =>
       [false, true].flatMap((compressed) =>
@@ -51,14 +51,14 @@ async function exchangeAll({ programs, reporter, long, seed }: SuiteContext): Pr
       ),
     ),
   )
-  const runNext = async (): Promise<void> => {
-    for (let each = cases.shift(); each !== undefined; each = cases.shift()) {
-      const { writer, formatVersion, compressed, scenario } = each
+  const runWorker = async (): Promise<void> => {
+    for (let testCase = cases.shift(); testCase !== undefined; testCase = cases.shift()) {
+      const { writer, formatVersion, compressed, scenario } = testCase
       const name = `raft-engine/${writer.name}-v${formatVersion}${compressed ? '-lz4' : ''}-${scenario.name}`
       try {
         const readers = new Set<string>()
         for (const seed of seeds) {
-          for (const reader of await exchange({ ...each, implementations, seed })) readers.add(reader.name)
+          for (const reader of await runInteropCase({ ...testCase, implementations, seed })) readers.add(reader.name)
         }
         reporter.pass(name, `read and continued by ${[...readers].join(', ')}`)
       } catch (error) {
@@ -66,7 +66,7 @@ async function exchangeAll({ programs, reporter, long, seed }: SuiteContext): Pr
       }
     }
   }
-  await Promise.all(Array.from({ length: caseConcurrency }, runNext))
+  await Promise.all(Array.from({ length: caseConcurrency }, runWorker))
   await checkGapRejected(reporter, implementations[1]!, firstSeed)
   for (const writer of implementations) await runConversionCases(reporter, writer, implementations, seeds)
 }

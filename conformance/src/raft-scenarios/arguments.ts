@@ -12,7 +12,7 @@ export class ScenarioCommandError extends StrataError {
 /** A command's arguments, all of which must be consumed. */
 export class Arguments {
   readonly #command: ScenarioCommand
-  readonly #seen = new Set<string>()
+  readonly #consumedKeys = new Set<string>()
   #position = 0
 
   constructor(command: ScenarioCommand) {
@@ -20,10 +20,10 @@ export class Arguments {
   }
 
   /** Consumes the next positional argument. `description` describes it in the error message. */
-  next(what: string): string {
+  next(description: string): string {
     const positionals = this.rest
     const found = positionals[0]
-    if (found === undefined) throw new ScenarioCommandError(`${this.#command.name} is missing ${what}`)
+    if (found === undefined) throw new ScenarioCommandError(`${this.#command.name} is missing ${description}`)
     this.#position++
     return found
   }
@@ -48,7 +48,7 @@ export class Arguments {
   }
 
   list(key: string): readonly string[] | undefined {
-    this.#seen.add(key)
+    this.#consumedKeys.add(key)
     return this.#command.arguments.find((argument) => argument.key === key && argument.values.length > 0)?.values
   }
 
@@ -78,7 +78,7 @@ export class Arguments {
     const extra = [
       ...this.rest,
       ...this.#command.arguments
-        .filter(({ key, values }) => values.length > 0 && !this.#seen.has(key))
+        .filter(({ key, values }) => values.length > 0 && !this.#consumedKeys.has(key))
         .map(({ key }) => key),
     ]
     if (extra.length > 0) throw new ScenarioCommandError(`${this.#command.name} does not accept ${extra.join(', ')}`)
@@ -89,7 +89,7 @@ export class Arguments {
   }
 }
 
-function integer(text: string, what: string): number {
-  if (!/^\d+$/.test(text)) throw new ScenarioCommandError(`${what} must be a number, not ${text}`)
+function integer(text: string, description: string): number {
+  if (!/^\d+$/.test(text)) throw new ScenarioCommandError(`${description} must be a number, not ${text}`)
   return Number(text)
 }

@@ -1,7 +1,7 @@
 import type { ConfChange, ConfChangeCodec, ConfChangeSingle, ConfChangeType } from '@stratakv/raft'
 import { ScenarioCommandError } from './arguments.ts'
 
-const empty: ConfChange = { transition: 'auto', changes: [], context: new Uint8Array(0) }
+const emptyConfChange: ConfChange = { transition: 'auto', changes: [], context: new Uint8Array(0) }
 
 /**
  * JSON codec for the conf changes in scenario entries. Only the scenario runner reads these entries, so the encoding
@@ -12,7 +12,7 @@ export const scenarioConfChanges: ConfChangeCodec = {
     return new TextEncoder().encode(JSON.stringify({ transition, changes, context: [...context] }))
   },
   decode(_type, data): ConfChange {
-    if (data.length === 0) return empty
+    if (data.length === 0) return emptyConfChange
     const { transition, changes, context } = JSON.parse(new TextDecoder().decode(data)) as {
       transition: ConfChange['transition']
       changes: ConfChangeSingle[]
@@ -22,7 +22,7 @@ export const scenarioConfChanges: ConfChangeCodec = {
   },
 }
 
-const types: Readonly<Record<string, ConfChangeType>> = {
+const changeTypesByPrefix: Readonly<Record<string, ConfChangeType>> = {
   v: 'add-node',
   l: 'add-learner-node',
   r: 'remove-node',
@@ -35,7 +35,7 @@ export function parseChanges(text: string): ConfChangeSingle[] {
     .split(/\s+/)
     .filter((token) => token !== '')
     .map((token) => {
-      const type = types[token[0]!]
+      const type = changeTypesByPrefix[token[0]!]
       if (type === undefined || !/^.\d+$/.test(token)) throw new ScenarioCommandError(`invalid change: ${token}`)
       return { type, nodeId: Number(token.slice(1)) }
     })

@@ -44,7 +44,7 @@ async function runFile(file: string, name: string): Promise<boolean> {
       console.log(`pass ${name}`)
       return true
     }
-    console.log(`FAIL ${name}:${outcome.at} ${outcome.command}\n${formatDiff(outcome.expected, outcome.actual)}`)
+    console.log(`FAIL ${name}:${outcome.line} ${outcome.command}\n${formatDiff(outcome.expected, outcome.actual)}`)
   } catch (error) {
     if (!(error instanceof ScenarioSyntaxError)) throw error
     console.log(`FAIL ${name}:${error.line} ${error.message}`)
@@ -57,16 +57,32 @@ async function runFile(file: string, name: string): Promise<boolean> {
  * between the common prefix and suffix.
  */
 export function formatDiff(expected: string, actual: string): string {
-  const left = expected.split('\n')
-  const right = actual.split('\n')
-  let same = 0
-  while (same < left.length && same < right.length && left[same] === right[same]) same++
-  let end = 0
-  while (end < left.length - same && end < right.length - same && left.at(-1 - end) === right.at(-1 - end)) end++
-  const before = left.slice(Math.max(0, same - 3), same).map((line) => `    ${line}`)
-  const missing = left.slice(same, left.length - end).map((line) => `  - ${line}`)
-  const extra = right.slice(same, right.length - end).map((line) => `  + ${line}`)
-  return [...before, ...missing, ...extra].join('\n')
+  const expectedLines = expected.split('\n')
+  const actualLines = actual.split('\n')
+  let commonPrefixLength = 0
+  while (
+    commonPrefixLength < expectedLines.length &&
+    commonPrefixLength < actualLines.length &&
+    expectedLines[commonPrefixLength] === actualLines[commonPrefixLength]
+  )
+    commonPrefixLength++
+  let commonSuffixLength = 0
+  while (
+    commonSuffixLength < expectedLines.length - commonPrefixLength &&
+    commonSuffixLength < actualLines.length - commonPrefixLength &&
+    expectedLines.at(-1 - commonSuffixLength) === actualLines.at(-1 - commonSuffixLength)
+  )
+    commonSuffixLength++
+  const contextLines = expectedLines
+    .slice(Math.max(0, commonPrefixLength - 3), commonPrefixLength)
+    .map((line) => `    ${line}`)
+  const missing = expectedLines
+    .slice(commonPrefixLength, expectedLines.length - commonSuffixLength)
+    .map((line) => `  - ${line}`)
+  const extra = actualLines
+    .slice(commonPrefixLength, actualLines.length - commonSuffixLength)
+    .map((line) => `  + ${line}`)
+  return [...contextLines, ...missing, ...extra].join('\n')
 }
 
 /** Returns `path` if it is a file, or all `.txt` files below it, sorted. Returns `undefined` if it does not exist. */

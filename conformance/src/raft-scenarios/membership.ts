@@ -20,7 +20,7 @@ export class MembershipScenario {
     })
     this.#lastIndex++
     try {
-      this.#members = change(changer, this.#members, command.name, changes, autoLeave)
+      this.#members = applyChange(changer, this.#members, command.name, changes, autoLeave)
     } catch (error) {
       if (error instanceof ScenarioCommandError) throw error
       return `${error instanceof Error ? error.message : String(error)}\n`
@@ -33,7 +33,7 @@ export class MembershipScenario {
   }
 }
 
-function change(
+function applyChange(
   changer: MembershipChanger,
   members: Members,
   name: string,

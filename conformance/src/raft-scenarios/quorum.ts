@@ -23,37 +23,37 @@ export function runQuorumCommand(command: ScenarioCommand): string {
   const args = new Arguments(command)
   const incoming = args.ids('cfg') ?? []
   // `cfgj=zero` is a joint configuration with no outgoing voters, so the incoming voters alone determine the result.
-  const second = args.text('cfgj') === 'zero' && args.list('cfgj')?.length === 1 ? [] : (args.ids('cfgj') ?? [])
-  const voters: JointVoters = { incoming: new Set(incoming), outgoing: new Set(second) }
-  const ids = [...new Set([...incoming, ...second])]
+  const outgoing = args.text('cfgj') === 'zero' && args.list('cfgj')?.length === 1 ? [] : (args.ids('cfgj') ?? [])
+  const voters: JointVoters = { incoming: new Set(incoming), outgoing: new Set(outgoing) }
+  const ids = [...new Set([...incoming, ...outgoing])]
   const swapped: JointVoters = { incoming: voters.outgoing, outgoing: voters.incoming }
   if (command.name === 'committed') {
     const acked = parseAckedIndexes(ids, args.list('idx') ?? [])
     args.assertAllConsumed()
     const index = jointCommittedIndex(voters, (id) => acked.get(id))
-    const other = jointCommittedIndex(swapped, (id) => acked.get(id))
-    const note = index === other ? '' : `${formatIndex(other)} <-- via symmetry\n`
+    const swappedIndex = jointCommittedIndex(swapped, (id) => acked.get(id))
+    const note = index === swappedIndex ? '' : `${formatIndex(swappedIndex)} <-- via symmetry\n`
     return `${formatAckTable(votersOf(voters), acked)}${formatIndex(index)}\n${note}`
   }
   if (command.name !== 'vote') throw new ScenarioCommandError(`unknown command ${command.name}`)
   const votes = parseVotes(ids, args.list('votes') ?? [])
   args.assertAllConsumed()
   const result = jointVoteResult(voters, votes)
-  const other = jointVoteResult(swapped, votes)
-  return `${voteNames[result]}\n${result === other ? '' : `${voteNames[other]} <-- via symmetry\n`}`
+  const swappedResult = jointVoteResult(swapped, votes)
+  return `${voteNames[result]}\n${result === swappedResult ? '' : `${voteNames[swappedResult]} <-- via symmetry\n`}`
 }
 
 function parseAckedIndexes(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, number> {
   assertSameCount(ids, texts)
   const acked = new Map<NodeId, number>()
-  for (const [at, id] of ids.entries()) if (texts[at] !== '_') acked.set(id, Number(texts[at]))
+  for (const [position, id] of ids.entries()) if (texts[position] !== '_') acked.set(id, Number(texts[position]))
   return acked
 }
 
 function parseVotes(ids: readonly NodeId[], texts: readonly string[]): Map<NodeId, boolean> {
   assertSameCount(ids, texts)
   const votes = new Map<NodeId, boolean>()
-  for (const [at, id] of ids.entries()) if (texts[at] !== '_') votes.set(id, texts[at] === 'y')
+  for (const [position, id] of ids.entries()) if (texts[position] !== '_') votes.set(id, texts[position] === 'y')
   return votes
 }
 
@@ -68,9 +68,11 @@ function formatAckTable(ids: readonly NodeId[], acked: ReadonlyMap<NodeId, numbe
   if (ids.length === 0) return '<empty majority quorum>'
   const rows = ids.map((id) => {
     const index = acked.get(id)
-    const bar = ids.filter((other) => (acked.get(other) ?? 0) < (index ?? 0)).length
+    const barLength = ids.filter((other) => (acked.get(other) ?? 0) < (index ?? 0)).length
     const mark =
-      index === undefined ? `?${' '.repeat(ids.length)}` : `${'x'.repeat(bar)}>${' '.repeat(ids.length - bar)}`
+      index === undefined
+        ? `?${' '.repeat(ids.length)}`
+        : `${'x'.repeat(barLength)}>${' '.repeat(ids.length - barLength)}`
     return `${mark} ${`${index ?? 0}`.padStart(5)}    (id=${id})\n`
   })
   return `${' '.repeat(ids.length)}    idx\n${rows.join('')}`

@@ -17,10 +17,10 @@ import { scenarioConfChanges } from './conf-changes.ts'
  * Storage whose snapshot is the latest state of the state machine, which concatenates the data of all applied entries.
  */
 class ScenarioStorage extends MemoryRaftStorage {
-  newest: Snapshot | undefined
+  latestSnapshot: Snapshot | undefined
 
   override snapshot(): Snapshot {
-    return this.newest ?? super.snapshot()
+    return this.latestSnapshot ?? super.snapshot()
   }
 }
 
@@ -45,7 +45,7 @@ export class ScenarioNode {
     this.#history = [this.storage.snapshot()]
     // The scenario determines election timing, so there is no randomness.
     const random = { uint32: () => 0 }
-    const deps = { storage: this.storage, confChanges: scenarioConfChanges, random, logger }
+    const deps = { storage: this.storage, confChangeCodec: scenarioConfChanges, random, logger }
     const options = { ...raft, ...(bootstrap === undefined ? {} : { applied: bootstrap.index }) }
     this.raft = isAsync ? new AsyncStorageNode(deps, options) : new SyncNode(deps, options)
   }
@@ -72,7 +72,7 @@ export class ScenarioNode {
       }
       const state = { index, term, confState, data: Buffer.concat([last.data, update]) }
       this.#history.push(state)
-      this.storage.newest = state
+      this.storage.latestSnapshot = state
     }
   }
 

@@ -1,5 +1,5 @@
 import { parseScenarioFile, runScenario, type ScenarioCommand } from '@stratakv/testkit'
-import { Interaction } from './interaction.ts'
+import { InteractionEnv } from './interaction-env.ts'
 import { MembershipScenario } from './membership.ts'
 import { runQuorumCommand } from './quorum.ts'
 
@@ -8,7 +8,7 @@ export type ScenarioOutcome =
   | { readonly passed: true; readonly commandCount: number }
   | {
       readonly passed: false
-      readonly at: number
+      readonly line: number
       readonly command: string
       readonly expected: string
       readonly actual: string
@@ -23,7 +23,7 @@ export async function runScenarioText(text: string): Promise<ScenarioOutcome> {
   const mismatch = await runScenario(commands, runnerFor(commands[0]))
   if (mismatch === undefined) return { passed: true, commandCount: commands.length }
   const { command, actual } = mismatch
-  return { passed: false, at: command.line, command: command.name, expected: command.expected, actual }
+  return { passed: false, line: command.line, command: command.name, expected: command.expected, actual }
 }
 
 function runnerFor(first: ScenarioCommand | undefined): (command: ScenarioCommand) => string {
@@ -38,7 +38,7 @@ function runnerFor(first: ScenarioCommand | undefined): (command: ScenarioComman
       return (command) => membership.run(command)
     }
     default: {
-      const interaction = new Interaction()
+      const interaction = new InteractionEnv()
       return (command) => interaction.run(command)
     }
   }

@@ -16,7 +16,7 @@ it('a link proxy stalls one direction, delivers late and in order, and resets', 
   const received: Buffer[] = []
   target.on('data', (chunk) => received.push(chunk))
 
-  proxy.set('stall')
+  proxy.setState('stall')
   source.write('a')
   await vi.waitUntil(() => proxy.blockedCount === 1, 30_000)
   source.write('b')
@@ -24,9 +24,9 @@ it('a link proxy stalls one direction, delivers late and in order, and resets', 
   expect(String(await once(source, 'data'))).toBe('back')
   expect(received).toEqual([])
 
-  proxy.set('open')
+  proxy.setState('open')
   await vi.waitUntil(() => received.join('') === 'ab', 30_000)
-  proxy.set('reset')
+  proxy.setState('reset')
   source.write('c')
   await once(target, 'close')
   expect(received.join('')).toBe('ab')

@@ -35,10 +35,10 @@ describe('a scenario of the core', () => {
 
   it('fails at the command that prints something else', async () => {
     const outcome = await runScenarioText(electOne.replace('StateLeader', 'StateFollower'))
-    expect(outcome).toMatchObject({ passed: false, at: 23, command: 'raft-state' })
+    expect(outcome).toMatchObject({ passed: false, line: 23, command: 'raft-state' })
   })
 
   it('fails at an unknown command', async () => {
-    expect(await runScenarioText('fly 1\n----\nok\n')).toMatchObject({ passed: false, at: 1 })
+    expect(await runScenarioText('fly 1\n----\nok\n')).toMatchObject({ passed: false, line: 1 })
   })
 })

@@ -5,9 +5,9 @@ const maxUint64 = 2n ** 64n - 1n
 
 /** Writes the expiry time to `target` at `offset`, clamped to 64 bits. */
 export function writeExpiry(target: Uint8Array, offset: number, unixSeconds: number): void {
-  const exact = BigInt(Math.floor(unixSeconds))
+  const seconds = BigInt(Math.floor(unixSeconds))
   const view = new DataView(target.buffer, target.byteOffset)
-  view.setBigUint64(offset, exact < maxUint64 ? exact : maxUint64)
+  view.setBigUint64(offset, seconds < maxUint64 ? seconds : maxUint64)
 }
 
 /** Reads an expiry time. Values above 2^53 seconds lose precision, which is irrelevant in practice. */

@@ -31,7 +31,7 @@ export {
   type StoreReport,
   storeIdOfReport,
   storeReportName,
-  type V1Caller,
+  type V1ClientActivity,
 } from './migration/migration-record.ts'
 export {
   commitBlockers,
@@ -46,7 +46,7 @@ export {
 export {
   isReservedKey,
   isTidbKey,
-  isVersionKey,
+  isVersionedKey,
   migrationTargetRange,
   toV1Range,
   toV2Key,

@@ -32,7 +32,7 @@ export function rangeModeOf(range: KeyRange): KeyMode | undefined {
   if (start.length === 0 || end.length === 0) return undefined
   const [lower, upper] = compareBytes(start, end) <= 0 ? [start, end] : [end, start]
   const mode = keyModeOf(lower)
-  return upper[0] === lower[0] || isEndOf(upper, lower[0]!) ? mode : undefined
+  return upper[0] === lower[0] || isEndOfMode(upper, lower[0]!) ? mode : undefined
 }
 
 const encodedGroupBytes = 9
@@ -41,7 +41,7 @@ const encodedGroupBytes = 9
  * True if `bound` is the exclusive end of the mode: `modeByte + 1` followed only by zeros, memcomparable-encoded or
  * not. A range that ends at such a bound contains no key of the next mode.
  */
-function isEndOf(bound: Uint8Array, modeByte: number): boolean {
+function isEndOfMode(bound: Uint8Array, modeByte: number): boolean {
   if (bound[0] !== modeByte + 1 || bound.length > encodedGroupBytes) return false
   // Skip the ninth byte: in a memcomparable-encoded bound, it is the group's marker byte.
   return bound.subarray(1, encodedGroupBytes - 1).every((byte) => byte === 0)

@@ -10,10 +10,10 @@ export const tombstone: Uint8Array = Uint8Array.of(deleteFlag)
 
 /** Encodes a value, followed by its optional expiry time and the flags. Returns a new array. */
 export function encodeV2Value(value: Uint8Array, expiresAtUnixSeconds: number): Uint8Array {
-  const expires = expiresAtUnixSeconds !== 0
-  const stored = new Uint8Array(value.length + (expires ? expiryBytes : 0) + 1)
+  const hasExpiry = expiresAtUnixSeconds !== 0
+  const stored = new Uint8Array(value.length + (hasExpiry ? expiryBytes : 0) + 1)
   stored.set(value)
-  if (expires) {
+  if (hasExpiry) {
     writeExpiry(stored, value.length, expiresAtUnixSeconds)
     stored[stored.length - 1] = expiryFlag
   }

@@ -29,12 +29,12 @@ export function v2(): ApiVersion {
     rawVersions,
 
     checkKeys(requestVersion, kind, command, keys) {
-      const mode = modeFor(requestVersion, kind, command)
+      const mode = requiredKeyMode(requestVersion, kind, command)
       for (const key of keys) if (keyModeOf(key) !== mode) throw new KeyModeError(command, 'V2', key)
     },
 
     checkRanges(requestVersion, kind, command, ranges) {
-      const mode = modeFor(requestVersion, kind, command)
+      const mode = requiredKeyMode(requestVersion, kind, command)
       for (const range of ranges) if (rangeModeOf(range) !== mode) throw new KeyModeError(command, 'V2', range)
     },
 
@@ -67,7 +67,7 @@ export function v2(): ApiVersion {
 }
 
 /** The key mode required for a request of this version and kind. @throws ApiVersionNotMatchedError */
-function modeFor(requestVersion: number, kind: CommandKind, command: string): KeyMode {
+function requiredKeyMode(requestVersion: number, kind: CommandKind, command: string): KeyMode {
   if (requestVersion === 2) return kind
   // TiDB always sends V1 requests, regardless of the store's API version.
   if (requestVersion === 0 && kind === 'txn') return 'tidb'

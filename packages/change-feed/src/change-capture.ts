@@ -136,9 +136,9 @@ export class ChangeCapture {
 
   #register(subscription: Subscription): void {
     const { regionId } = subscription.request
-    const existing = this.#byRegion.get(regionId)
-    if (existing === undefined) this.#byRegion.set(regionId, new Set([subscription]))
-    else existing.add(subscription)
+    const subscriptions = this.#byRegion.get(regionId)
+    if (subscriptions === undefined) this.#byRegion.set(regionId, new Set([subscription]))
+    else subscriptions.add(subscription)
     this.#stopObserving ??= this.#deps.observe(this.#observer)
     this.#metrics.setRegionCount(this.#byRegion.size)
   }

@@ -11,7 +11,7 @@ export interface ChangeQueueOptions {
    * to batch them with later rows. It is `now` if many rows are queued, or if the new event is not a `rows` event. Must
    * not throw, and must not dequeue the events synchronously.
    */
-  readonly onEvent: (when: 'soon' | 'now') => void
+  readonly onEvent: (urgency: 'soon' | 'now') => void
 }
 
 /**
@@ -49,7 +49,7 @@ export class ChangeQueue {
    */
   #reservedBytes = 0
   #queuedBytes = 0
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
   #isClosed = false
 
   constructor(options: ChangeQueueOptions) {
@@ -91,7 +91,7 @@ export class ChangeQueue {
    */
   waitForCapacity(): Promise<void> | undefined {
     if (this.#queuedBytes < scanHighWaterBytes || this.#isClosed) return undefined
-    return new Promise((resolve) => this.#waiting.push(resolve))
+    return new Promise((resolve) => this.#waiters.push(resolve))
   }
 
   /** Adds an event. The memory of its rows must already be reserved; the queue releases it. */
@@ -124,9 +124,9 @@ export class ChangeQueue {
       sizeBytes += eventBytes
       count++
     }
-    const taken = this.#events.splice(0, count)
+    const dequeued = this.#events.splice(0, count)
     this.#release(sizeBytes)
-    return taken
+    return dequeued
   }
 
   /** Removes all events of one subscription. */
@@ -158,8 +158,8 @@ export class ChangeQueue {
     this.#queuedBytes -= sizeBytes
     this.unreserve(sizeBytes)
     if (this.#queuedBytes >= scanHighWaterBytes) return
-    const waiting = this.#waiting
-    this.#waiting = []
-    for (const resume of waiting) resume()
+    const waiters = this.#waiters
+    this.#waiters = []
+    for (const resume of waiters) resume()
   }
 }

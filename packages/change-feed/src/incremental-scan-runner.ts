@@ -61,7 +61,7 @@ export class IncrementalScanRunner {
   readonly #deps: IncrementalScanRunnerDeps
   readonly #options: IncrementalScanOptions
   readonly #limiter: ScanLimiter
-  #count = 0
+  #totalScanCount = 0
 
   constructor(deps: IncrementalScanRunnerDeps, options: IncrementalScanOptions) {
     this.#deps = deps
@@ -78,8 +78,9 @@ export class IncrementalScanRunner {
    * @throws RegionError, ScanCorruptionError, CheckpointBelowSafePointError
    */
   async run(subscription: Subscription, onBegin: () => void): Promise<void> {
-    if (this.#count >= this.#options.maxScanCount) throw new ServerIsBusyError('too many pending incremental scans')
-    this.#count++
+    if (this.#totalScanCount >= this.#options.maxScanCount)
+      throw new ServerIsBusyError('too many pending incremental scans')
+    this.#totalScanCount++
     try {
       await this.#limiter.acquire()
       try {
@@ -91,7 +92,7 @@ export class IncrementalScanRunner {
         this.#limiter.release()
       }
     } finally {
-      this.#count--
+      this.#totalScanCount--
       this.#updateMetrics()
     }
   }
@@ -105,7 +106,7 @@ export class IncrementalScanRunner {
       subscription.onScanStart(index)
       // Fetch the safe point after taking the snapshot. This guarantees that any GC that affected the snapshot ran
       // with a safe point no higher than the fetched one.
-      const safePoint = await this.#safePoint()
+      const safePoint = await this.#fetchSafePoint()
       if (checkpoint < safePoint) throw new CheckpointBelowSafePointError(regionId, checkpoint, safePoint)
       await this.#read(subscription, snapshot)
     } finally {
@@ -115,7 +116,7 @@ export class IncrementalScanRunner {
     metrics.observeScan(clock.now() - startedAt)
   }
 
-  async #safePoint(): Promise<Timestamp> {
+  async #fetchSafePoint(): Promise<Timestamp> {
     try {
       return await this.#deps.safePoint()
     } catch (cause) {
@@ -124,17 +125,17 @@ export class IncrementalScanRunner {
   }
 
   async #read(subscription: Subscription, snapshot: KvSnapshot): Promise<void> {
-    const scan = this.#open(subscription.request, snapshot)
+    const scan = this.#openScan(subscription.request, snapshot)
     if (scan === undefined) return
     try {
-      let since = this.#deps.clock.now()
+      let timeSliceStart = this.#deps.clock.now()
       while (!subscription.isEnded) {
         const rows = await scan.next()
         if (rows === undefined) return
         const readBytes = rows.reduce((sum, row) => sum + rowBytes(row), 0)
         this.#deps.metrics.addScanBytes(readBytes)
         subscription.onScanRows(rows)
-        since = await this.#limiter.throttle(since, readBytes)
+        timeSliceStart = await this.#limiter.throttle(timeSliceStart, readBytes)
         await subscription.waitForCapacity()
       }
     } catch (error) {
@@ -149,7 +150,7 @@ export class IncrementalScanRunner {
   }
 
   /** Returns `undefined` if the subscribed range contains no key of the region. */
-  #open(
+  #openScan(
     { range: requested, checkpoint, mode, includeOldValues }: SubscriptionRequest,
     snapshot: KvSnapshot,
   ): ChangeScan | undefined {
@@ -157,8 +158,8 @@ export class IncrementalScanRunner {
     const { startKey, endKey } = snapshot.region
     const encoded = { start: encodedBound(requested.start), end: encodedBound(requested.end) }
     const range = intersectRanges(encoded, { start: startKey, end: endKey })
-    const rawKeys = mode === 'raw' ? apiVersion.rawVersions?.range : undefined
-    const scanRange = range && rawKeys ? intersectRanges(range, rawKeys) : range
+    const rawKeyRange = mode === 'raw' ? apiVersion.rawVersions?.range : undefined
+    const scanRange = range && rawKeyRange ? intersectRanges(range, rawKeyRange) : range
     if (scanRange === undefined) return undefined
     return mode === 'raw'
       ? new RawScan(snapshot, { range: scanRange, checkpoint, apiVersion })
@@ -166,7 +167,7 @@ export class IncrementalScanRunner {
   }
 
   #updateMetrics(): void {
-    this.#deps.metrics.setScanCounts(this.#count, this.#limiter.runningCount)
+    this.#deps.metrics.setScanCounts(this.#totalScanCount, this.#limiter.runningCount)
   }
 }
 

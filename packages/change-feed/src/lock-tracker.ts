@@ -26,7 +26,7 @@ export function dataLockStartTs(record: Uint8Array): Timestamp | undefined {
  */
 export class LockTracker {
   readonly #quota: ByteQuota
-  readonly #startTs = new Map<string, Timestamp>()
+  readonly #startTsByKey = new Map<string, Timestamp>()
   /** Keys written since the scan started, for which the scan's result is stale. `undefined` when no scan is running. */
   #writtenDuringScan: Set<string> | undefined = new Set()
   #reservedBytes = 0
@@ -50,18 +50,18 @@ export class LockTracker {
   }
 
   get count(): number {
-    return this.#startTs.size
+    return this.#startTsByKey.size
   }
 
   startTimestamps(): ReadonlySet<Timestamp> {
-    return new Set(this.#startTs.values())
+    return new Set(this.#startTsByKey.values())
   }
 
   /** The lowest start timestamp of a lock; `undefined` when there is no lock. */
   get minStartTs(): Timestamp | undefined {
-    if (this.#startTs.size === 0) return undefined
+    if (this.#startTsByKey.size === 0) return undefined
     if (this.#minStartTs === undefined) {
-      for (const startTs of this.#startTs.values()) {
+      for (const startTs of this.#startTsByKey.values()) {
         if (this.#minStartTs === undefined || startTs < this.#minStartTs) this.#minStartTs = startTs
       }
     }
@@ -107,7 +107,8 @@ export class LockTracker {
   retainRange({ startKey, endKey }: Region): void {
     const start = toMapKey(startKey)
     const end = toMapKey(endKey)
-    for (const mapKey of this.#startTs.keys()) if (mapKey < start || (end !== '' && mapKey >= end)) this.#remove(mapKey)
+    for (const mapKey of this.#startTsByKey.keys())
+      if (mapKey < start || (end !== '' && mapKey >= end)) this.#remove(mapKey)
   }
 
   invalidate(): void {
@@ -118,25 +119,25 @@ export class LockTracker {
   /** Releases the memory. Later changes are ignored. */
   close(): void {
     this.#isClosed = true
-    this.#startTs.clear()
+    this.#startTsByKey.clear()
     this.#writtenDuringScan = undefined
     this.#quota.release(this.#reservedBytes)
     this.#reservedBytes = 0
   }
 
   #add(mapKey: string, startTs: Timestamp): void {
-    const previous = this.#startTs.get(mapKey)
+    const previous = this.#startTsByKey.get(mapKey)
     if (previous === undefined && !this.#reserve(mapKey)) return
-    this.#startTs.set(mapKey, startTs)
+    this.#startTsByKey.set(mapKey, startTs)
     if (previous !== undefined && previous === this.#minStartTs) this.#minStartTs = undefined
-    if (this.#startTs.size === 1 || (this.#minStartTs !== undefined && startTs < this.#minStartTs))
+    if (this.#startTsByKey.size === 1 || (this.#minStartTs !== undefined && startTs < this.#minStartTs))
       this.#minStartTs = startTs
   }
 
   #remove(mapKey: string): void {
-    const startTs = this.#startTs.get(mapKey)
+    const startTs = this.#startTsByKey.get(mapKey)
     if (startTs === undefined) return
-    this.#startTs.delete(mapKey)
+    this.#startTsByKey.delete(mapKey)
     this.#release(mapKey)
     if (startTs === this.#minStartTs) this.#minStartTs = undefined
   }

@@ -31,15 +31,15 @@ export function rawRow(
   arena: RowArena,
 ): ChangeRow {
   // Decode as of time 0, when nothing has expired, so that `undefined` can only mean a deletion.
-  const written = apiVersion.decodeRawValue(storedValue, 0)
+  const decoded = apiVersion.decodeRawValue(storedValue, 0)
   return {
     stage: 'committed',
-    operation: written === undefined ? 'delete' : 'put',
+    operation: decoded === undefined ? 'delete' : 'put',
     key: apiVersion.decodeRawKey(key),
     startTs: timestamp,
     commitTs: timestamp,
-    value: arena.copy(written?.value ?? noBytes),
-    expiresAtUnixSeconds: written?.expiresAtUnixSeconds ?? 0,
+    value: arena.copy(decoded?.value ?? noBytes),
+    expiresAtUnixSeconds: decoded?.expiresAtUnixSeconds ?? 0,
     oldValueTs: undefined,
     oldValue: undefined,
   }

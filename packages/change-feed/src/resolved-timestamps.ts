@@ -100,7 +100,7 @@ export class ResolvedTimestamps implements RegionObserver {
   readonly #quota: ByteQuota
   readonly #tracked = new Map<RegionId, LeaderRegion>()
   /** The safe timestamps of all local replicas. A follower receives its safe timestamp from its leader. */
-  readonly safe = new SafeTimestamps()
+  readonly safeTimestamps = new SafeTimestamps()
   readonly #listeners = new Set<(regions: readonly ResolvedRegion[]) => void>()
   readonly #scanQueue = new Set<LeaderRegion>()
   #scanning: Promise<void> | undefined
@@ -198,12 +198,12 @@ export class ResolvedTimestamps implements RegionObserver {
     this.#notify(advanced)
     if (unconfirmed.length === 0) return
     const confirmed = await leaders.confirm(unconfirmed.map(({ view }) => view))
-    const advancedLater: ResolvedRegion[] = []
+    const advancedAfterConfirmation: ResolvedRegion[] = []
     for (const { candidate } of unconfirmed) {
       const view = confirmed.has(candidate.tracked.region.id) ? this.#validLeaderView(candidate) : undefined
-      if (view !== undefined) this.#resolve(candidate, view, advancedLater)
+      if (view !== undefined) this.#resolve(candidate, view, advancedAfterConfirmation)
     }
-    this.#notify(advancedLater)
+    this.#notify(advancedAfterConfirmation)
   }
 
   onBecomeLeader(region: Region, term: Term): void {
@@ -222,7 +222,7 @@ export class ResolvedTimestamps implements RegionObserver {
   }
 
   onRegionChange(change: RegionChange): void {
-    this.safe.onRegionChange(change)
+    this.safeTimestamps.onRegionChange(change)
     const { type, region } = change
     const tracked = this.#tracked.get(region.id)
     if (tracked === undefined) return
@@ -278,7 +278,7 @@ export class ResolvedTimestamps implements RegionObserver {
     // resolved timestamp was computed, but that resolved timestamp remains valid.
     if (tracked.latest !== undefined && tracked.latest.resolvedTs >= resolvedTs) return
     tracked.latest = { region, term, resolvedTs, appliedIndex }
-    this.safe.update(region, { appliedIndex, safeTs: resolvedTs })
+    this.safeTimestamps.update(region, { appliedIndex, safeTs: resolvedTs })
     advanced.push(tracked.latest)
   }
 

@@ -50,7 +50,7 @@ export class SafeTimestamps implements RegionObserver {
   update(region: Region, state: ReadState): void {
     checkArgument('region', region, regionCheck)
     checkArgument('state', state, readStateCheck)
-    const progress = this.#progressOf(region)
+    const progress = this.#getOrCreateProgress(region)
     const { pending } = progress
     const newest = pending.at(-1)
     if (state.safeTs <= progress.safeTs || (newest !== undefined && newest.safeTs >= state.safeTs)) return
@@ -86,15 +86,15 @@ export class SafeTimestamps implements RegionObserver {
       const sourceTs = finalSafeTs(source)
       let safeTs = finalSafeTs(progress)
       if (sourceTs < safeTs) safeTs = sourceTs
-      this.#set(region, safeTs)
+      this.#resetProgress(region, safeTs)
       return
     }
     if (progress === undefined || progress.version === region.epoch.version) return
     // Reset the safe timestamp after a Raft snapshot, because the snapshot can include merges that this store has not
     // applied.
     const safeTs = type === 'snapshot' ? 0n : finalSafeTs(progress)
-    this.#set(region, safeTs)
-    if (type === 'split') for (const created of change.created) this.#set(created, safeTs)
+    this.#resetProgress(region, safeTs)
+    if (type === 'split') for (const created of change.created) this.#resetProgress(created, safeTs)
   }
 
   /** Drops the state of the regions that no longer have a replica on this store. */
@@ -103,12 +103,12 @@ export class SafeTimestamps implements RegionObserver {
     for (const id of this.#regions.keys()) if (!isLocal(id)) this.#regions.delete(id)
   }
 
-  #progressOf(region: Region): ReadProgress {
+  #getOrCreateProgress(region: Region): ReadProgress {
     const existing = this.#regions.get(region.id)
-    return existing?.version === region.epoch.version ? existing : this.#set(region, 0n)
+    return existing?.version === region.epoch.version ? existing : this.#resetProgress(region, 0n)
   }
 
-  #set(region: Region, safeTs: Timestamp): ReadProgress {
+  #resetProgress(region: Region, safeTs: Timestamp): ReadProgress {
     const progress: ReadProgress = { version: region.epoch.version, safeTs, pending: [] }
     this.#regions.set(region.id, progress)
     return progress

@@ -17,7 +17,7 @@ export class ScanLimiter {
   #runningCount = 0
   #waiters: (() => void)[] = []
   /** The earliest time at which the bytes read so far no longer exceed the rate limit. */
-  #busyUntil: Instant = Number.NEGATIVE_INFINITY
+  #throttledUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, options: ScanLimiterOptions) {
     this.#clock = clock
@@ -50,11 +50,11 @@ export class ScanLimiter {
    * @param timeSliceStart when the scan started or last waited
    * @returns the `timeSliceStart` to pass to the next call
    */
-  async throttle(since: Instant, readBytes: number): Promise<Instant> {
+  async throttle(timeSliceStart: Instant, readBytes: number): Promise<Instant> {
     const now = this.#clock.now()
-    this.#busyUntil = Math.max(this.#busyUntil, now) + (readBytes / this.#options.bytesPerSecond) * 1000
-    const delayMs = this.#busyUntil - now
-    if (delayMs < timeSliceMs && now - since < timeSliceMs) return since
+    this.#throttledUntil = Math.max(this.#throttledUntil, now) + (readBytes / this.#options.bytesPerSecond) * 1000
+    const delayMs = this.#throttledUntil - now
+    if (delayMs < timeSliceMs && now - timeSliceStart < timeSliceMs) return timeSliceStart
     await sleep(this.#clock, delayMs < timeSliceMs ? 0 : delayMs)
     return this.#clock.now()
   }

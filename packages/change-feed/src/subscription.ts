@@ -133,10 +133,10 @@ export class Subscription {
   onScanStart(index: LogIndex): void {
     assert(this.#snapshotIndex === undefined, 'a subscription scans its region once')
     this.#snapshotIndex = index
-    const isLater = (buffered: BufferedEvent) => buffered.type === 'resolved' || buffered.index > index
+    const isAfterSnapshot = (buffered: BufferedEvent) => buffered.type === 'resolved' || buffered.index > index
     for (const buffered of this.#buffered)
-      if (!isLater(buffered) && buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
-    this.#buffered = this.#buffered.filter(isLater)
+      if (!isAfterSnapshot(buffered) && buffered.type === 'rows') this.#queue.unreserve(buffered.sizeBytes)
+    this.#buffered = this.#buffered.filter(isAfterSnapshot)
   }
 
   /** Emits rows from the incremental scan. */

@@ -29,11 +29,11 @@ export function transactionRows(changes: readonly Modify[]): ChangeRow[] {
   const rows: ChangeRow[] = []
   const values = new DefaultCfValues(changes)
   const arena = RowArena.for(changes)
-  for (const [at, change] of changes.entries()) {
+  for (const [index, change] of changes.entries()) {
     if (change.type !== 'put') continue
     let row: ChangeRow | undefined
     if (change.cf === 'lock') row = rowFromLockPut(change, values, arena)
-    else if (change.cf === 'write') row = rowFromWritePut(change, values, arena, isSecondPhaseCommit(changes, at))
+    else if (change.cf === 'write') row = rowFromWritePut(change, values, arena, isSecondPhaseCommit(changes, index))
     if (row !== undefined) rows.push(row)
   }
   return rows
@@ -88,13 +88,13 @@ function rowFromLockPut({ key, value }: Put, values: DefaultCfValues, arena: Row
 }
 
 function rowFromWritePut(
-  { key: stored, value }: Put,
+  { key: versionedKey, value }: Put,
   values: DefaultCfValues,
   arena: RowArena,
   isSecondPhase: boolean,
 ): ChangeRow | undefined {
-  const key = keyOf(stored)
-  const commitTs = tsOf(stored)
+  const key = keyOf(versionedKey)
+  const commitTs = tsOf(versionedKey)
   const write = decodeWrite(value)
   // An existing record was rewritten to also represent an overlapped rollback: see `Write.gcFence`.
   if (write.gcFence !== undefined) return rollbackRow(key, commitTs)
@@ -110,10 +110,10 @@ function rowFromWritePut(
  * one-phase commit has no prewrite lock, and deletes any pessimistic lock before it puts the write record. See
  * `MvccTxn.commitDeferred`.
  */
-function isSecondPhaseCommit(changes: readonly Modify[], at: number): boolean {
-  const next = changes[at + 1]
+function isSecondPhaseCommit(changes: readonly Modify[], index: number): boolean {
+  const next = changes[index + 1]
   if (next?.type !== 'delete' || next.cf !== 'lock') return false
-  return equalBytes(next.key, keyOf((changes[at] as Put).key))
+  return equalBytes(next.key, keyOf((changes[index] as Put).key))
 }
 
 function commitRow(
@@ -157,7 +157,7 @@ function rollbackRow(key: Uint8Array, startTs: Timestamp): ChangeRow {
  */
 class DefaultCfValues {
   readonly #changes: readonly Modify[]
-  #at = 0
+  #lastMatchIndex = 0
 
   constructor(changes: readonly Modify[]) {
     this.#changes = changes
@@ -170,11 +170,11 @@ class DefaultCfValues {
   find(key: Uint8Array, startTs: Timestamp): Uint8Array | undefined {
     const count = this.#changes.length
     for (let step = 0; step < count; step++) {
-      const at = (this.#at + step) % count
-      const change = this.#changes[at]!
+      const index = (this.#lastMatchIndex + step) % count
+      const change = this.#changes[index]!
       if (change.type !== 'put' || change.cf !== 'default') continue
       if (!isVersionOf(change.key, key) || tsOf(change.key) !== startTs) continue
-      this.#at = at
+      this.#lastMatchIndex = index
       return change.value
     }
     return undefined

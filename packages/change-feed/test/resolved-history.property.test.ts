@@ -175,7 +175,7 @@ class History {
       running.push(this.world.resolved.advance())
       await this.#pause()
       for (const region of this.world.regions.regions) {
-        this.#promises.push({ region, timestamp: this.world.resolved.safe.getSafeTs(region.id, 0) })
+        this.#promises.push({ region, timestamp: this.world.resolved.safeTimestamps.getSafeTs(region.id, 0) })
         this.#promises.push({ region, timestamp: this.world.resolved.resolvedTsOf(region.id) ?? 0n })
       }
     }

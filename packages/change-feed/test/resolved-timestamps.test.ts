@@ -43,7 +43,7 @@ describe('resolved timestamps', () => {
     await resolved.advance()
     expect(events).toMatchObject([{ resolvedTs: 101n, term: 5 }])
     expect(resolved.resolvedTsOf(1)).toBe(101n)
-    expect(resolved.safe.getSafeTs(1, 0)).toBe(101n)
+    expect(resolved.safeTimestamps.getSafeTs(1, 0)).toBe(101n)
   })
 
   it('stop at the oldest transaction that has locked a key for a change', async () => {
@@ -99,7 +99,7 @@ describe('resolved timestamps', () => {
     expect([resolved.resolvedTsOf(3), resolved.resolvedTsOf(1)]).toEqual([50n, 101n])
     await regions.merge(3, 1)
     expect(resolved.resolvedTsOf(1)).toBeUndefined()
-    expect(resolved.safe.getSafeTs(1, 0)).toBe(50n)
+    expect(resolved.safeTimestamps.getSafeTs(1, 0)).toBe(50n)
     await resolved.advance()
     expect(resolved.resolvedTsOf(1)).toBe(50n)
   })

@@ -6,8 +6,8 @@
  */
 export {
   type RawClientCasesOptions,
+  type RawClientFeatures,
   type RawClientFixture,
-  type RawClientSupports,
   rawClientCases,
 } from './raw-cases.ts'
 export {

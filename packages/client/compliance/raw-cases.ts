@@ -20,7 +20,7 @@ export interface RawClientFixture {
  * Features of the cluster under test. If a feature is missing, the suite checks that using it fails with the expected
  * error.
  */
-export interface RawClientSupports {
+export interface RawClientFeatures {
   /** True if `storage.enable-ttl` is set. */
   readonly ttl: boolean
   /** True if the server implements RawChecksum. */
@@ -30,7 +30,7 @@ export interface RawClientSupports {
 }
 
 export interface RawClientCasesOptions {
-  readonly supports: RawClientSupports
+  readonly supports: RawClientFeatures
   /** Called for each test. The fixture is disposed of after the test. */
   create(): Promise<RawClientFixture>
 }
@@ -148,9 +148,9 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
       const batchPut = raw.batchPut([{ key: batchKey, value: batchKey }])
       batchKey.fill(0x78)
       await batchPut
-      const wanted = new TextEncoder().encode('k2')
-      const get = raw.get(wanted)
-      wanted.fill(0x78)
+      const lookupKey = new TextEncoder().encode('k2')
+      const get = raw.get(lookupKey)
+      lookupKey.fill(0x78)
       expect(textOf(await get)).toBe('k2')
 
       const start = new TextEncoder().encode('k1')
@@ -169,13 +169,13 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         ...(await raw.batchScan([{}], 10)).flat().flatMap(({ key, value }) => [key, value]),
         (await raw.compareAndSwap('k1', { previous: 'other', value: 'other' })).previous,
       ]
-      const held = await raw.get('k1')
+      const retained = await raw.get('k1')
       for (const bytes of results) bytes!.fill(0x78)
-      expect(textOf(held)).toBe('value 1')
+      expect(textOf(retained)).toBe('value 1')
       expect(textOf(await raw.get('k1'))).toBe('value 1')
       expect((await collect(raw.scan({}))).map(({ key }) => textOf(key))).toEqual(['k1', 'k2'])
       await raw.put('k1', 'changed')
-      expect(textOf(held)).toBe('value 1')
+      expect(textOf(retained)).toBe('value 1')
     })
   })
 
@@ -219,10 +219,10 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
 
   describe('raw: ranges', () => {
     const keys = Array.from({ length: 50 }, (_, index) => `k${String(index).padStart(2, '0')}`)
-    const fill = ({ raw }: TikvClient) => raw.batchPut(keys.map((key) => ({ key, value: `v${key}` })))
+    const populate = ({ raw }: TikvClient) => raw.batchPut(keys.map((key) => ({ key, value: `v${key}` })))
 
     test('scans in order, page by page', async (client) => {
-      await fill(client)
+      await populate(client)
       for (const pageSize of [1, 7, 50, 51, 10_240]) {
         const found = await collect(client.raw.scan({}, { pageSize }))
         expect(found.map(({ key }) => textOf(key))).toEqual(keys)
@@ -233,7 +233,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('includes the start key and excludes the end key', async (client) => {
-      await fill(client)
+      await populate(client)
       const range = { start: 'k10', end: 'k13' }
       expect(await keysOf(client.raw.scan(range))).toEqual(['k10', 'k11', 'k12'])
       expect(await keysOf(client.raw.reverseScan(range))).toEqual(['k12', 'k11', 'k10'])
@@ -247,7 +247,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('finds nothing in an empty or inverted range', async (client) => {
-      await fill(client)
+      await populate(client)
       for (const range of [
         { start: 'k10', end: 'k10' },
         { start: 'k20', end: 'k10' },
@@ -262,7 +262,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('stops when the consumer breaks', async (client) => {
-      await fill(client)
+      await populate(client)
       const seen: string[] = []
       for await (const { key } of client.raw.scan({}, { pageSize: 3 })) {
         seen.push(textOf(key)!)
@@ -272,7 +272,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('omits values with keyOnly', async (client) => {
-      await fill(client)
+      await populate(client)
       const found = await collect(client.raw.scan({ prefix: 'k0' }, { keyOnly: true }))
       expect(found.map(({ key }) => textOf(key))).toEqual(keys.slice(0, 10))
       expect(found.every(({ value }) => value.length === 0)).toBe(true)
@@ -286,7 +286,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('scans several ranges with a limit for each', async (client) => {
-      await fill(client)
+      await populate(client)
       const found = await client.raw.batchScan(
         [{ prefix: 'k1' }, { start: 'k49' }, { prefix: 'none' }, { end: 'k01' }],
         3,
@@ -296,7 +296,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     })
 
     test('deletes a range', async (client) => {
-      await fill(client)
+      await populate(client)
       await client.raw.deleteRange({ start: 'k05', end: 'k45' })
       expect(await keysOf(client.raw.scan({}))).toEqual([...keys.slice(0, 5), ...keys.slice(45)])
       await client.raw.deleteRange({}, { allowAll: true })
@@ -306,7 +306,7 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
     test(
       supports.checksum ? 'computes the checksum of a range' : 'reports that checksums are unsupported',
       async (client) => {
-        await fill(client)
+        await populate(client)
         if (!supports.checksum) {
           expect(await rejectionOf(client.raw.checksum({}))).toBeInstanceOf(CallRejectedError)
           return
@@ -336,8 +336,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
 
     test('swaps only if the previous value matches', async ({ raw }) => {
       await raw.put('k', 'a', { atomic: true })
-      const missed = await raw.compareAndSwap('k', { previous: 'b', value: 'c' })
-      expect([missed.swapped, textOf(missed.previous)]).toEqual([false, 'a'])
+      const mismatched = await raw.compareAndSwap('k', { previous: 'b', value: 'c' })
+      expect([mismatched.swapped, textOf(mismatched.previous)]).toEqual([false, 'a'])
       const matched = await raw.compareAndSwap('k', { previous: 'a', value: 'c' })
       expect([matched.swapped, textOf(matched.previous)]).toEqual([true, 'a'])
       expect(textOf(await raw.get('k'))).toBe('c')
@@ -347,8 +347,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
 
     test('distinguishes an empty value from a missing one', async ({ raw }) => {
       await raw.put('k', '', { atomic: true })
-      const missed = await raw.compareAndSwap('k', { previous: undefined, value: 'a' })
-      expect([missed.swapped, bytesOf(missed.previous)]).toEqual([false, []])
+      const mismatched = await raw.compareAndSwap('k', { previous: undefined, value: 'a' })
+      expect([mismatched.swapped, bytesOf(mismatched.previous)]).toEqual([false, []])
       expect((await raw.compareAndSwap('k', { previous: '', value: 'a' })).swapped).toBe(true)
     })
 
@@ -378,8 +378,8 @@ export function rawClientCases(t: TestApi, options: RawClientCasesOptions): void
         expect(await raw.getKeyTtl('no-ttl')).toBe(0)
         expect(await raw.getKeyTtl('no-ttl-too')).toBe(0)
         const expectTtl = async (key: string, seconds: number) => {
-          const left = await raw.getKeyTtl(key)
-          expect(left! > seconds - 100 && left! <= seconds).toBe(true)
+          const remainingSeconds = await raw.getKeyTtl(key)
+          expect(remainingSeconds! > seconds - 100 && remainingSeconds! <= seconds).toBe(true)
         }
         await expectTtl('an-hour', 3600)
         await expectTtl('a-day', 86_400)

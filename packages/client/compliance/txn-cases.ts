@@ -172,8 +172,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('lose no update when retried on conflict', async (client, other) => {
-      const increment = (runner: TikvClient) =>
-        runner.txn(async (txn) => {
+      const increment = (txnClient: TikvClient) =>
+        txnClient.txn(async (txn) => {
           const before = Number(textOf(await txn.get('counter')) ?? 0)
           txn.put('counter', String(before + 1))
         })
@@ -266,8 +266,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       for (const pageSize of [1, 100]) {
         const seen = (await collect(txn.scan({}, { pageSize }))).map(({ key, value }) => textOf(key)! + textOf(value))
         expect(seen).toEqual(['anew', 'cold', 'dnew'])
-        const back = await collect(txn.reverseScan({}, { pageSize, limit: 2 }))
-        expect(back.map(({ key }) => textOf(key))).toEqual(['d', 'c'])
+        const reversed = await collect(txn.reverseScan({}, { pageSize, limit: 2 }))
+        expect(reversed.map(({ key }) => textOf(key))).toEqual(['d', 'c'])
       }
       txn.put('a', 'mine')
       expect(textOf(await txn.getForUpdate('a'))).toBe('mine')
@@ -281,7 +281,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         (txn: PessimisticTransaction) => txn.rollback(),
         (txn: PessimisticTransaction) => txn[Symbol.asyncDispose](),
       ]
-      for (const end of finishers) {
+      for (const finish of finishers) {
         const txn = await client.begin({ mode })
         await txn.lock(['a', 'k'])
         const waiter = await other.begin({ mode })
@@ -292,7 +292,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         await client.txn((third) => third.getForUpdate('b', { lockWaitTimeoutMs: 0 }), { mode })
         expect(textOf((locked as KeyLockedError).key)).toBe('k')
         const waiting = waiter.getForUpdate('k')
-        await end(txn)
+        await finish(txn)
         await waiting
         waiter.put('k', 'late')
         await waiter.commit()
@@ -306,8 +306,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         for (const account of accounts) txn.insert(account, '100')
       })
       let runCount = 0
-      const transfer = (runner: TikvClient, index: number) =>
-        runner.txn(
+      const transfer = (txnClient: TikvClient, index: number) =>
+        txnClient.txn(
           async (txn) => {
             runCount++
             const [from, to] = [accounts[index % 3]!, accounts[(index + 1) % 3]!]
@@ -336,8 +336,8 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         markFinished = resolve
       })
       const failures: unknown[] = []
-      const lockBoth = async (runner: TikvClient, first: string, second: string) => {
-        await runner.txn(
+      const lockBoth = async (txnClient: TikvClient, first: string, second: string) => {
+        await txnClient.txn(
           async (txn) => {
             // Delay the retry until the other transaction has finished. Otherwise the aborted transaction could
             // reacquire its first lock before the other transaction gets that lock, causing another deadlock.
@@ -375,8 +375,10 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
         // Nothing stays locked.
         await other.txn((next) => next.lock(['a', 'k'], { lockWaitTimeoutMs: 5000 }), { mode })
       }
-      const increment = (runner: TikvClient) =>
-        runner.txn(async (txn) => txn.put('count', String(Number(textOf(await txn.get('count')) ?? 0) + 1)), { mode })
+      const increment = (txnClient: TikvClient) =>
+        txnClient.txn(async (txn) => txn.put('count', String(Number(textOf(await txn.get('count')) ?? 0) + 1)), {
+          mode,
+        })
       await Promise.all(Array.from({ length: 10 }, (_, index) => increment(index % 2 === 0 ? client : other)))
       expect(textOf(await (await client.snapshot()).get('count'))).toBe('10')
     })
@@ -427,11 +429,11 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     test('abort lock waits on rollback or cancellation', async (client, other) => {
       await using holder = await client.begin({ mode })
       await holder.lock(['k'])
-      const waiting = await other.begin({ mode })
-      const running = rejectionOf(waiting.lock(['a', 'k']))
-      await waiting.rollback()
-      expect(await running).toBeInstanceOf(CallAbortedError)
-      expect(await rejectionOf(waiting.lock(['a']))).toBeInstanceOf(TransactionFinishedError)
+      const waiter = await other.begin({ mode })
+      const lockResult = rejectionOf(waiter.lock(['a', 'k']))
+      await waiter.rollback()
+      expect(await lockResult).toBeInstanceOf(CallAbortedError)
+      expect(await rejectionOf(waiter.lock(['a']))).toBeInstanceOf(TransactionFinishedError)
       await using cancelled = await other.begin({ mode })
       const signal = AbortSignal.abort(new Error('not any more'))
       expect(await rejectionOf(cancelled.getForUpdate('k', { signal }))).toBeInstanceOf(CallAbortedError)
@@ -441,13 +443,13 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
   })
 
   describe('transactions: scans', () => {
-    const fill = (client: TikvClient) =>
+    const populate = (client: TikvClient) =>
       client.txn((txn) => {
         for (const key of ['a', 'b', 'c', 'd', 'e', 'f']) txn.put(key, key.toUpperCase())
       })
 
     test('work in both directions, with any page size', async (client) => {
-      await fill(client)
+      await populate(client)
       const snapshot = await client.snapshot()
       for (const pageSize of [1, 2, 3, 100]) {
         const keys = async (pairs: AsyncIterable<KeyValue>) => (await collect(pairs)).map(({ key }) => textOf(key))
@@ -462,7 +464,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('stop when the consumer breaks, and omit values with keyOnly', async (client) => {
-      await fill(client)
+      await populate(client)
       const snapshot = await client.snapshot()
       const seen: string[] = []
       for await (const { key, value } of snapshot.scan({}, { keyOnly: true, pageSize: 1 })) {
@@ -474,7 +476,7 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
     })
 
     test('merge their own writes with stored data', async (client) => {
-      await fill(client)
+      await populate(client)
       const txn = await client.begin()
       txn.put('aa', 'new')
       txn.put('c', 'changed')
@@ -483,12 +485,14 @@ export function txnClientCases(t: TestApi, options: TxnClientCasesOptions): void
       txn.put('g', 'last')
       txn.lock('e')
       const expected = ['a=A', 'aa=new', 'b=B', 'c=changed', 'e=E', 'f=F', 'g=last']
-      const show = async (pairs: AsyncIterable<KeyValue>) =>
+      const formatPairs = async (pairs: AsyncIterable<KeyValue>) =>
         (await collect(pairs)).map(({ key, value }) => `${textOf(key)}=${textOf(value)}`)
       for (const pageSize of [1, 2, 100]) {
-        expect(await show(txn.scan({}, { pageSize }))).toEqual(expected)
-        expect(await show(txn.reverseScan({}, { pageSize }))).toEqual([...expected].reverse())
-        expect(await show(txn.scan({ start: 'b', end: 'f' }, { pageSize, limit: 3 }))).toEqual(expected.slice(2, 5))
+        expect(await formatPairs(txn.scan({}, { pageSize }))).toEqual(expected)
+        expect(await formatPairs(txn.reverseScan({}, { pageSize }))).toEqual([...expected].reverse())
+        expect(await formatPairs(txn.scan({ start: 'b', end: 'f' }, { pageSize, limit: 3 }))).toEqual(
+          expected.slice(2, 5),
+        )
       }
       // A loop may modify the keys it iterates over. The scan still returns the keys that existed when the scan
       // started.

@@ -52,7 +52,7 @@ export const defaultBatchTransportOptions: BatchTransportOptions = {
 }
 
 /** A queued or in-flight command. */
-interface Entry {
+interface PendingCommand {
   readonly command: TransportCommand<unknown, unknown>
   readonly request: unknown
   readonly signal: AbortSignal | undefined
@@ -143,12 +143,12 @@ class BatchConnection {
   #failureCount = 0
   /** True while the transport's buffer is full. */
   #isBlocked = false
-  #isFlushing = false
-  #queue: Entry[] = []
-  readonly #inFlight = new Map<number, Entry>()
+  #isFlushScheduled = false
+  #queue: PendingCommand[] = []
+  readonly #inFlight = new Map<number, PendingCommand>()
   #nextId = 1
   #timer: Timer | undefined
-  #timerDue: Instant = Number.POSITIVE_INFINITY
+  #timerDeadline: Instant = Number.POSITIVE_INFINITY
 
   constructor(deps: BatchConnectionDeps, options: BatchTransportOptions, address: string) {
     this.#deps = deps
@@ -162,13 +162,13 @@ class BatchConnection {
     signal: AbortSignal | undefined,
   ): MaybePromise<unknown> {
     const now = this.#deps.clock.now()
-    const hasNoStream = this.#stream === undefined && now < this.#reopenAt
-    if (hasNoStream || this.#queue.length >= this.#options.maxQueueSize) {
+    const isInReconnectBackoff = this.#stream === undefined && now < this.#reopenAt
+    if (isInReconnectBackoff || this.#queue.length >= this.#options.maxQueueSize) {
       return this.#deps.direct.send(this.#address, command, request, signal)
     }
     return new Promise((resolve, reject) => {
       const deadline = now + command.timeoutMs
-      const entry: Entry = { command, request, signal, deadline, resolve, reject, onAbort: undefined, id: 0 }
+      const entry: PendingCommand = { command, request, signal, deadline, resolve, reject, onAbort: undefined, id: 0 }
       if (signal !== undefined) this.#addAbortListener(entry, signal)
       this.#queue.push(entry)
       this.#armTimer(deadline, now)
@@ -187,7 +187,7 @@ class BatchConnection {
     for (const entry of queue) this.#fail(entry, new ClosedError('client'))
   }
 
-  #addAbortListener(entry: Entry, signal: AbortSignal): void {
+  #addAbortListener(entry: PendingCommand, signal: AbortSignal): void {
     entry.onAbort = () => {
       this.#abandon(entry)
       if (this.#isIdle()) this.#stopTimer()
@@ -196,7 +196,7 @@ class BatchConnection {
   }
 
   /** Fails a command before its response arrives. If it was sent, it may have been executed. */
-  #abandon(entry: Entry, status: 'cancelled' | 'deadlineExceeded' = 'cancelled'): void {
+  #abandon(entry: PendingCommand, status: 'cancelled' | 'deadlineExceeded' = 'cancelled'): void {
     const error = new RpcStatusError(rpcStatus[status], `no response from ${this.#address}`)
     if (entry.id === 0) {
       this.#queue.splice(this.#queue.indexOf(entry), 1)
@@ -215,11 +215,11 @@ class BatchConnection {
    * events share a message. With 64 concurrent callers, this batching gives five times as many gets per CPU second.
    */
   #scheduleFlush(): void {
-    if (this.#isFlushing || this.#queue.length === 0) return
-    this.#isFlushing = true
+    if (this.#isFlushScheduled || this.#queue.length === 0) return
+    this.#isFlushScheduled = true
     const schedule = this.#inFlight.size === 0 ? queueMicrotask : afterPendingEvents
     schedule(() => {
-      this.#isFlushing = false
+      this.#isFlushScheduled = false
       this.#flush()
     })
   }
@@ -237,7 +237,7 @@ class BatchConnection {
     }
   }
 
-  #write(stream: BatchStream, entries: readonly Entry[]): void {
+  #write(stream: BatchStream, entries: readonly PendingCommand[]): void {
     const requests: BatchCommandsRequest_Request[] = []
     const requestIds: number[] = []
     for (const entry of entries) {
@@ -293,7 +293,7 @@ class BatchConnection {
     else this.#scheduleFlush()
   }
 
-  #complete(entry: Entry, { cmd }: BatchCommandsResponse_Response): void {
+  #complete(entry: PendingCommand, { cmd }: BatchCommandsResponse_Response): void {
     this.#removeAbortListener(entry)
     if (cmd?.case === entry.command.batchName) entry.resolve(cmd!.value)
     // A server that does not know the command sends an empty response.
@@ -321,17 +321,17 @@ class BatchConnection {
     const reason = cause === undefined ? 'the server ended it' : cause.message
     for (const entry of sent) {
       // One unsupported command terminates the whole stream, so resend each command as a unary call.
-      if (cause?.status === rpcStatus.unimplemented) this.#sendDirectly(entry)
+      if (cause?.status === rpcStatus.unimplemented) this.#sendUnary(entry)
       else
         this.#fail(
           entry,
           new RpcStatusError(rpcStatus.unavailable, `the stream to ${this.#address} ended: ${reason}`, { cause }),
         )
     }
-    for (const entry of queue) this.#sendDirectly(entry)
+    for (const entry of queue) this.#sendUnary(entry)
   }
 
-  #sendDirectly(entry: Entry): void {
+  #sendUnary(entry: PendingCommand): void {
     this.#removeAbortListener(entry)
     try {
       entry.resolve(this.#deps.direct.send(this.#address, entry.command, entry.request, entry.signal))
@@ -340,12 +340,12 @@ class BatchConnection {
     }
   }
 
-  #fail(entry: Entry, error: Error): void {
+  #fail(entry: PendingCommand, error: Error): void {
     this.#removeAbortListener(entry)
     entry.reject(error)
   }
 
-  #removeAbortListener(entry: Entry): void {
+  #removeAbortListener(entry: PendingCommand): void {
     if (entry.onAbort !== undefined) entry.signal?.removeEventListener('abort', entry.onAbort)
   }
 
@@ -355,16 +355,16 @@ class BatchConnection {
 
   /** All commands share one timer, which fires no later than the earliest deadline. */
   #armTimer(deadline: Instant, now: Instant): void {
-    if (deadline >= this.#timerDue) return
+    if (deadline >= this.#timerDeadline) return
     this.#stopTimer()
-    this.#timerDue = deadline
+    this.#timerDeadline = deadline
     this.#timer = this.#deps.clock.after(deadline - now, () => this.#expire())
   }
 
   #stopTimer(): void {
     this.#timer?.cancel()
     this.#timer = undefined
-    this.#timerDue = Number.POSITIVE_INFINITY
+    this.#timerDeadline = Number.POSITIVE_INFINITY
   }
 
   #expire(): void {

@@ -12,7 +12,7 @@ import {
 /** A key or value argument. Strings are encoded as UTF-8. */
 export type Bytes = Uint8Array | string
 
-const byteArray = is.satisfying(
+const byteArrayCheck = is.satisfying(
   'a string or a Uint8Array',
   (value) => ArrayBuffer.isView(value) && is.bytes(value) === undefined,
 )
@@ -27,12 +27,12 @@ const detachedViolation = {
   reason: 'is a view of a detached ArrayBuffer; copy the bytes before transferring it',
 }
 
-export const validBytes: Check = (value) => {
+export const bytesInputCheck: Check = (value) => {
   if (typeof value === 'string') return value.isWellFormed() ? undefined : loneSurrogateViolation
-  return byteArray(value) ?? (isDetached(value as Uint8Array) ? detachedViolation : undefined)
+  return byteArrayCheck(value) ?? (isDetached(value as Uint8Array) ? detachedViolation : undefined)
 }
 
-const validKeys = is.arrayOf(validBytes)
+const keysCheck = is.arrayOf(bytesInputCheck)
 
 /**
  * Detects a view of a detached buffer, which has length 0. Node 20 has no `ArrayBuffer.detached`, so this relies on the
@@ -59,17 +59,17 @@ const minUnpooledBytes = 2048
 export class ByteSlab {
   readonly #encoder = new TextEncoder()
   #slab = new Uint8Array(0)
-  #used = 0
+  #usedBytes = 0
 
   /** Validates and copies `bytes`. `name` is the argument name to report in errors. @throws InvalidArgumentError */
   copyArgument(name: string, bytes: Bytes): Uint8Array {
-    checkArgument(name, bytes, validBytes)
+    checkArgument(name, bytes, bytesInputCheck)
     return this.copy(bytes)
   }
 
   /** Validates and copies the argument `keys`. @throws InvalidArgumentError */
   copyKeys(keys: readonly Bytes[]): Uint8Array[] {
-    checkArgument('keys', keys, validKeys)
+    checkArgument('keys', keys, keysCheck)
     return keys.map((key) => this.copy(key))
   }
 
@@ -84,7 +84,7 @@ export class ByteSlab {
     if (length >= minUnpooledBytes) return new Uint8Array(bytes)
     const start = this.#reserve(length)
     this.#slab.set(bytes, start)
-    this.#used = start + length
+    this.#usedBytes = start + length
     return this.#slab.subarray(start, start + length)
   }
 
@@ -95,16 +95,16 @@ export class ByteSlab {
     if (maxLength >= minUnpooledBytes) return this.#encoder.encode(text)
     const start = this.#reserve(maxLength)
     const { written } = this.#encoder.encodeInto(text, this.#slab.subarray(start))
-    this.#used = start + written
+    this.#usedBytes = start + written
     return this.#slab.subarray(start, start + written)
   }
 
   #reserve(length: number): number {
-    if (this.#used + length > this.#slab.length) {
+    if (this.#usedBytes + length > this.#slab.length) {
       this.#slab = new Uint8Array(slabBytes)
-      this.#used = 0
+      this.#usedBytes = 0
     }
-    return this.#used
+    return this.#usedBytes
   }
 }
 
@@ -113,15 +113,20 @@ export type KeyRangeInput =
   | { readonly start?: Bytes; readonly end?: Bytes; readonly prefix?: undefined }
   | { readonly prefix: Bytes; readonly start?: undefined; readonly end?: undefined }
 
-const bound = is.optional(validBytes)
-export const keyRangeShape: Shape<KeyRangeInput> = { start: bound, end: bound, prefix: bound }
-export const validKeyRange = is.object<KeyRangeInput>(keyRangeShape)
+const boundCheck = is.optional(bytesInputCheck)
+export const keyRangeShape: Shape<KeyRangeInput> = { start: boundCheck, end: boundCheck, prefix: boundCheck }
+export const keyRangeInputCheck = is.object<KeyRangeInput>(keyRangeShape)
 
 /**
  * Validates `range` and copies its bounds into `slab`. `name` is the argument name to report in errors. @throws
  * InvalidArgumentError
  */
-export function toByteRange(slab: ByteSlab, range: KeyRangeInput, name = 'range', check = validKeyRange): KeyRange {
+export function toByteRange(
+  slab: ByteSlab,
+  range: KeyRangeInput,
+  name = 'range',
+  check = keyRangeInputCheck,
+): KeyRange {
   checkArgument(name, range, check)
   if (range.prefix === undefined) return { start: slab.copy(range.start ?? ''), end: slab.copy(range.end ?? '') }
   if (range.start !== undefined || range.end !== undefined) {

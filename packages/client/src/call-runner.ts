@@ -1,5 +1,5 @@
 import { type Clock, ClosedError, type Histogram, isPromise, type MaybePromise, type Telemetry } from '@stratakv/core'
-import type { CallScope, CallScopes } from './call-scope.ts'
+import type { CallScope, CallScopeFactory } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
 
 /** One kind of API call, e.g. `raw_get`. */
@@ -12,7 +12,7 @@ export interface CallKind {
 export interface CallRunnerDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry
-  readonly scopes: CallScopes
+  readonly scopes: CallScopeFactory
 }
 
 /**

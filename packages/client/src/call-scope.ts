@@ -1,5 +1,5 @@
 import { type Clock, ClosedError, type Histogram, type Random, type Telemetry } from '@stratakv/core'
-import { type BackoffKind, backoffCurves, backoffMs, requestedBackoffMs } from './backoff-curve.ts'
+import { type BackoffKind, backoffConfigs, backoffMs, requestedBackoffMs } from './backoff-config.ts'
 import { BackoffExhaustedError, type BackoffStep, CallAbortedError, CallTimeoutError } from './errors.ts'
 
 /**
@@ -35,7 +35,7 @@ export interface CallScope {
   fork(): CallScope
 }
 
-export interface CallScopesDeps {
+export interface CallScopeFactoryDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
@@ -48,7 +48,7 @@ export interface CallScopeOptions {
 }
 
 /** Maximum number of backoffs listed in a BackoffExhaustedError. Earlier ones are only counted. */
-const maxHistory = 16
+const maxHistoryLength = 16
 
 /**
  * Used to disable the warning that Node prints when a signal has more than ten listeners. The module is looked up at
@@ -57,11 +57,11 @@ const maxHistory = 16
 const nodeEvents = globalThis.process?.getBuiltinModule?.('node:events')
 
 /** Creates the call scopes of one client, and holds their shared dependencies. */
-export class CallScopes {
-  readonly deps: CallScopesDeps
+export class CallScopeFactory {
+  readonly deps: CallScopeFactoryDeps
   readonly backoffSeconds: Histogram
 
-  constructor(deps: CallScopesDeps) {
+  constructor(deps: CallScopeFactoryDeps) {
     this.deps = deps
     this.backoffSeconds = deps.telemetry.histogram({
       name: 'tikv_client_backoff_seconds',
@@ -73,7 +73,7 @@ export class CallScopes {
   open(options: CallScopeOptions): CallScope {
     // Many calls may share one signal. That is not a listener leak: each call removes its listener when it ends.
     if (options.signal !== undefined) nodeEvents?.setMaxListeners(0, options.signal)
-    return new Call(this, options.maxBackoffMs, options.signal, undefined, undefined)
+    return new CallScopeImpl(this, options.maxBackoffMs, options.signal, undefined, undefined)
   }
 }
 
@@ -84,22 +84,22 @@ interface BackoffState {
   readonly history: BackoffStep[]
 }
 
-class Call implements CallScope {
+class CallScopeImpl implements CallScope {
   readonly signal: AbortSignal | undefined
   undeterminedCount = 0
-  readonly #scopes: CallScopes
+  readonly #factory: CallScopeFactory
   readonly #maxBackoffMs: number
-  readonly #parent: Call | undefined
+  readonly #parent: CallScopeImpl | undefined
   #state: BackoffState | undefined
 
   constructor(
-    scopes: CallScopes,
+    factory: CallScopeFactory,
     maxBackoffMs: number,
     signal: AbortSignal | undefined,
-    parent: Call | undefined,
+    parent: CallScopeImpl | undefined,
     state: BackoffState | undefined,
   ) {
-    this.#scopes = scopes
+    this.#factory = factory
     this.#parent = parent
     this.#maxBackoffMs = maxBackoffMs
     this.signal = signal
@@ -107,7 +107,7 @@ class Call implements CallScope {
   }
 
   get telemetry(): Telemetry {
-    return this.#scopes.deps.telemetry
+    return this.#factory.deps.telemetry
   }
 
   throwIfAborted(): void {
@@ -122,11 +122,11 @@ class Call implements CallScope {
   fork(): CallScope {
     const state = this.#state
     const copy = state && { usedMs: state.usedMs, counts: new Map(state.counts), history: [...state.history] }
-    return new Call(this.#scopes, this.#maxBackoffMs, this.signal, this, copy)
+    return new CallScopeImpl(this.#factory, this.#maxBackoffMs, this.signal, this, copy)
   }
 
   withinBudget<T>(response: Promise<T>): Promise<T> {
-    const { clock } = this.#scopes.deps
+    const { clock } = this.#factory.deps
     const { signal } = this
     const state = this.#getBackoffState()
     const startedAt = clock.now()
@@ -159,15 +159,15 @@ class Call implements CallScope {
       throw new BackoffExhaustedError(this.#maxBackoffMs, state.counts, state.history, cause, retryAfterMs)
     }
     const count = state.counts.get(kind) ?? 0
-    const { random } = this.#scopes.deps
+    const { random } = this.#factory.deps
     const desiredMs =
-      retryAfterMs > 0 ? requestedBackoffMs(retryAfterMs, random) : backoffMs(backoffCurves[kind], count, random)
+      retryAfterMs > 0 ? requestedBackoffMs(retryAfterMs, random) : backoffMs(backoffConfigs[kind], count, random)
     const waitMs = Math.min(remainingMs, desiredMs)
     state.usedMs += waitMs
     state.counts.set(kind, count + 1)
     state.history.push({ kind, waitMs, cause })
-    if (state.history.length > maxHistory) state.history.shift()
-    this.#scopes.backoffSeconds.observe(waitMs / 1000, kind)
+    if (state.history.length > maxHistoryLength) state.history.shift()
+    this.#factory.backoffSeconds.observe(waitMs / 1000, kind)
     await this.#wait(waitMs)
     this.throwIfAborted()
   }
@@ -179,7 +179,7 @@ class Call implements CallScope {
 
   /** Resolves after `waitMs`, or as soon as the signal is aborted. */
   #wait(waitMs: number): Promise<void> {
-    const { clock } = this.#scopes.deps
+    const { clock } = this.#factory.deps
     const { signal } = this
     return new Promise((resolve) => {
       const done = () => {

@@ -16,12 +16,12 @@ import { APIVersion } from '@stratakv/proto/kvrpcpb'
 import { type BatchTransportOptions, batchTransport, defaultBatchTransportOptions } from './batch-transport.ts'
 import type { Bytes, KeyRangeInput } from './bytes.ts'
 import { CallRunner } from './call-runner.ts'
-import { CallScopes } from './call-scope.ts'
+import { CallScopeFactory } from './call-scope.ts'
 import type { Changes, ChangesOptions } from './changes/change.ts'
 import { ChangesClient } from './changes/changes-client.ts'
 import { directTransport } from './command-transport.ts'
-import { KeyspaceKeys } from './keyspace/keyspace-keys.ts'
-import { KeyspaceRegions } from './keyspace/keyspace-regions.ts'
+import { KeyspaceCodec } from './keyspace/keyspace-codec.ts'
+import { KeyspaceDispatcher } from './keyspace/keyspace-dispatcher.ts'
 import { validRawClientOptions } from './raw-arguments.ts'
 import { RawClient } from './raw-client.ts'
 import type { RawClientOptions } from './raw-options.ts'
@@ -35,8 +35,8 @@ import {
   validResolveLocksOptions,
   validRunOptions,
   validSnapshotOptions,
+  validTxnCallback,
   validTxnClientOptions,
-  validWork,
 } from './txn/txn-arguments.ts'
 import {
   type RunOptions,
@@ -178,41 +178,41 @@ export function createClient(deps: ClientDeps, options: ClientOptions = {}, ...e
   const transport = rpc.supports.prefersBatching
     ? batchTransport(deps, withDefaults(defaultBatchTransportOptions, options.batch))
     : directTransport(rpc)
-  const scopes = new CallScopes(deps)
-  const requests = new RegionDispatcher(
+  const scopes = new CallScopeFactory(deps)
+  const dispatcher = new RegionDispatcher(
     { ...deps, transport },
     {
       cache: withDefaults(defaultRegionCacheOptions, options.regionCache),
       context: contextDefaults(options),
     },
   )
-  const calls = new CallRunner(
+  const callRunner = new CallRunner(
     { ...deps, scopes },
     { name: 'tikv_client_rawkv_cmd_seconds', help: 'End-to-end latency of raw API calls.' },
   )
   const { keyspace } = options
-  const regionsFor = (mode: 'raw' | 'txn') =>
-    keyspace === undefined ? requests : new KeyspaceRegions(requests, new KeyspaceKeys(mode, keyspace.id))
+  const dispatcherFor = (mode: 'raw' | 'txn') =>
+    keyspace === undefined ? dispatcher : new KeyspaceDispatcher(dispatcher, new KeyspaceCodec(mode, keyspace.id))
   const sharesMessages = !rpc.supports.prefersBatching
-  const txn = new TxnClient({ ...deps, regions: regionsFor('txn'), scopes, sharesMessages }, options.txn)
+  const txn = new TxnClient({ ...deps, regions: dispatcherFor('txn'), scopes, sharesMessages }, options.txn)
   const changes = new ChangesClient({
     ...deps,
     scopes,
     sharesMessages,
     keyspaceId: keyspace?.id,
-    resolveLocks: (upTo, range, signal) => txn.resolveLocksBefore(upTo, range, { signal }),
+    resolveLocks: (maxStartTs, range, signal) => txn.resolveLocksBefore(maxStartTs, range, { signal }),
     timestamp: (callOptions) => txn.timestamp(callOptions),
   })
   const close = async () => {
-    calls.close()
+    callRunner.close()
     changes.close()
     await txn.close()
     transport.close()
   }
   return {
-    raw: new RawClient({ requests: regionsFor('raw'), calls, telemetry, sharesMessages }, options.raw),
+    raw: new RawClient({ requests: dispatcherFor('raw'), calls: callRunner, telemetry, sharesMessages }, options.raw),
     async txn(work, options, ...extraArgs) {
-      checkArgument('work', work, validWork)
+      checkArgument('work', work, validTxnCallback)
       checkArgument('options', options, validRunOptions)
       checkNoExtraArguments(2, extraArgs)
       return await txn.run(work, { ...options })

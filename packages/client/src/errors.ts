@@ -1,5 +1,5 @@
 import { type RegionId, type RpcStatusError, StrataError } from '@stratakv/core'
-import type { BackoffKind } from './backoff-curve.ts'
+import type { BackoffKind } from './backoff-config.ts'
 
 export { InvalidArgumentError } from '@stratakv/core'
 
@@ -29,27 +29,27 @@ export class BackoffExhaustedError extends ClientError {
   readonly code = 'CLIENT_BACKOFF_EXHAUSTED'
   readonly maxBackoffMs: number
   /** Number of backoffs by kind. */
-  readonly waitCounts: ReadonlyMap<BackoffKind, number>
+  readonly backoffCounts: ReadonlyMap<BackoffKind, number>
   /** The most recent backoffs, oldest first. */
   readonly history: readonly BackoffStep[]
 
   constructor(
     maxBackoffMs: number,
-    waitCounts: ReadonlyMap<BackoffKind, number>,
+    backoffCounts: ReadonlyMap<BackoffKind, number>,
     history: readonly BackoffStep[],
     cause: Error,
     /** The backoff requested by the store, or 0 if none. */
     retryAfterMs = 0,
   ) {
-    const counts = [...waitCounts].map(([kind, count]) => `${kind} ${count}x`).join(', ')
-    const waits = counts === '' ? '' : ` (${counts})`
-    const limit =
+    const counts = [...backoffCounts].map(([kind, count]) => `${kind} ${count}x`).join(', ')
+    const countsSuffix = counts === '' ? '' : ` (${counts})`
+    const summary =
       retryAfterMs > 0
-        ? `retries exhausted${waits}: the store requested a backoff of ${retryAfterMs} ms, which does not fit the budget of ${maxBackoffMs} ms`
-        : `retries exhausted after ${maxBackoffMs} ms of backoff${waits}`
-    super(`${limit}; last error: ${cause.message}`, { cause })
+        ? `retries exhausted${countsSuffix}: the store requested a backoff of ${retryAfterMs} ms, which does not fit the budget of ${maxBackoffMs} ms`
+        : `retries exhausted after ${maxBackoffMs} ms of backoff${countsSuffix}`
+    super(`${summary}; last error: ${cause.message}`, { cause })
     this.maxBackoffMs = maxBackoffMs
-    this.waitCounts = waitCounts
+    this.backoffCounts = backoffCounts
     this.history = history
   }
 }
@@ -176,7 +176,7 @@ export class KeyTooLargeError extends ServerError {
 }
 
 /** TiKV reports this error only as text (`components/error_code`, KV:Storage:KeyTooLarge). */
-const keyTooLargeText = /max key size exceeded, size: (\d+), limit: (\d+)/
+const keyTooLargePattern = /max key size exceeded, size: (\d+), limit: (\d+)/
 
 /**
  * The cluster rejects the client's requests because it uses a different API version. A client uses API V2 if it has the
@@ -207,22 +207,22 @@ export class ApiVersionMismatchError extends ClientError {
  * `Debug` format for other commands. The pattern also matches key mode errors: an API V2 cluster lets an API V1 client
  * access TiDB's keys, and reports a key mode mismatch for any other key.
  */
-const wrongVersionText =
+const apiVersionMismatchPattern =
   /(?:Api version in request does not match|ApiVersionNotMatched|Key mode mismatched|InvalidKey(?:Range)?Mode).*storage(?:_api_version)?: (V\w+)/
 
 /** Parses an API version mismatch from a server error message. Returns `undefined` for any other message. */
 export function apiVersionMismatch(text: string): ApiVersionMismatchError | undefined {
-  const found = wrongVersionText.exec(text)
-  return found === null ? undefined : new ApiVersionMismatchError(found[1]!, text)
+  const match = apiVersionMismatchPattern.exec(text)
+  return match === null ? undefined : new ApiVersionMismatchError(match[1]!, text)
 }
 
 /** Converts the message in a response's `error` field to an error. */
 export function serverError(command: string, text: string): ServerError | ApiVersionMismatchError {
   const mismatch = apiVersionMismatch(text)
   if (mismatch !== undefined) return mismatch
-  const found = keyTooLargeText.exec(text)
-  if (found === null) return new ServerError(command, text)
-  return new KeyTooLargeError(command, text, Number(found[1]), Number(found[2]))
+  const match = keyTooLargePattern.exec(text)
+  if (match === null) return new ServerError(command, text)
+  return new KeyTooLargeError(command, text, Number(match[1]), Number(match[2]))
 }
 
 /**

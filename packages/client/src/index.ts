@@ -4,7 +4,7 @@
  *
  * @packageDocumentation
  */
-export type { BackoffKind } from './backoff-curve.ts'
+export type { BackoffKind } from './backoff-config.ts'
 export { type BatchTransportOptions, defaultBatchTransportOptions } from './batch-transport.ts'
 export type { Bytes, KeyRangeInput } from './bytes.ts'
 export {
@@ -38,7 +38,7 @@ export {
   UndeterminedError,
   WriteTooLargeError,
 } from './errors.ts'
-export type { ReadFrom } from './follower-reads.ts'
+export type { ReadFrom } from './follower-reader.ts'
 export { findKeyspace, KeyspaceNotEnabledError, KeyspaceNotFoundError } from './keyspace/find-keyspace.ts'
 export type { RawClient } from './raw-client.ts'
 export {

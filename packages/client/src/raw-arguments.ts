@@ -1,6 +1,6 @@
 import { compareBytes, InvalidArgumentError, is, type KeyRange } from '@stratakv/core'
-import { type ByteSlab, type KeyRangeInput, toByteRange, validBytes, validKeyRange } from './bytes.ts'
-import { validReadFrom } from './follower-reads.ts'
+import { type ByteSlab, bytesInputCheck, type KeyRangeInput, keyRangeInputCheck, toByteRange } from './bytes.ts'
+import { validReadFrom } from './follower-reader.ts'
 import {
   type CompareAndSwap,
   maxScanPageSize,
@@ -15,29 +15,29 @@ import {
 } from './raw-options.ts'
 
 export const validCount = is.integer(0)
-const pageSize = is.integer(1, maxScanPageSize)
-const call = { signal: is.abortSignal, columnFamily: is.string }
-const read = { ...call, readFrom: validReadFrom }
-const write = { ...call, atomic: is.boolean }
-const scan = { ...read, pageSize, keyOnly: is.boolean }
+const validPageSize = is.integer(1, maxScanPageSize)
+const callShape = { signal: is.abortSignal, columnFamily: is.string }
+const readShape = { ...callShape, readFrom: validReadFrom }
+const writeShape = { ...callShape, atomic: is.boolean }
+const scanShape = { ...readShape, pageSize: validPageSize, keyOnly: is.boolean }
 
 /** Validators for the options of raw calls. */
 export const validOptions = {
-  call: is.options<RawCallOptions>(call),
-  read: is.options<RawReadOptions>(read),
-  write: is.options<RawWriteOptions>(write),
-  put: is.options<RawPutOptions>({ ...write, ttlSeconds: validCount }),
-  scan: is.options<RawScanOptions>({ ...scan, limit: validCount }),
-  batchScan: is.options<Omit<RawScanOptions, 'limit'>>(scan),
-  deleteRange: is.options<RawDeleteRangeOptions>({ ...call, allowAll: is.boolean }),
+  call: is.options<RawCallOptions>(callShape),
+  read: is.options<RawReadOptions>(readShape),
+  write: is.options<RawWriteOptions>(writeShape),
+  put: is.options<RawPutOptions>({ ...writeShape, ttlSeconds: validCount }),
+  scan: is.options<RawScanOptions>({ ...scanShape, limit: validCount }),
+  batchScan: is.options<Omit<RawScanOptions, 'limit'>>(scanShape),
+  deleteRange: is.options<RawDeleteRangeOptions>({ ...callShape, allowAll: is.boolean }),
   checksum: is.options<Omit<RawCallOptions, 'columnFamily'>>({ signal: is.abortSignal }),
 }
 
 export const validPairs = is.arrayOf(
-  is.object<RawPair>({ key: validBytes, value: validBytes, ttlSeconds: is.optional(validCount) }),
+  is.object<RawPair>({ key: bytesInputCheck, value: bytesInputCheck, ttlSeconds: is.optional(validCount) }),
 )
-export const validRanges = is.arrayOf(validKeyRange)
-export const validSwap = is.object<CompareAndSwap>({ previous: is.optional(validBytes), value: validBytes })
+export const validRanges = is.arrayOf(keyRangeInputCheck)
+export const validSwap = is.object<CompareAndSwap>({ previous: is.optional(bytesInputCheck), value: bytesInputCheck })
 
 export const validRawClientOptions = is.options<RawClientOptions>({
   maxBackoffMs: is.number(0),
@@ -46,7 +46,7 @@ export const validRawClientOptions = is.options<RawClientOptions>({
   maxConcurrentRequests: is.integer(1),
   maxBatchKeys: is.integer(1),
   maxBatchBytes: is.integer(1),
-  scanPageSize: pageSize,
+  scanPageSize: validPageSize,
   columnFamily: is.string,
   atomic: is.boolean,
 })

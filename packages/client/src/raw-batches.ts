@@ -38,14 +38,14 @@ export function splitIntoChunks(
  * Runs `work` for all items, at most `concurrency` at a time. No new item starts after a failure. The first failure is
  * thrown once all running work has settled, so that nothing is left in flight.
  */
-export async function runBounded<T>(
+export async function forEachConcurrently<T>(
   items: readonly T[],
-  maxParallel: number,
+  concurrency: number,
   work: (item: T) => Promise<void>,
 ): Promise<void> {
   let next = 0
   let failure: { readonly error: unknown } | undefined
-  const runner = async () => {
+  const worker = async () => {
     while (failure === undefined && next < items.length) {
       const item = items[next++]!
       try {
@@ -55,6 +55,6 @@ export async function runBounded<T>(
       }
     }
   }
-  await Promise.all(Array.from({ length: Math.min(maxParallel, items.length) }, runner))
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker))
   if (failure !== undefined) throw failure.error
 }

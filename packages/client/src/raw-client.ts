@@ -13,14 +13,14 @@ import {
 } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { ByteSlab, type Bytes, type KeyRangeInput, toByteRange, validKeyRange } from './bytes.ts'
+import { AdaptivePageSize, splitOversizedRequest } from './adaptive-page-size.ts'
+import { ByteSlab, type Bytes, type KeyRangeInput, keyRangeInputCheck, toByteRange } from './bytes.ts'
 import type { CallKind, CallRunner } from './call-runner.ts'
 import type { CallScope } from './call-scope.ts'
 import { UndeterminedError } from './errors.ts'
-import { rawReadContext } from './follower-reads.ts'
-import { PageSize, splitOversizedRequest } from './page-size.ts'
+import { rawReadContext } from './follower-reader.ts'
 import { rangeToDelete, validCount, validOptions, validPairs, validRanges, validSwap } from './raw-arguments.ts'
-import { type RawChunk, runBounded, splitIntoChunks } from './raw-batches.ts'
+import { forEachConcurrently, type RawChunk, splitIntoChunks } from './raw-batches.ts'
 import {
   type CompareAndSwap,
   type CompareAndSwapResult,
@@ -36,7 +36,7 @@ import {
   type RawScanOptions,
   type RawWriteOptions,
 } from './raw-options.ts'
-import { RawRanges, type RawScan } from './raw-ranges.ts'
+import { RawRangeExecutor, type RawScan } from './raw-range-executor.ts'
 import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
 
@@ -54,30 +54,30 @@ export interface RawClientDeps {
 interface RawCallKind extends CallKind {
   /** Number of parameters, including the options. */
   readonly arity: number
-  readonly options: Check
+  readonly validateOptions: Check
 }
 
 const kinds = {
-  get: { name: 'raw_get', isWrite: false, arity: 2, options: validOptions.read },
-  batchGet: { name: 'raw_batch_get', isWrite: false, arity: 2, options: validOptions.read },
-  put: { name: 'raw_put', isWrite: true, arity: 3, options: validOptions.put },
-  batchPut: { name: 'raw_batch_put', isWrite: true, arity: 2, options: validOptions.write },
-  delete: { name: 'raw_delete', isWrite: true, arity: 2, options: validOptions.write },
-  batchDelete: { name: 'raw_batch_delete', isWrite: true, arity: 2, options: validOptions.write },
-  deleteRange: { name: 'raw_delete_range', isWrite: true, arity: 2, options: validOptions.deleteRange },
-  compareAndSwap: { name: 'raw_compare_and_swap', isWrite: true, arity: 3, options: validOptions.put },
-  getKeyTtl: { name: 'raw_get_key_ttl', isWrite: false, arity: 2, options: validOptions.call },
-  scan: { name: 'raw_scan', isWrite: false, arity: 2, options: validOptions.scan },
-  reverseScan: { name: 'raw_reverse_scan', isWrite: false, arity: 2, options: validOptions.scan },
-  batchScan: { name: 'raw_batch_scan', isWrite: false, arity: 3, options: validOptions.batchScan },
-  checksum: { name: 'raw_checksum', isWrite: false, arity: 2, options: validOptions.checksum },
+  get: { name: 'raw_get', isWrite: false, arity: 2, validateOptions: validOptions.read },
+  batchGet: { name: 'raw_batch_get', isWrite: false, arity: 2, validateOptions: validOptions.read },
+  put: { name: 'raw_put', isWrite: true, arity: 3, validateOptions: validOptions.put },
+  batchPut: { name: 'raw_batch_put', isWrite: true, arity: 2, validateOptions: validOptions.write },
+  delete: { name: 'raw_delete', isWrite: true, arity: 2, validateOptions: validOptions.write },
+  batchDelete: { name: 'raw_batch_delete', isWrite: true, arity: 2, validateOptions: validOptions.write },
+  deleteRange: { name: 'raw_delete_range', isWrite: true, arity: 2, validateOptions: validOptions.deleteRange },
+  compareAndSwap: { name: 'raw_compare_and_swap', isWrite: true, arity: 3, validateOptions: validOptions.put },
+  getKeyTtl: { name: 'raw_get_key_ttl', isWrite: false, arity: 2, validateOptions: validOptions.call },
+  scan: { name: 'raw_scan', isWrite: false, arity: 2, validateOptions: validOptions.scan },
+  reverseScan: { name: 'raw_reverse_scan', isWrite: false, arity: 2, validateOptions: validOptions.scan },
+  batchScan: { name: 'raw_batch_scan', isWrite: false, arity: 3, validateOptions: validOptions.batchScan },
+  checksum: { name: 'raw_checksum', isWrite: false, arity: 2, validateOptions: validOptions.checksum },
 } as const satisfies Record<string, RawCallKind>
 
 /** The default for `options`. Most calls pass no options, and validation is skipped for this object. */
 const noOptions = {}
 
 function checkOptions(kind: RawCallKind, options: unknown, extraArgs: []): void {
-  if (options !== noOptions) checkArgument('options', options, kind.options)
+  if (options !== noOptions) checkArgument('options', options, kind.validateOptions)
   checkNoExtraArguments(kind.arity, extraArgs)
 }
 
@@ -99,11 +99,11 @@ export class RawClient {
    * One slab per data lifetime (see {@link ByteSlab}): `#callSlab` for arguments needed only during a call,
    * `#writeSlab` for written keys and values, which an in-process store may keep, and `#resultSlab` for results.
    */
-  readonly #callBytes = new ByteSlab()
-  readonly #writtenBytes = new ByteSlab()
-  readonly #resultBytes = new ByteSlab()
-  readonly #ranges: RawRanges
-  readonly #keyValueBytes: Histogram
+  readonly #callSlab = new ByteSlab()
+  readonly #writeSlab = new ByteSlab()
+  readonly #resultSlab = new ByteSlab()
+  readonly #rangeExecutor: RawRangeExecutor
+  readonly #kvSizeHistogram: Histogram
   readonly #get: RegionCommand<kvrpcpb.RawGetRequest, kvrpcpb.RawGetResponse>
   readonly #put: RegionCommand<kvrpcpb.RawPutRequest, kvrpcpb.RawPutResponse>
   readonly #delete: RegionCommand<kvrpcpb.RawDeleteRequest, kvrpcpb.RawDeleteResponse>
@@ -126,8 +126,11 @@ export class RawClient {
     // BatchCommands does not support these two.
     this.#compareAndSwap = { method: tikvMethods.rawCompareAndSwap, timeoutMs }
     this.#getKeyTtl = { method: tikvMethods.rawGetKeyTTL, timeoutMs }
-    this.#ranges = new RawRanges({ requests: deps.requests, toOwned: (bytes) => this.#toOwned(bytes) }, this.#options)
-    this.#keyValueBytes = deps.telemetry.histogram({
+    this.#rangeExecutor = new RawRangeExecutor(
+      { requests: deps.requests, toOwned: (bytes) => this.#toOwned(bytes) },
+      this.#options,
+    )
+    this.#kvSizeHistogram = deps.telemetry.histogram({
       name: 'tikv_client_rawkv_kv_size_bytes',
       help: 'Sizes of the keys and values of raw puts.',
       labels: ['type'],
@@ -138,7 +141,7 @@ export class RawClient {
   /** Returns the value of `key`, or `undefined` if it does not exist. */
   get(key: Bytes, options: RawReadOptions = noOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
     return this.#run(kinds.get, options, extraArgs, (scope) => {
-      const keyBytes = this.#callBytes.copyArgument('key', key)
+      const keyBytes = this.#callSlab.copyArgument('key', key)
       const request = { context: rawReadContext(options.readFrom), key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#get, keyBytes, request), (response) => {
         throwIfServerError(kinds.get, response)
@@ -150,10 +153,10 @@ export class RawClient {
   /** Sets `key` to `value`, optionally with a TTL. */
   put(key: Bytes, value: Bytes, options: RawPutOptions = noOptions, ...extraArgs: []): Promise<void> {
     return this.#run(kinds.put, options, extraArgs, (scope) => {
-      const keyBytes = this.#writtenBytes.copyArgument('key', key)
-      const valueBytes = this.#writtenBytes.copyArgument('value', value)
-      this.#keyValueBytes.observe(keyBytes.length, 'key')
-      this.#keyValueBytes.observe(valueBytes.length, 'value')
+      const keyBytes = this.#writeSlab.copyArgument('key', key)
+      const valueBytes = this.#writeSlab.copyArgument('value', value)
+      this.#kvSizeHistogram.observe(keyBytes.length, 'key')
+      this.#kvSizeHistogram.observe(valueBytes.length, 'value')
       const request: kvrpcpb.RawPutRequest = {
         context: undefined,
         key: keyBytes,
@@ -171,7 +174,7 @@ export class RawClient {
   /** Deletes `key`. A missing key is not an error. */
   delete(key: Bytes, options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
     return this.#run(kinds.delete, options, extraArgs, (scope) => {
-      const keyBytes = this.#writtenBytes.copyArgument('key', key)
+      const keyBytes = this.#writeSlab.copyArgument('key', key)
       const request: kvrpcpb.RawDeleteRequest = {
         context: undefined,
         key: keyBytes,
@@ -194,8 +197,8 @@ export class RawClient {
     ...extraArgs: []
   ): Promise<(Uint8Array | undefined)[]> {
     return this.#run(kinds.batchGet, options, extraArgs, async (scope) => {
-      const keyBytes = this.#callBytes.copyKeys(keys)
-      const found = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
+      const keyBytes = this.#callSlab.copyKeys(keys)
+      const values = new Array<Uint8Array | undefined>(keys.length).fill(undefined)
       const cf = this.#cf(options)
       const { readFrom } = options
       const read = async (childScope: CallScope, { region, indexes }: RawChunk): Promise<unknown> => {
@@ -205,16 +208,16 @@ export class RawClient {
           const response = await this.#deps.requests.callRegion(childScope, this.#batchGet, region, request)
           if (response === 'stale-route') return 'stale-route'
           const pairs = toOwnedPairs(kinds.batchGet, response.pairs, (bytes) => this.#toOwned(bytes))
-          placePairs(pairs, keyBytes, indexes, found)
+          fillValues(pairs, keyBytes, indexes, values)
         } catch (error) {
-          const smaller = splitOversizedRequest(error, indexes)
-          if (smaller === undefined) throw error
-          for (const subset of smaller) await this.#sendInChunks(childScope, keyBytes, keyCountOnly, read, subset)
+          const subsets = splitOversizedRequest(error, indexes)
+          if (subsets === undefined) throw error
+          for (const subset of subsets) await this.#sendInChunks(childScope, keyBytes, zeroSize, read, subset)
         }
         return undefined
       }
-      await this.#sendInChunks(scope, keyBytes, keyCountOnly, read)
-      return found
+      await this.#sendInChunks(scope, keyBytes, zeroSize, read)
+      return values
     })
   }
 
@@ -226,9 +229,9 @@ export class RawClient {
     return this.#run(kinds.batchPut, options, extraArgs, async (scope) => {
       checkArgument('pairs', pairs, validPairs)
       const copies = pairs.map(({ key, value }) => {
-        const copy = kvrpcpb.KvPair.create({ key: this.#writtenBytes.copy(key), value: this.#writtenBytes.copy(value) })
-        this.#keyValueBytes.observe(copy.key.length, 'key')
-        this.#keyValueBytes.observe(copy.value.length, 'value')
+        const copy = kvrpcpb.KvPair.create({ key: this.#writeSlab.copy(key), value: this.#writeSlab.copy(value) })
+        this.#kvSizeHistogram.observe(copy.key.length, 'key')
+        this.#kvSizeHistogram.observe(copy.value.length, 'value')
         return copy
       })
       const ttls = pairs.some(({ ttlSeconds }) => ttlSeconds) ? pairs.map((pair) => pair.ttlSeconds ?? 0) : []
@@ -256,9 +259,9 @@ export class RawClient {
   /** Deletes all keys. Like `batchPut`, it may use several requests and is not atomic. */
   batchDelete(keys: readonly Bytes[], options: RawWriteOptions = noOptions, ...extraArgs: []): Promise<void> {
     return this.#run(kinds.batchDelete, options, extraArgs, async (scope) => {
-      const keyBytes = this.#writtenBytes.copyKeys(keys)
+      const keyBytes = this.#writeSlab.copyKeys(keys)
       const [cf, forCas] = [this.#cf(options), this.#isAtomic(options)]
-      await this.#sendInChunks(scope, keyBytes, keyCountOnly, async (childScope, { region, indexes }) => {
+      await this.#sendInChunks(scope, keyBytes, zeroSize, async (childScope, { region, indexes }) => {
         const request = { context: undefined, keys: indexes.map((index) => keyBytes[index]!), cf, forCas }
         const response = await this.#deps.requests.callRegion(childScope, this.#batchDelete, region, request)
         if (response !== 'stale-route') throwIfServerError(kinds.batchDelete, response)
@@ -272,9 +275,9 @@ export class RawClient {
    * scan. Not a snapshot: it sees new writes to keys that it has not reached yet. Each page has its own backoff budget.
    */
   scan(range: KeyRangeInput, options: RawScanOptions = noOptions, ...extraArgs: []): AsyncIterableIterator<KeyValue> {
-    const bytes = toByteRange(this.#callBytes, range)
+    const byteRange = toByteRange(this.#callSlab, range)
     checkOptions(kinds.scan, options, extraArgs)
-    return this.#scanPages(kinds.scan, bytes, { ...options }, false)
+    return this.#scanPages(kinds.scan, byteRange, { ...options }, false)
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
@@ -283,9 +286,9 @@ export class RawClient {
     options: RawScanOptions = noOptions,
     ...extraArgs: []
   ): AsyncIterableIterator<KeyValue> {
-    const bytes = toByteRange(this.#callBytes, range)
+    const byteRange = toByteRange(this.#callSlab, range)
     checkOptions(kinds.reverseScan, options, extraArgs)
-    return this.#scanPages(kinds.reverseScan, bytes, { ...options }, true)
+    return this.#scanPages(kinds.reverseScan, byteRange, { ...options }, true)
   }
 
   /** Returns the first `limit` pairs of each range, in ascending key order. */
@@ -300,11 +303,15 @@ export class RawClient {
       checkArgument('limit', limit, validCount)
       const scanOptions = { ...options }
       const results: KeyValue[][] = ranges.map(() => [])
-      const byteRanges = ranges.map((range, index) => toByteRange(this.#callBytes, range, `ranges[${index}]`))
-      await runBounded([...byteRanges.entries()], this.#options.maxConcurrentRequests, async ([index, range]) => {
-        const scan = this.#createScan(kinds.batchScan, scanOptions, false)
-        results[index] = await this.#ranges.scanUpTo(scope.fork(), range, scan, limit)
-      })
+      const byteRanges = ranges.map((range, index) => toByteRange(this.#callSlab, range, `ranges[${index}]`))
+      await forEachConcurrently(
+        [...byteRanges.entries()],
+        this.#options.maxConcurrentRequests,
+        async ([index, range]) => {
+          const scan = this.#createScan(kinds.batchScan, scanOptions, false)
+          results[index] = await this.#rangeExecutor.scanUpTo(scope.fork(), range, scan, limit)
+        },
+      )
       return results
     })
   }
@@ -318,12 +325,12 @@ export class RawClient {
   async deleteRange(range: KeyRangeInput, options: RawDeleteRangeOptions = noOptions, ...extraArgs: []): Promise<void> {
     // Validate the range before the options, so that a mistaken call such as `deleteRange(start, end)` is reported as
     // an invalid range rather than as invalid options.
-    checkArgument('range', range, validKeyRange)
+    checkArgument('range', range, keyRangeInputCheck)
     return this.#run(kinds.deleteRange, options, extraArgs, (scope) =>
-      this.#ranges.deleteRange(
+      this.#rangeExecutor.deleteRange(
         scope,
         kinds.deleteRange,
-        rangeToDelete(this.#callBytes, range, options),
+        rangeToDelete(this.#callSlab, range, options),
         this.#cf(options),
       ),
     )
@@ -336,7 +343,7 @@ export class RawClient {
     ...extraArgs: []
   ): Promise<RawChecksum> {
     return this.#run(kinds.checksum, options, extraArgs, (scope) =>
-      this.#ranges.checksum(scope, kinds.checksum, toByteRange(this.#callBytes, range)),
+      this.#rangeExecutor.checksum(scope, kinds.checksum, toByteRange(this.#callSlab, range)),
     )
   }
 
@@ -354,13 +361,13 @@ export class RawClient {
     ...extraArgs: []
   ): Promise<CompareAndSwapResult> {
     return this.#run(kinds.compareAndSwap, options, extraArgs, (scope) => {
-      const keyBytes = this.#writtenBytes.copyArgument('key', key)
+      const keyBytes = this.#writeSlab.copyArgument('key', key)
       checkArgument('swap', swap, validSwap)
       const request = kvrpcpb.RawCASRequest.create({
         key: keyBytes,
-        value: this.#writtenBytes.copy(swap.value),
+        value: this.#writeSlab.copy(swap.value),
         previousNotExist: swap.previous === undefined,
-        previousValue: this.#callBytes.copy(swap.previous ?? ''),
+        previousValue: this.#callSlab.copy(swap.previous ?? ''),
         cf: this.#cf(options),
         ttl: options.ttlSeconds ?? 0,
       })
@@ -378,7 +385,7 @@ export class RawClient {
   /** Returns the remaining TTL of `key` in seconds: 0 if it never expires, or `undefined` if it does not exist. */
   getKeyTtl(key: Bytes, options: RawCallOptions = noOptions, ...extraArgs: []): Promise<number | undefined> {
     return this.#run(kinds.getKeyTtl, options, extraArgs, (scope) => {
-      const keyBytes = this.#callBytes.copyArgument('key', key)
+      const keyBytes = this.#callSlab.copyArgument('key', key)
       const request = { context: undefined, key: keyBytes, cf: this.#cf(options) }
       return chain(this.#deps.requests.callKey(scope, this.#getKeyTtl, keyBytes, request), (response) => {
         throwIfServerError(kinds.getKeyTtl, response)
@@ -412,7 +419,7 @@ export class RawClient {
     let remainingCount = options.limit ?? Number.POSITIVE_INFINITY
     while (remainingCount > 0) {
       const page = await this.#deps.calls.run(kind, this.#options.maxBackoffMs, options.signal, (scope) =>
-        this.#ranges.readPage(scope, rest, scan, remainingCount),
+        this.#rangeExecutor.readPage(scope, rest, scan, remainingCount),
       )
       remainingCount -= page.pairs.length
       yield* page.pairs
@@ -422,7 +429,7 @@ export class RawClient {
   }
 
   #createScan(kind: CallKind, options: RawScanOptions, reverse: boolean): RawScan {
-    const pageSize = new PageSize(options.pageSize ?? this.#options.scanPageSize)
+    const pageSize = new AdaptivePageSize(options.pageSize ?? this.#options.scanPageSize)
     const { keyOnly = false, readFrom } = options
     return { kind, cf: this.#cf(options), keyOnly, readFrom, reverse, pageSize }
   }
@@ -443,9 +450,12 @@ export class RawClient {
       scope,
       positions.map((index) => keys[index]!),
     )
-    const groups = grouped.map(({ region, indexes }) => ({ region, indexes: indexes.map((at) => positions[at]!) }))
+    const groups = grouped.map(({ region, indexes }) => ({
+      region,
+      indexes: indexes.map((index) => positions[index]!),
+    }))
     const chunks = splitIntoChunks(groups, { maxCount: maxBatchKeys, maxBytes: maxBatchBytes }, bytesOf)
-    await runBounded(chunks, maxConcurrentRequests, async (chunk) => {
+    await forEachConcurrently(chunks, maxConcurrentRequests, async (chunk) => {
       const childScope = chunks.length === 1 ? scope : scope.fork()
       const outcome = await send(childScope, chunk)
       if (outcome === 'stale-route') await this.#sendInChunks(childScope, keys, bytesOf, send, chunk.indexes)
@@ -461,7 +471,7 @@ export class RawClient {
   }
 
   #toOwned(bytes: Uint8Array): Uint8Array {
-    return this.#deps.sharesMessages ? this.#resultBytes.copy(bytes) : bytes
+    return this.#deps.sharesMessages ? this.#resultSlab.copy(bytes) : bytes
   }
 }
 
@@ -469,13 +479,13 @@ export class RawClient {
 const sizeBuckets = Array.from({ length: 21 }, (_, index) => 16 * 2 ** index)
 
 /** Size function for key-only requests, which returns 0 so that only the key count limits them. */
-const keyCountOnly = () => 0
+const zeroSize = () => 0
 
 /**
  * Writes each pair's value to `values`, at the position of the pair's key in `keys`. `pairs` omits keys that do not
  * exist.
  */
-function placePairs(
+function fillValues(
   pairs: readonly KeyValue[],
   keys: readonly Uint8Array[],
   indexes: readonly number[],

@@ -1,5 +1,5 @@
 import type { Bytes } from './bytes.ts'
-import type { ReadFrom } from './follower-reads.ts'
+import type { ReadFrom } from './follower-reader.ts'
 
 /** Options of every raw call. */
 export interface RawCallOptions {

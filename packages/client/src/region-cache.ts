@@ -50,9 +50,9 @@ export const defaultRegionCacheOptions: RegionCacheOptions = {
 /** Maximum number of regions fetched per request when many keys are looked up. */
 const maxRangeLoadCount = 128
 
-interface RunningLoad {
+interface InFlightLoad {
   readonly key: Uint8Array
-  readonly done: Promise<RegionRoute | undefined>
+  readonly promise: Promise<RegionRoute | undefined>
 }
 
 /**
@@ -66,7 +66,7 @@ export class RegionCache {
   readonly #sorted: RegionRoute[] = []
   /** In insertion order, so the first entry is the oldest. */
   readonly #byId = new Map<RegionId, RegionRoute>()
-  readonly #loads: RunningLoad[] = []
+  readonly #loads: InFlightLoad[] = []
   readonly #operations: Counter
 
   constructor(deps: RegionCacheDeps, options: RegionCacheOptions) {
@@ -88,7 +88,7 @@ export class RegionCache {
    * encoded like the region boundaries.
    */
   peek(key: Uint8Array): RegionRoute | undefined {
-    const route = this.#sorted[this.#indexAt(key)]
+    const route = this.#sorted[this.#floorIndex(key)]
     if (route === undefined || !endsAfter(route, key)) return undefined
     const now = this.#deps.clock.now()
     if (now > route.expiresAt) {
@@ -96,7 +96,7 @@ export class RegionCache {
       return undefined
     }
     // Extend the expiry only occasionally, because generating the random jitter costs more than the cache lookup.
-    if (route.expiresAt - now < this.#options.maxIdleMs) route.expiresAt = this.#expiry(now)
+    if (route.expiresAt - now < this.#options.maxIdleMs) route.expiresAt = this.#computeExpiry(now)
     return route
   }
 
@@ -114,13 +114,13 @@ export class RegionCache {
       scope.throwIfAborted()
       const cached = this.peek(key)
       if (cached !== undefined) return cached
-      const running = this.#loads.find((load) => this.#inSameGap(load.key, key))
+      const inFlight = this.#loads.find((load) => this.#inSameGap(load.key, key))
       try {
-        const route = await scope.withinBudget(running?.done ?? this.#fetch(key))
+        const route = await scope.withinBudget(inFlight?.promise ?? this.#fetch(key))
         // `route` may not have been cached, if its epoch is older than that of an overlapping cached region. It is
         // still safe to use for this call: if it is stale, the store responds with a region error.
         if (route !== undefined && contains(route, key)) return route
-        if (running !== undefined) continue
+        if (inFlight !== undefined) continue
       } catch (error) {
         if (error instanceof ClosedError || error instanceof CallAbortedError) throw error
         await scope.backoff('pd-rpc', new RouteUnknownError(`region of key ${toHex(key)}`, { cause: error }))
@@ -150,15 +150,15 @@ export class RegionCache {
 
   /** Caches a region unless a newer one is known. Returns the cached entry, or `route` itself if it was not cached. */
   insert(route: RegionRoute): RegionRoute {
-    const known = this.#byId.get(route.id)
-    if (known !== undefined && hasOlderEpoch(route, known)) return route
-    if (known !== undefined && hasSameEpoch(route, known)) {
+    const cached = this.#byId.get(route.id)
+    if (cached !== undefined && hasOlderEpoch(route, cached)) return route
+    if (cached !== undefined && hasSameEpoch(route, cached)) {
       // Keep the cached entry: its leader may come from a store's response, which is more current than PD's view.
-      known.expiresAt = this.#expiry(this.#deps.clock.now())
-      return known
+      cached.expiresAt = this.#computeExpiry(this.#deps.clock.now())
+      return cached
     }
-    const from = this.#indexAt(route.startKey)
-    let first = from >= 0 && endsAfter(this.#sorted[from]!, route.startKey) ? from : from + 1
+    const floorIndex = this.#floorIndex(route.startKey)
+    let first = floorIndex >= 0 && endsAfter(this.#sorted[floorIndex]!, route.startKey) ? floorIndex : floorIndex + 1
     let end = first
     while (end < this.#sorted.length && startsBefore(this.#sorted[end]!, route.endKey)) {
       const other = this.#sorted[end]!
@@ -169,11 +169,11 @@ export class RegionCache {
     if (this.#byId.get(route.id) !== undefined) {
       // The region has moved to a range that does not overlap its old one.
       this.invalidate(this.#byId.get(route.id)!)
-      first = this.#indexAt(route.startKey) + 1
+      first = this.#floorIndex(route.startKey) + 1
     }
     this.#sorted.splice(first, 0, route)
     this.#byId.set(route.id, route)
-    route.expiresAt = this.#expiry(this.#deps.clock.now())
+    route.expiresAt = this.#computeExpiry(this.#deps.clock.now())
     if (this.#sorted.length > this.#options.maxRegions) this.#evict()
     return route
   }
@@ -184,9 +184,9 @@ export class RegionCache {
       route.isCurrent = false
       return
     }
-    const at = this.#indexAt(route.startKey)
-    assert(this.#sorted[at] === route, 'a region indexed by ID must also be indexed by key')
-    this.#sorted.splice(at, 1)
+    const index = this.#floorIndex(route.startKey)
+    assert(this.#sorted[index] === route, 'a region indexed by ID must also be indexed by key')
+    this.#sorted.splice(index, 1)
     this.#unindex(route)
   }
 
@@ -203,12 +203,12 @@ export class RegionCache {
     }
   }
 
-  #expiry(now: number): number {
+  #computeExpiry(now: number): number {
     return now + this.#options.maxIdleMs + randomFraction(this.#deps.random) * this.#options.idleJitterMs
   }
 
   /** Index of the last entry that starts at or before `key`; -1 when there is none. */
-  #indexAt(key: Uint8Array): number {
+  #floorIndex(key: Uint8Array): number {
     let low = 0
     let high = this.#sorted.length
     while (low < high) {
@@ -221,13 +221,13 @@ export class RegionCache {
 
   /** For two uncached keys: true if no cached region is between them, so that they may be in the same region. */
   #inSameGap(left: Uint8Array, right: Uint8Array): boolean {
-    return this.#indexAt(left) === this.#indexAt(right)
+    return this.#floorIndex(left) === this.#floorIndex(right)
   }
 
   #fetch(key: Uint8Array): Promise<RegionRoute | undefined> {
-    const load: RunningLoad = {
+    const load: InFlightLoad = {
       key,
-      done: this.#deps.placementDriver
+      promise: this.#deps.placementDriver
         .regionByKey(key)
         .then(
           (found) => {
@@ -242,7 +242,7 @@ export class RegionCache {
         .finally(() => this.#loads.splice(this.#loads.indexOf(load), 1)),
     }
     this.#loads.push(load)
-    return load.done
+    return load.promise
   }
 }
 
@@ -262,6 +262,6 @@ function hasSameEpoch(left: Region, right: Region): boolean {
   return left.epoch.version === right.epoch.version && left.epoch.confVer === right.epoch.confVer
 }
 
-function hasOlderEpoch(region: Region, than: Region): boolean {
-  return region.epoch.version < than.epoch.version || region.epoch.confVer < than.epoch.confVer
+function hasOlderEpoch(region: Region, other: Region): boolean {
+  return region.epoch.version < other.epoch.version || region.epoch.confVer < other.epoch.confVer
 }

@@ -18,7 +18,7 @@ import type * as errorpb from '@stratakv/proto/errorpb'
 import type { CallScope } from './call-scope.ts'
 import { type CommandTransport, NotSentError } from './command-transport.ts'
 import { CallRejectedError, markUndetermined, RouteUnknownError } from './errors.ts'
-import { FollowerReads, isFollowerRead, toLeaderRead } from './follower-reads.ts'
+import { FollowerReader, isFollowerRead, toLeaderRead } from './follower-reader.ts'
 import { RegionCache, type RegionCacheOptions } from './region-cache.ts'
 import { classifyRegionError, toRegionRejectedError, toRetryableRegionError } from './region-error-policy.ts'
 import { RegionLookup } from './region-lookup.ts'
@@ -61,7 +61,7 @@ export const nonRetryableStatuses: ReadonlySet<RpcStatusCode> = new Set([
  * Result of one attempt, and the store that it was sent to. The store is recorded here because concurrent calls to a
  * region share one route, and another call may have switched the route to a different store in the meantime.
  */
-type Outcome<Res> = { readonly store: StoreEntry } & ({ readonly response: Res } | { readonly error: unknown })
+type AttemptResult<Res> = { readonly store: StoreEntry } & ({ readonly response: Res } | { readonly error: unknown })
 
 /** Where a request is retried: in the same region (`retry`), or in the region that now holds its key (`stale-route`). */
 type RetryTarget = 'retry' | 'stale-route'
@@ -93,7 +93,7 @@ export class RegionDispatcher implements RegionRequests {
   readonly #stores: StoreCache
   readonly #cache: RegionCache
   readonly #lookup: RegionLookup
-  readonly #followers: FollowerReads
+  readonly #followerReader: FollowerReader
   readonly #createRoute: (region: Region, leader: Region['peers'][number] | undefined) => RegionRoute
   readonly #regionErrors: Counter
   readonly #rpcErrors: Counter
@@ -104,7 +104,7 @@ export class RegionDispatcher implements RegionRequests {
     this.#createRoute = (region, leader) => new RegionRoute(region, leader, this.#stores, options.context)
     this.#cache = new RegionCache({ ...deps, createRoute: this.#createRoute }, options.cache)
     this.#lookup = new RegionLookup(this.#cache)
-    this.#followers = new FollowerReads({
+    this.#followerReader = new FollowerReader({
       ...deps,
       stores: this.#stores,
       onRegionError: (error) => this.#regionErrors.add(1, classifyRegionError(error).label),
@@ -146,10 +146,11 @@ export class RegionDispatcher implements RegionRequests {
     assert(region instanceof RegionRoute, 'the region must come from locate or groupByRegion')
     if (!region.isCurrent) return 'stale-route'
     if (isFollowerRead(request)) return this.#callRegionOnFollower(scope, command, region, request)
-    const attempts = newRetryState()
-    if (region.store.address === undefined) return this.#callOneRegion(scope, command, region, request, attempts)
+    const retryState = newRetryState()
+    if (region.store.address === undefined)
+      return this.#callRegionWithRetry(scope, command, region, request, retryState)
     return this.#sendOnce<Req, Res, Res | StaleRoute>(scope, command, region, request, (outcome) =>
-      this.#callOneRegion(scope, command, region, request, attempts, outcome),
+      this.#callRegionWithRetry(scope, command, region, request, retryState, outcome),
     )
   }
 
@@ -175,8 +176,8 @@ export class RegionDispatcher implements RegionRequests {
     key: Uint8Array,
     request: Req,
   ): Promise<Res> {
-    const found = await this.#followers.tryRead(scope, command, await this.locate(scope, key), request)
-    return found ?? this.callKey(scope, command, key, toLeaderRead(request))
+    const response = await this.#followerReader.tryRead(scope, command, await this.locate(scope, key), request)
+    return response ?? this.callKey(scope, command, key, toLeaderRead(request))
   }
 
   async #callRegionOnFollower<Req extends RegionRequest, Res extends RegionResponse>(
@@ -185,18 +186,18 @@ export class RegionDispatcher implements RegionRequests {
     route: RegionRoute,
     request: Req,
   ): Promise<Res | StaleRoute> {
-    const found = await this.#followers.tryRead(scope, command, route, request)
-    return found ?? this.callRegion(scope, command, route, toLeaderRead(request))
+    const response = await this.#followerReader.tryRead(scope, command, route, request)
+    return response ?? this.callRegion(scope, command, route, toLeaderRead(request))
   }
 
   /** Makes one attempt. A successful response is returned directly, and any other outcome is passed to `recover`. */
-  #sendOnce<Req extends RegionRequest, Res extends RegionResponse, End>(
+  #sendOnce<Req extends RegionRequest, Res extends RegionResponse, Recovered>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
     request: Req,
-    recover: (outcome: Outcome<Res>) => Promise<End>,
-  ): MaybePromise<Res | End> {
+    recover: (outcome: AttemptResult<Res>) => Promise<Recovered>,
+  ): MaybePromise<Res | Recovered> {
     const { timeoutMs } = command
     request.context =
       request.context === undefined ? route.context(timeoutMs) : route.buildContext(request.context, timeoutMs)
@@ -208,7 +209,7 @@ export class RegionDispatcher implements RegionRequests {
       return recover({ store, error })
     }
     if (!isPromise(result)) return result.regionError === undefined ? result : recover({ store, response: result })
-    return result.then<Res | End, End>(
+    return result.then<Res | Recovered, Recovered>(
       (response) => (response.regionError === undefined ? response : recover({ store, response })),
       (error: unknown) => recover({ store, error }),
     )
@@ -220,9 +221,9 @@ export class RegionDispatcher implements RegionRequests {
     key: Uint8Array,
     request: Req,
     firstRoute: RegionRoute | undefined,
-    firstOutcome?: Outcome<Res>,
+    firstOutcome?: AttemptResult<Res>,
   ): Promise<Res> {
-    const attempts = newRetryState()
+    const retryState = newRetryState()
     let outcome = firstOutcome
     let route = firstRoute
     for (;;) {
@@ -232,12 +233,12 @@ export class RegionDispatcher implements RegionRequests {
         try {
           route = await this.locate(scope, key)
         } catch (error) {
-          if (attempts.isUndetermined) markUndetermined(error)
+          if (retryState.isUndetermined) markUndetermined(error)
           throw error
         }
-        attempts.failedPeerCount = 0
+        retryState.failedPeerCount = 0
       }
-      const result = await this.#callOneRegion(scope, command, route, request, attempts, outcome)
+      const result = await this.#callRegionWithRetry(scope, command, route, request, retryState, outcome)
       if (result !== 'stale-route') return result
       outcome = undefined
       route = undefined
@@ -248,24 +249,30 @@ export class RegionDispatcher implements RegionRequests {
    * Retries the request until it succeeds or the region's route becomes stale. `outcome` is the result of an earlier
    * attempt, if any.
    */
-  async #callOneRegion<Req extends RegionRequest, Res extends RegionResponse>(
+  async #callRegionWithRetry<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
     request: Req,
-    attempts: RetryState,
-    outcome?: Outcome<Res>,
+    retryState: RetryState,
+    outcome?: AttemptResult<Res>,
   ): Promise<Res | StaleRoute> {
     try {
-      let last = outcome
+      let lastOutcome = outcome
       for (;;) {
-        if (last !== undefined) {
-          attempts.attemptCount++
-          if ('response' in last && last.response.regionError === undefined) return last.response
+        if (lastOutcome !== undefined) {
+          retryState.attemptCount++
+          if ('response' in lastOutcome && lastOutcome.response.regionError === undefined) return lastOutcome.response
           const next =
-            'response' in last
-              ? await this.#onRegionError(scope, route, last.store, last.response.regionError!, attempts)
-              : await this.#onSendError(scope, command, route, last.store, last.error, attempts)
+            'response' in lastOutcome
+              ? await this.#onRegionError(
+                  scope,
+                  route,
+                  lastOutcome.store,
+                  lastOutcome.response.regionError!,
+                  retryState,
+                )
+              : await this.#onSendError(scope, command, route, lastOutcome.store, lastOutcome.error, retryState)
           if (next === 'stale-route' || !route.isCurrent) return 'stale-route'
         }
         const address = route.store.address ?? (await this.#stores.load(scope, route.store))
@@ -275,30 +282,30 @@ export class RegionDispatcher implements RegionRequests {
           return 'stale-route'
         }
         scope.throwIfAborted()
-        last = await this.#retry(scope, command, route, address, request, attempts)
+        lastOutcome = await this.#sendAttempt(scope, command, route, address, request, retryState)
       }
     } catch (error) {
-      if (attempts.isUndetermined) markUndetermined(error)
+      if (retryState.isUndetermined) markUndetermined(error)
       throw error
     }
   }
 
-  async #retry<Req extends RegionRequest, Res extends RegionResponse>(
+  async #sendAttempt<Req extends RegionRequest, Res extends RegionResponse>(
     scope: CallScope,
     command: RegionCommand<Req, Res>,
     route: RegionRoute,
     address: string,
     request: Req,
-    attempts: RetryState,
-  ): Promise<Outcome<Res>> {
+    retryState: RetryState,
+  ): Promise<AttemptResult<Res>> {
     // Copy the context, because an earlier attempt may still be in flight and a sent message must not be modified.
     const context = route.buildContext(request.context, command.timeoutMs)
-    context.isRetryRequest = attempts.attemptCount > 0
+    context.isRetryRequest = retryState.attemptCount > 0
     const { store } = route
     const { method, timeoutMs } = command
-    const sent = attempts.hadNoResponse ? { method, timeoutMs } : command
+    const commandToSend = retryState.hadNoResponse ? { method, timeoutMs } : command
     try {
-      const response = await this.#transport.send(address, sent, { ...request, context }, scope.signal)
+      const response = await this.#transport.send(address, commandToSend, { ...request, context }, scope.signal)
       return { store, response }
     } catch (error) {
       return { store, error }
@@ -310,11 +317,11 @@ export class RegionDispatcher implements RegionRequests {
     route: RegionRoute,
     store: StoreEntry,
     error: errorpb.Error,
-    attempts: RetryState,
+    retryState: RetryState,
   ): Promise<RetryTarget> {
     const policy = classifyRegionError(error)
     this.#regionErrors.add(1, policy.label)
-    if (policy.isUndetermined) this.#recordUndetermined(scope, attempts)
+    if (policy.isUndetermined) this.#recordUndetermined(scope, retryState)
     const cause = toRetryableRegionError(error, policy.label, route.id)
     switch (policy.action) {
       case 'fail':
@@ -322,12 +329,12 @@ export class RegionDispatcher implements RegionRequests {
       case 'follow-leader':
         if (!route.switchLeader(leaderOf(error))) {
           this.#cache.invalidate(route)
-        } else if (attempts.notLeaderCount++ === 0) {
+        } else if (retryState.notLeaderCount++ === 0) {
           return 'retry'
         }
         break
       case 'next-peer':
-        this.#onPeerFailed(route, store, attempts)
+        this.#onPeerFailed(route, store, retryState)
         break
       case 'update-cache':
         return this.#onEpochNotMatch(scope, route, store, error.epochNotMatch!, cause)
@@ -354,19 +361,19 @@ export class RegionDispatcher implements RegionRequests {
     cause: Error,
   ): Promise<RetryTarget> {
     const regions = error.currentRegions.map(regionFromMessage)
-    const isBehind = regions.some(
+    const isStoreBehind = regions.some(
       ({ id, epoch }) =>
         id === route.id && (epoch.version < route.epoch.version || epoch.confVer < route.epoch.confVer),
     )
     // If the store's epoch is older than ours, it is a follower that has not applied the change yet, so keep the
     // route.
-    if (!isBehind) {
+    if (!isStoreBehind) {
       this.#cache.invalidate(route)
       for (const region of regions) {
-        const known = this.#createRoute(region, undefined)
+        const newRoute = this.#createRoute(region, undefined)
         // The store reports these regions because it is, or recently was, their leader.
-        known.switchLeaderToStore(store)
-        this.#cache.insert(known)
+        newRoute.switchLeaderToStore(store)
+        this.#cache.insert(newRoute)
       }
     }
     await scope.backoff('region-miss', cause)
@@ -379,7 +386,7 @@ export class RegionDispatcher implements RegionRequests {
     route: RegionRoute,
     store: StoreEntry,
     error: unknown,
-    attempts: RetryState,
+    retryState: RetryState,
   ): Promise<RetryTarget> {
     if (error instanceof NotSentError) {
       this.#rpcErrors.add(1, 'notSent')
@@ -392,14 +399,14 @@ export class RegionDispatcher implements RegionRequests {
     if (nonRetryableStatuses.has(error.status)) {
       throw new CallRejectedError(store.address ?? `store ${store.id}`, command.method.path, error)
     }
-    this.#recordUndetermined(scope, attempts)
-    attempts.hadNoResponse = true
+    this.#recordUndetermined(scope, retryState)
+    retryState.hadNoResponse = true
     scope.throwIfAborted()
     if (this.#transport.isClosed) throw new ClosedError('client')
     // The store may have restarted at a different address.
     if (error.status === rpcStatus.unavailable) this.#stores.invalidate(store)
     // Another peer may be the leader by now.
-    this.#onPeerFailed(route, store, attempts)
+    this.#onPeerFailed(route, store, retryState)
     await scope.backoff('tikv-rpc', error)
     return route.isCurrent ? 'retry' : 'stale-route'
   }
@@ -408,14 +415,14 @@ export class RegionDispatcher implements RegionRequests {
    * Switches to the next peer, or invalidates the region once all peers have failed. If another call has already
    * switched the shared route to a different store, the route is left unchanged.
    */
-  #onPeerFailed(route: RegionRoute, store: StoreEntry, attempts: RetryState): void {
-    attempts.failedPeerCount++
-    if (attempts.failedPeerCount >= route.candidateCount) this.#cache.invalidate(route)
+  #onPeerFailed(route: RegionRoute, store: StoreEntry, retryState: RetryState): void {
+    retryState.failedPeerCount++
+    if (retryState.failedPeerCount >= route.candidateCount) this.#cache.invalidate(route)
     else if (route.store === store) route.tryNextPeer()
   }
 
-  #recordUndetermined(scope: CallScope, attempts: RetryState): void {
-    attempts.isUndetermined = true
+  #recordUndetermined(scope: CallScope, retryState: RetryState): void {
+    retryState.isUndetermined = true
     scope.recordUndetermined()
   }
 }

@@ -1,6 +1,6 @@
 import type { RegionId } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
-import type { BackoffKind } from './backoff-curve.ts'
+import type { BackoffKind } from './backoff-config.ts'
 import {
   FlashbackError,
   InvalidTimestampError,
@@ -87,13 +87,13 @@ const policiesByMessage: readonly (readonly [RegExp, RegionErrorPolicy])[] = [
 /** Returns the retry policy for a region error. */
 export function classifyRegionError(error: errorpb.Error): RegionErrorPolicy {
   if (error.notLeader !== undefined) return error.notLeader.leader === undefined ? noLeader : notLeader
-  for (const [field, found] of policiesByField) {
+  for (const [field, fieldPolicy] of policiesByField) {
     if (error[field] === undefined) continue
     if (field === 'serverIsBusy' && /deadline is exceeded/.test(error.serverIsBusy?.reason ?? ''))
       return deadlineExceeded
-    return found
+    return fieldPolicy
   }
-  for (const [text, found] of policiesByMessage) if (text.test(error.message)) return found
+  for (const [pattern, messagePolicy] of policiesByMessage) if (pattern.test(error.message)) return messagePolicy
   return unknown
 }
 

@@ -36,7 +36,7 @@ export class RegionLookup {
 
   groupByRegion(scope: CallScope, keys: readonly Uint8Array[]): MaybePromise<readonly RegionGroup[]> {
     const routes = this.#peekAll(keys)
-    return routes === undefined ? this.#locateAll(scope, keys).then(groupsOf) : groupsOf(routes)
+    return routes === undefined ? this.#locateAll(scope, keys).then(groupRoutesByRegion) : groupRoutesByRegion(routes)
   }
 
   #peekAll(keys: readonly Uint8Array[]): readonly RegionRoute[] | undefined {
@@ -54,10 +54,10 @@ export class RegionLookup {
     let missing = stillMissing()
     while (missing.length > 1) {
       await this.#cache.loadRange(scope, missing[0]!, keyAfter(missing[missing.length - 1]!))
-      const before = missing.length
+      const previousMissingCount = missing.length
       missing = stillMissing()
       // The request loaded nothing, so fall back to loading the regions individually, with backoff.
-      if (missing.length === before) break
+      if (missing.length === previousMissingCount) break
     }
     const routes: RegionRoute[] = []
     for (const key of keys) routes.push(await this.locate(scope, key))
@@ -65,7 +65,7 @@ export class RegionLookup {
   }
 }
 
-function groupsOf(routes: readonly RegionRoute[]): readonly RegionGroup[] {
+function groupRoutesByRegion(routes: readonly RegionRoute[]): readonly RegionGroup[] {
   const groups = new Map<Region, number[]>()
   for (const [index, region] of routes.entries()) {
     const indexes = groups.get(region)
@@ -76,14 +76,14 @@ function groupsOf(routes: readonly RegionRoute[]): readonly RegionGroup[] {
 }
 
 /** Number of 0xff bytes that {@link keyJustBefore} appends, roughly the length of a typical key. */
-const tailBytes = 16
+const paddingBytes = 16
 
 /** Returns a key slightly less than `end`. If `end` ends with a zero byte, the result is its immediate predecessor. */
 function keyJustBefore(end: Uint8Array): Uint8Array {
-  if (end.length === 0) return new Uint8Array(tailBytes).fill(0xff)
+  if (end.length === 0) return new Uint8Array(paddingBytes).fill(0xff)
   const lastByte = end[end.length - 1]!
   if (lastByte === 0) return end.subarray(0, end.length - 1)
-  const before = new Uint8Array(end.length + tailBytes).fill(0xff)
+  const before = new Uint8Array(end.length + paddingBytes).fill(0xff)
   before.set(end)
   before[end.length - 1] = lastByte - 1
   return before

@@ -66,9 +66,9 @@ export class RegionRoute implements Region {
   }
 
   /** Creates a context from the request options in `base`, plus the routing fields and the timeout. */
-  buildContext(given: Context | undefined, timeoutMs: number, peer = this.#target): Context {
+  buildContext(base: Context | undefined, timeoutMs: number, peer = this.#target): Context {
     return {
-      ...(given ?? Context.create()),
+      ...(base ?? Context.create()),
       ...this.#defaults,
       maxExecutionDurationMs: timeoutMs,
       regionId: this.id,
@@ -79,22 +79,22 @@ export class RegionRoute implements Region {
 
   /** Sends requests to `peer` from now on. Returns false if the region has no such voter. */
   switchLeader(peer: Peer): boolean {
-    const known = this.#candidates.find((candidate) => candidate.id === peer.id)
-    if (known === undefined) return false
-    this.#setTarget(known)
+    const leader = this.#candidates.find((candidate) => candidate.id === peer.id)
+    if (leader === undefined) return false
+    this.#setTarget(leader)
     return true
   }
 
   /** Like `switchLeader`, when only the leader's store is known. */
   switchLeaderToStore(store: StoreEntry): void {
-    const known = this.#candidates.find((candidate) => candidate.storeId === store.id)
-    if (known !== undefined) this.#setTarget(known)
+    const leader = this.#candidates.find((candidate) => candidate.storeId === store.id)
+    if (leader !== undefined) this.#setTarget(leader)
   }
 
   /** Switches to the next peer, round-robin. */
   tryNextPeer(): void {
-    const at = this.#candidates.indexOf(this.#target)
-    this.#setTarget(this.#candidates[(at + 1) % this.#candidates.length] ?? noPeer)
+    const index = this.#candidates.indexOf(this.#target)
+    this.#setTarget(this.#candidates[(index + 1) % this.#candidates.length] ?? noPeer)
   }
 
   #setTarget(peer: Peer): void {

@@ -44,8 +44,8 @@ export class StoreCache {
   }
 
   #fetch(entry: StoreEntry): Promise<string | undefined> {
-    const running = this.#loads.get(entry.id)
-    if (running !== undefined) return running
+    const pendingLoad = this.#loads.get(entry.id)
+    if (pendingLoad !== undefined) return pendingLoad
     const load = this.#placementDriver
       .store(entry.id)
       .then((store) => {

@@ -1,8 +1,8 @@
 import { noTelemetry, seededRandom } from '@stratakv/core'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { type BackoffKind, backoffCurves, backoffMs } from '../src/backoff-curve.ts'
-import { CallScopes, retryPdRequest } from '../src/call-scope.ts'
+import { type BackoffKind, backoffConfigs, backoffMs } from '../src/backoff-config.ts'
+import { CallScopeFactory, retryPdRequest } from '../src/call-scope.ts'
 import { BackoffExhaustedError, CallAbortedError } from '../src/errors.ts'
 
 function start(maxBackoffMs: number) {
@@ -13,13 +13,13 @@ function start(maxBackoffMs: number) {
     ...noTelemetry(),
     histogram: () => ({ observe: (value: number, type?: string) => void observed.push([value, type]) }),
   }
-  const scopes = new CallScopes({ clock, random, telemetry })
+  const scopes = new CallScopeFactory({ clock, random, telemetry })
   return { clock, observed, scopes, scope: scopes.open({ maxBackoffMs }) }
 }
 
 it('allows any number of calls to share a signal without a listener leak warning', async () => {
   const { signal } = new AbortController()
-  const scopes = new CallScopes({ clock: simulatedClock(), random: seededRandom(1), telemetry: noTelemetry() })
+  const scopes = new CallScopeFactory({ clock: simulatedClock(), random: seededRandom(1), telemetry: noTelemetry() })
   const warnings: Error[] = []
   const keep = (warning: Error) => warnings.push(warning)
   process.on('warning', keep)
@@ -40,13 +40,13 @@ function failure(promise: Promise<unknown>): Promise<unknown> {
 describe('backoff curves', () => {
   it('double up to their cap', () => {
     const waits = Array.from({ length: 10 }, (_, count) =>
-      backoffMs(backoffCurves['region-miss'], count, seededRandom(1)),
+      backoffMs(backoffConfigs['region-miss'], count, seededRandom(1)),
     )
     expect(waits).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 500, 500])
   })
 
   it('with jitter vary between half and all of the base value', () => {
-    for (const [kind, curve] of Object.entries(backoffCurves)) {
+    for (const [kind, curve] of Object.entries(backoffConfigs)) {
       if (curve.jitter === 'none') continue
       const random = seededRandom(7)
       for (let count = 0; count < 20; count++) {
@@ -77,7 +77,7 @@ describe('call scope', () => {
     const last = new Error('last')
     const error = (await failure(scope.backoff('region-miss', last))) as BackoffExhaustedError
     expect(error).toBeInstanceOf(BackoffExhaustedError)
-    expect([...error.waitCounts]).toEqual([
+    expect([...error.backoffCounts]).toEqual([
       ['region-miss', 4],
       ['stale-command', 1],
     ])

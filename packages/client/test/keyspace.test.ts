@@ -6,7 +6,7 @@ import { encodeBytes } from '@stratakv/wasm'
 import { describe, expect, it } from 'vitest'
 import { rawClientCases } from '../compliance/index.ts'
 import { createClient, findKeyspace, InvalidArgumentError, ProtocolViolationError } from '../src/index.ts'
-import { KeyspaceKeys } from '../src/keyspace/keyspace-keys.ts'
+import { KeyspaceCodec } from '../src/keyspace/keyspace-codec.ts'
 import { stripPair } from '../src/keyspace/response-keys.ts'
 import { ScriptedCluster } from './support/scripted-cluster.ts'
 
@@ -111,7 +111,7 @@ describe('clients of a keyspace', () => {
 })
 
 describe('the keys of a keyspace', () => {
-  const keys = new KeyspaceKeys('txn', 5)
+  const keys = new KeyspaceCodec('txn', 5)
   const boundary = (id: number) => encodeBytes(keyspacePrefix('txn', id))
 
   it('are unbounded where a region extends beyond the keyspace', () => {

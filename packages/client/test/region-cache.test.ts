@@ -9,7 +9,7 @@ import {
 } from '@stratakv/core'
 import { flushPromises, forSeeds, type SeededRandom, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { CallScopes } from '../src/call-scope.ts'
+import { CallScopeFactory } from '../src/call-scope.ts'
 import { CallAbortedError } from '../src/errors.ts'
 import { defaultRegionCacheOptions, RegionCache, type RegionCacheOptions } from '../src/region-cache.ts'
 import { RegionRoute } from '../src/region-route.ts'
@@ -29,7 +29,7 @@ function start(cluster: ScriptedCluster, options: Partial<RegionCacheOptions> = 
     { placementDriver: placementDriver ?? cluster.placementDriver, clock, random, telemetry, createRoute },
     { ...defaultRegionCacheOptions, ...options },
   )
-  const scopes = new CallScopes({ clock, random, telemetry })
+  const scopes = new CallScopeFactory({ clock, random, telemetry })
   const open = (signal?: AbortSignal) => scopes.open({ maxBackoffMs: 1000, signal })
   return { cache, clock, createRoute, open }
 }

@@ -5,7 +5,7 @@ import { RawGetRequest, RawPutRequest } from '@stratakv/proto/kvrpcpb'
 import * as metapb from '@stratakv/proto/metapb'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { CallScopes } from '../src/call-scope.ts'
+import { CallScopeFactory } from '../src/call-scope.ts'
 import { directTransport } from '../src/command-transport.ts'
 import {
   BackoffExhaustedError,
@@ -38,7 +38,7 @@ function start(storeCount = 1) {
       context: { requestSource: 'test' },
     },
   )
-  const scopes = new CallScopes({ clock, random, telemetry })
+  const scopes = new CallScopeFactory({ clock, random, telemetry })
   const open = (signal?: AbortSignal) => scopes.open({ maxBackoffMs: 20_000, signal })
   return { cluster, clock, requests, open }
 }

@@ -136,9 +136,9 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
       const version = options.create()
       for (const left of suffixes) {
         for (const right of suffixes) {
-          const given = compareBytes(rawKey(left), rawKey(right))
-          const stored = compareBytes(version.encodeRawKey(rawKey(left)), version.encodeRawKey(rawKey(right)))
-          expect(Math.sign(stored)).toBe(Math.sign(given))
+          const expectedOrder = compareBytes(rawKey(left), rawKey(right))
+          const encodedOrder = compareBytes(version.encodeRawKey(rawKey(left)), version.encodeRawKey(rawKey(right)))
+          expect(Math.sign(encodedOrder)).toBe(Math.sign(expectedOrder))
         }
       }
     })
@@ -146,8 +146,8 @@ export function apiVersionCompliance(t: TestApi, options: ApiVersionComplianceOp
     it('round-trips values without an expiry time', () => {
       const version = options.create()
       for (const value of values) {
-        const read = version.decodeRawValue(version.encodeRawValue(value, 0), nowUnixSeconds)
-        expect(read).toEqual({ value, expiresAtUnixSeconds: 0 })
+        const decoded = version.decodeRawValue(version.encodeRawValue(value, 0), nowUnixSeconds)
+        expect(decoded).toEqual({ value, expiresAtUnixSeconds: 0 })
       }
     })
 

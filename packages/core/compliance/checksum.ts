@@ -25,13 +25,13 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
 
     it('returns zero for empty input, or the seed if one is given', async () => {
       const checksum = await options.create()
-      const none = new Uint8Array(0)
-      expect(checksum.crc32(none)).toBe(0)
-      expect(checksum.crc32c(none)).toBe(0)
-      expect(checksum.crc64(none)).toBe(0n)
-      expect(checksum.crc32(none, 0xfedcba98)).toBe(0xfedcba98)
-      expect(checksum.crc32c(none, 0xfedcba98)).toBe(0xfedcba98)
-      expect(checksum.crc64(none, 0xfedcba9876543210n)).toBe(0xfedcba9876543210n)
+      const empty = new Uint8Array(0)
+      expect(checksum.crc32(empty)).toBe(0)
+      expect(checksum.crc32c(empty)).toBe(0)
+      expect(checksum.crc64(empty)).toBe(0n)
+      expect(checksum.crc32(empty, 0xfedcba98)).toBe(0xfedcba98)
+      expect(checksum.crc32c(empty, 0xfedcba98)).toBe(0xfedcba98)
+      expect(checksum.crc64(empty, 0xfedcba9876543210n)).toBe(0xfedcba9876543210n)
     })
 
     it('returns unsigned results', async () => {
@@ -40,8 +40,8 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
         const data = pattern(length)
         expect(inRange(checksum.crc32(data), 2 ** 32)).toBe(true)
         expect(inRange(checksum.crc32c(data), 2 ** 32)).toBe(true)
-        const wide = checksum.crc64(data)
-        expect(wide >= 0n && wide < 1n << 64n).toBe(true)
+        const crc64 = checksum.crc64(data)
+        expect(crc64 >= 0n && crc64 < 1n << 64n).toBe(true)
       }
     })
 
@@ -92,11 +92,11 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
       let crc32 = 0
       let crc32c = 0
       let crc64 = 0n
-      for (let at = 0; at < data.length; at += 37_501) {
-        const piece = data.subarray(at, at + 37_501)
-        crc32 = checksum.crc32(piece, crc32)
-        crc32c = checksum.crc32c(piece, crc32c)
-        crc64 = checksum.crc64(piece, crc64)
+      for (let offset = 0; offset < data.length; offset += 37_501) {
+        const chunk = data.subarray(offset, offset + 37_501)
+        crc32 = checksum.crc32(chunk, crc32)
+        crc32c = checksum.crc32c(chunk, crc32c)
+        crc64 = checksum.crc64(chunk, crc64)
       }
       expect([checksum.crc32(data), checksum.crc32c(data), checksum.crc64(data)]).toEqual([crc32, crc32c, crc64])
     })
@@ -129,9 +129,9 @@ export function checksumCompliance(t: TestApi, options: ChecksumComplianceOption
 function pattern(length: number): Uint8Array {
   const data = new Uint8Array(length)
   let state = 0x9e3779b9
-  for (let at = 0; at < length; at++) {
+  for (let index = 0; index < length; index++) {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0
-    data[at] = state >>> 24
+    data[index] = state >>> 24
   }
   return data
 }

@@ -34,12 +34,12 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
   describe('clock compliance', () => {
     it('never runs backwards', async () => {
       const { clock, advance } = await options.create()
-      let earlier = clock.now()
+      let previous = clock.now()
       for (let step = 0; step < 50; step++) {
         if (step % 10 === 0) await advance(1)
         const now = clock.now()
-        expect(now >= earlier).toBe(true)
-        earlier = now
+        expect(now >= previous).toBe(true)
+        previous = now
       }
     })
 
@@ -137,8 +137,8 @@ export function clockCompliance(t: TestApi, options: ClockComplianceOptions): vo
     it('resolves sleep after the delay', async () => {
       const { clock, advance } = await options.create()
       const start = clock.now()
-      const [woken] = await Promise.all([sleep(clock, 3).then(() => clock.now()), advance(4)])
-      expect(woken - start >= 3).toBe(true)
+      const [wokeAt] = await Promise.all([sleep(clock, 3).then(() => clock.now()), advance(4)])
+      expect(wokeAt - start >= 3).toBe(true)
     })
   })
 }

@@ -19,9 +19,9 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
   describe('compressor compliance', () => {
     it('round-trips every length up to 300 bytes', async () => {
       const compressor = await options.create()
-      for (const [name, make] of Object.entries(inputs)) {
+      for (const [name, generate] of Object.entries(generators)) {
         for (let length = 0; length <= 300; length++) {
-          const data = make(length)
+          const data = generate(length)
           const block = compressor.compress(data)
           expect([name, length, toHex(compressor.decompress(block, length))]).toEqual([name, length, toHex(data)])
         }
@@ -30,9 +30,9 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('round-trips lengths around the limits of the length and distance fields', async () => {
       const compressor = await options.create()
-      for (const [name, make] of Object.entries(inputs)) {
+      for (const [name, generate] of Object.entries(generators)) {
         for (const length of [1_000, 4_095, 65_534, 65_535, 65_536, 65_600, 140_000, 300_001]) {
-          const data = make(length)
+          const data = generate(length)
           const raw = compressor.decompress(compressor.compress(data), length)
           expect([name, length, isEqual(raw, data)]).toEqual([name, length, true])
         }
@@ -41,9 +41,9 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('produces blocks within compressBound that follow the end-of-block rules', async () => {
       const compressor = await options.create()
-      for (const [name, make] of Object.entries(inputs)) {
+      for (const [name, generate] of Object.entries(generators)) {
         for (const length of [0, 1, 4, 5, 11, 12, 13, 14, 17, 31, 64, 270, 271, 5_000, 70_000]) {
-          const block = compressor.compress(make(length))
+          const block = compressor.compress(generate(length))
           const withinBound = block.length <= compressor.compressBound(length)
           expect([name, length, withinBound, findViolation(block, length)]).toEqual([name, length, true, undefined])
         }
@@ -52,14 +52,14 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('shrinks repetitive data and barely grows incompressible data', async () => {
       const compressor = await options.create()
-      expect(compressor.compress(inputs.text!(8_000)).length < 4_000).toBe(true)
-      expect(compressor.compress(inputs.zeros!(8_000)).length < 100).toBe(true)
-      expect(compressor.compress(inputs.noise!(8_000)).length < 8_100).toBe(true)
+      expect(compressor.compress(generators.text!(8_000)).length < 4_000).toBe(true)
+      expect(compressor.compress(generators.zeros!(8_000)).length < 100).toBe(true)
+      expect(compressor.compress(generators.noise!(8_000)).length < 8_100).toBe(true)
     })
 
     it('accepts any acceleration and defaults to 1', async () => {
       const compressor = await options.create()
-      const data = inputs.text!(20_000)
+      const data = generators.text!(20_000)
       for (const acceleration of [1, 2, 7, 64, 1_000, 65_537]) {
         const block = compressor.compress(data, acceleration)
         expect(findViolation(block, data.length)).toBeUndefined()
@@ -70,22 +70,22 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('writes only to the given part of the target array', async () => {
       const compressor = await options.create()
-      for (const make of Object.values(inputs)) {
+      for (const generate of Object.values(generators)) {
         for (const length of [0, 3, 40, 500, 9_000]) {
-          const data = make(length)
+          const data = generate(length)
           const bound = compressor.compressBound(length)
           const target = new Uint8Array(bound + 20).fill(0xa5)
           const end = compressor.compressInto(data, target, 7)
           expect(isEqual(compressor.decompress(target.subarray(7, end), length), data)).toBe(true)
-          const around = [...target.subarray(0, 7), ...target.subarray(7 + bound)]
-          expect(around.every((byte) => byte === 0xa5)).toBe(true)
+          const guardBytes = [...target.subarray(0, 7), ...target.subarray(7 + bound)]
+          expect(guardBytes.every((byte) => byte === 0xa5)).toBe(true)
         }
       }
     })
 
     it('reads a view at any offset in its buffer without modifying it', async () => {
       const compressor = await options.create()
-      const data = inputs.text!(400)
+      const data = generators.text!(400)
       const block = compressor.compress(data)
       for (let start = 0; start < 17; start++) {
         const backing = new Uint8Array(start + data.length + 40).fill(0xa5)
@@ -104,23 +104,23 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('returns results that later calls do not overwrite', async () => {
       const compressor = await options.create()
-      const first = inputs.text!(500)
+      const first = generators.text!(500)
       const block = compressor.compress(first)
       const blockBefore = block.slice()
       const raw = compressor.decompress(block, first.length)
-      compressor.decompress(compressor.compress(inputs.noise!(900)), 900)
-      compressor.compress(inputs.zeros!(900))
+      compressor.decompress(compressor.compress(generators.noise!(900)), 900)
+      compressor.compress(generators.zeros!(900))
       expect(isEqual(block, blockBefore)).toBe(true)
       expect(isEqual(raw, first)).toBe(true)
     })
 
     it('is deterministic regardless of earlier calls', async () => {
       const compressor = await options.create()
-      const data = inputs.text!(3_000)
+      const data = generators.text!(3_000)
       const block = compressor.compress(data)
-      for (const make of Object.values(inputs)) {
-        compressor.compress(make(3_000))
-        compressor.compress(make(100_000))
+      for (const generate of Object.values(generators)) {
+        compressor.compress(generate(3_000))
+        compressor.compress(generate(100_000))
         expect(isEqual(compressor.compress(data), block)).toBe(true)
       }
     })
@@ -134,7 +134,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('rejects malformed blocks', async () => {
       const compressor = await options.create()
-      for (const [block, rawLength] of malformed) {
+      for (const [block, rawLength] of malformedBlocks) {
         const error = captureError(() => compressor.decompress(fromHex(block), rawLength))
         const reportedLengths = error instanceof CompressedBlockError && [error.blockLength, error.rawLength]
         expect([block, reportedLengths]).toEqual([block, [block.length / 2, rawLength]])
@@ -143,8 +143,8 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('rejects every truncated block and a wrong uncompressed length', async () => {
       const compressor = await options.create()
-      for (const make of Object.values(inputs)) {
-        const block = compressor.compress(make(700))
+      for (const generate of Object.values(generators)) {
+        const block = compressor.compress(generate(700))
         for (let truncatedLength = 0; truncatedLength < block.length; truncatedLength++) {
           expect(captureError(() => compressor.decompress(block.subarray(0, truncatedLength), 700))).toBeInstanceOf(
             CompressedBlockError,
@@ -158,18 +158,18 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 
     it('does not allocate for an uncompressed length that is impossible for the block size', async () => {
       const compressor = await options.create()
-      const block = compressor.compress(inputs.zeros!(1_000))
+      const block = compressor.compress(generators.zeros!(1_000))
       // Allocating memory for these lengths would exceed the test timeout.
       for (const rawLength of [2 ** 31 - 1, 2 ** 32 - 1, 2 ** 53 - 1]) {
         expect(captureError(() => compressor.decompress(block, rawLength))).toBeInstanceOf(CompressedBlockError)
       }
-      expect(isEqual(compressor.decompress(block, 1_000), inputs.zeros!(1_000))).toBe(true)
+      expect(isEqual(compressor.decompress(block, 1_000), generators.zeros!(1_000))).toBe(true)
     })
 
     it('returns exactly the requested length or throws, for any corrupted block', async () => {
       const compressor = await options.create()
       const random = seededRandom(4)
-      const blocks = Object.values(inputs).map((make) => compressor.compress(make(400)))
+      const blocks = Object.values(generators).map((generate) => compressor.compress(generate(400)))
       let acceptedCount = 0
       for (let run = 0; run < 4_000; run++) {
         const block = blocks[run % blocks.length]!.slice()
@@ -190,7 +190,7 @@ export function compressorCompliance(t: TestApi, options: CompressorComplianceOp
 }
 
 /** Test data generators. Each produces data of any length. */
-const inputs: Readonly<Record<string, (length: number) => Uint8Array>> = {
+const generators: Readonly<Record<string, (length: number) => Uint8Array>> = {
   zeros: (length) => new Uint8Array(length),
   noise(length) {
     const random = seededRandom(1)
@@ -252,7 +252,7 @@ function overlappingMatchOutput(): string {
 }
 
 /** Malformed blocks in hex, each with its claimed uncompressed length. */
-const malformed: readonly (readonly [block: string, rawLength: number])[] = [
+const malformedBlocks: readonly (readonly [block: string, rawLength: number])[] = [
   ['', 0],
   ['', 1],
   // The block is truncated: inside the literals, inside a length or distance field, or directly after a match.
@@ -291,32 +291,34 @@ const malformed: readonly (readonly [block: string, rawLength: number])[] = [
  * code with the compressor under test.
  */
 function findViolation(block: Uint8Array, rawLength: number): string | undefined {
-  let at = 0
-  let produced = 0
+  let offset = 0
+  let outputLength = 0
   let lastMatchStart: number | undefined
-  const length = (nibble: number): number => {
+  const readLength = (nibble: number): number => {
     let sum = nibble
-    for (let more = nibble === 15 ? 255 : 0; more === 255; sum += more) more = block[at++]!
+    for (let lengthByte = nibble === 15 ? 255 : 0; lengthByte === 255; sum += lengthByte) lengthByte = block[offset++]!
     return sum
   }
   for (;;) {
-    const token = block[at++]
+    const token = block[offset++]
     if (token === undefined) return 'no last literals'
-    const literals = length(token >> 4)
-    at += literals
-    produced += literals
-    if (at > block.length) return 'literals past the end'
-    if (at === block.length) {
-      if (produced !== rawLength) return `decompresses to ${produced} bytes`
-      if (lastMatchStart !== undefined && literals < 5) return 'fewer than five last literals'
-      if (lastMatchStart !== undefined && lastMatchStart > rawLength - 12) return 'a match starts within the last 12 bytes'
+    const literalLength = readLength(token >> 4)
+    offset += literalLength
+    outputLength += literalLength
+    if (offset > block.length) return 'literals past the end'
+    if (offset === block.length) {
+      if (outputLength !== rawLength) return `decompresses to ${outputLength} bytes`
+      if (lastMatchStart !== undefined && literalLength < 5) return 'fewer than five last literals'
+      if (lastMatchStart !== undefined && lastMatchStart > rawLength - 12)
+        return 'a match starts within the last 12 bytes'
       return undefined
     }
-    const distance = block[at]! | (block[at + 1]! << 8)
-    at += 2
-    if (distance === 0 || distance > produced) return `invalid match distance ${distance} at output offset ${produced}`
-    lastMatchStart = produced
-    produced += length(token & 15) + 4
+    const distance = block[offset]! | (block[offset + 1]! << 8)
+    offset += 2
+    if (distance === 0 || distance > outputLength)
+      return `invalid match distance ${distance} at output offset ${outputLength}`
+    lastMatchStart = outputLength
+    outputLength += readLength(token & 15) + 4
   }
 }
 

@@ -42,8 +42,8 @@ export async function readFile(fs: FileSystem, path: string): Promise<Uint8Array
 
 export async function readAll(file: File): Promise<Uint8Array> {
   const content = new Uint8Array(await file.sizeBytes())
-  const readCount = await file.readAt(content, 0)
-  return readCount === content.length ? content : concatBytes(content.subarray(0, readCount))
+  const bytesRead = await file.readAt(content, 0)
+  return bytesRead === content.length ? content : concatBytes(content.subarray(0, bytesRead))
 }
 
 /** Returns the error that the promise rejects with. Throws if it resolves. */

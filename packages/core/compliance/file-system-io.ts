@@ -99,12 +99,12 @@ export function fileIoTests({ expect }: TestApi, diskTest: DefineDiskTest): void
 
   diskTest('writes chunks consecutively, including empty ones', async ({ fs, pathOf }) => {
     await withFile(fs, pathOf('a'), async (file) => {
-      const none = new Uint8Array(0)
-      await file.writeAt([none, bytesOf(1), none, none, bytesOf(2, 3), none], 2)
+      const empty = new Uint8Array(0)
+      await file.writeAt([empty, bytesOf(1), empty, empty, bytesOf(2, 3), empty], 2)
       expect(await readAll(file)).toEqual(bytesOf(0, 0, 1, 2, 3))
       await file.writeAt([], 0)
-      await file.writeAt([none, none], 0)
-      await file.writeAt([none], 1_000)
+      await file.writeAt([empty, empty], 0)
+      await file.writeAt([empty], 1_000)
       expect(await readAll(file)).toEqual(bytesOf(0, 0, 1, 2, 3))
     })
   })
@@ -129,18 +129,21 @@ export function fileIoTests({ expect }: TestApi, diskTest: DefineDiskTest): void
     expect(backing).toEqual(pattern(100))
   })
 
-  diskTest('keeps the file contents when the caller reuses a buffer after the write has resolved', async ({ fs, pathOf }) => {
-    await withFile(fs, pathOf('a'), async (file) => {
-      const buffer = pattern(600)
-      await file.writeAt([buffer], 0)
-      buffer.fill(0)
-      expect(await readAll(file)).toEqual(pattern(600))
-      const target = new Uint8Array(600)
-      await file.readAt(target, 0)
-      target.fill(0)
-      expect(await readAll(file)).toEqual(pattern(600))
-    })
-  })
+  diskTest(
+    'keeps the file contents when the caller reuses a buffer after the write has resolved',
+    async ({ fs, pathOf }) => {
+      await withFile(fs, pathOf('a'), async (file) => {
+        const buffer = pattern(600)
+        await file.writeAt([buffer], 0)
+        buffer.fill(0)
+        expect(await readAll(file)).toEqual(pattern(600))
+        const target = new Uint8Array(600)
+        await file.readAt(target, 0)
+        target.fill(0)
+        expect(await readAll(file)).toEqual(pattern(600))
+      })
+    },
+  )
 
   diskTest('appends at the end and returns the offset', async ({ fs, pathOf }) => {
     await withFile(fs, pathOf('a'), async (file) => {
@@ -167,8 +170,8 @@ export function fileIoTests({ expect }: TestApi, diskTest: DefineDiskTest): void
     await withFile(fs, pathOf('a'), async (file) => {
       const writes: Promise<void>[] = []
       for (let index = 0; index < 32; index++) {
-        const order = (index * 7) % 32
-        writes.push(file.writeAt([pattern(1_000, order), pattern(24, order + 100)], order * 1_024))
+        const blockIndex = (index * 7) % 32
+        writes.push(file.writeAt([pattern(1_000, blockIndex), pattern(24, blockIndex + 100)], blockIndex * 1_024))
       }
       await Promise.all([...writes, file.sync('data')])
       const targets = Array.from({ length: 32 }, () => new Uint8Array(1_024))

@@ -64,11 +64,11 @@ export function fileSpaceAndLockTests({ expect }: TestApi, diskTest: DefineDiskT
           await file.writeAt([pattern(size)], 0)
           if (fs.supports.allocate) expect(before - (await available())).toBe(reserved)
         })
-        const open = await fs.open(pathOf('a'), 'read')
+        const openFile = await fs.open(pathOf('a'), 'read')
         await fs.remove(pathOf('a'))
         // The removed file is still open, so its space must not be freed yet.
         expect(before - (await available()) >= size).toBe(true)
-        await open.close()
+        await openFile.close()
         expect(before - (await available()) < size).toBe(true)
       },
     )

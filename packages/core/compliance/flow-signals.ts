@@ -21,7 +21,7 @@ export interface FlowSignalsFixture {
    * Calls the engine's `deleteRange` and injects a failure after the deletion has started. The engine may be unusable
    * afterwards. Omit if the fixture cannot inject such a failure.
    */
-  failToDeleteRange?(): Promise<void>
+  deleteRangeWithFault?(): Promise<void>
   /** Omit if the fixture cannot build up a backlog. */
   readonly load?: EngineLoad
   close(): void | Promise<void>
@@ -52,13 +52,16 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
    * Reads the backlogs and checks their invariants. If `baseline` (the result of an earlier call) is given, also checks
    * that the LSM trees are listed in the same order as in `baseline`.
    */
-  const readBacklogs = (signals: FlowSignals, first?: readonly CompactionBacklog[]): readonly CompactionBacklog[] => {
+  const readBacklogs = (
+    signals: FlowSignals,
+    baseline?: readonly CompactionBacklog[],
+  ): readonly CompactionBacklog[] => {
     const backlogs = signals.backlogs()
     const trees = backlogs.map((backlog) => backlog.columnFamilies)
     expect([...trees.flat()].sort()).toEqual([...columnFamilies].sort())
-    if (first !== undefined) expect(trees).toEqual(first.map((backlog) => backlog.columnFamilies))
-    for (const { waitingMemtables, level0Files, pendingCompactionBytes } of backlogs) {
-      expect([waitingMemtables, level0Files].map(isCount)).toEqual([true, true])
+    if (baseline !== undefined) expect(trees).toEqual(baseline.map((backlog) => backlog.columnFamilies))
+    for (const { immutableMemtables, level0Files, pendingCompactionBytes } of backlogs) {
+      expect([immutableMemtables, level0Files].map(isCount)).toEqual([true, true])
       expect(Number.isFinite(pendingCompactionBytes) && pendingCompactionBytes >= 0).toBe(true)
     }
     return backlogs
@@ -69,37 +72,37 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
       signals,
       deleteRange,
     }) => {
-      const first = readBacklogs(signals)
-      readBacklogs(signals, first)
+      const baseline = readBacklogs(signals)
+      readBacklogs(signals, baseline)
       await deleteRange()
-      readBacklogs(signals, first)
+      readBacklogs(signals, baseline)
     })
 
     test('have slowdown thresholds no higher than the stop thresholds', async ({ signals }) => {
-      const { waitingMemtables, level0Files, pendingCompactionBytes } = signals.stallThresholds
-      for (const threshold of [waitingMemtables, level0Files, pendingCompactionBytes]) {
+      const { immutableMemtables, level0Files, pendingCompactionBytes } = signals.stallThresholds
+      for (const threshold of [immutableMemtables, level0Files, pendingCompactionBytes]) {
         if (threshold !== undefined) expect(isValidThreshold(threshold)).toBe(true)
       }
     })
 
     test('report a backlog that grows under load and drains afterwards', async ({ signals, load }) => {
       if (load === undefined) return
-      const first = readBacklogs(signals)
-      expect(pendingBytesOf(first)).toBe(0)
+      const baseline = readBacklogs(signals)
+      expect(pendingBytesOf(baseline)).toBe(0)
       let peakBytes = 0
       for (let writes = 0; writes < 1_000 && peakBytes === 0; writes++) {
         await load.write()
-        peakBytes = pendingBytesOf(readBacklogs(signals, first))
+        peakBytes = pendingBytesOf(readBacklogs(signals, baseline))
       }
       expect(peakBytes).toBeGreaterThan(0)
       const hasCaughtUp = () => {
-        const backlogs = readBacklogs(signals, first)
+        const backlogs = readBacklogs(signals, baseline)
         // The last flush can add to the backlog after the writes have stopped.
         peakBytes = Math.max(peakBytes, pendingBytesOf(backlogs))
-        const slow = signals.stallThresholds.level0Files?.slow ?? Number.POSITIVE_INFINITY
+        const slowdownThreshold = signals.stallThresholds.level0Files?.slow ?? Number.POSITIVE_INFINITY
         return (
           pendingBytesOf(backlogs) <= peakBytes / 100 &&
-          backlogs.every((backlog) => backlog.waitingMemtables === 0 && backlog.level0Files < slow)
+          backlogs.every((backlog) => backlog.immutableMemtables === 0 && backlog.level0Files < slowdownThreshold)
         )
       }
       let caughtUp = hasCaughtUp()
@@ -122,9 +125,9 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
       expect(signals.rangeDeletionCount).toBe(0)
     })
 
-    test('do not count a deleteRange that has failed', async ({ signals, failToDeleteRange }) => {
-      if (failToDeleteRange === undefined) return
-      const outcome = await failToDeleteRange().then(
+    test('do not count a deleteRange that has failed', async ({ signals, deleteRangeWithFault }) => {
+      if (deleteRangeWithFault === undefined) return
+      const outcome = await deleteRangeWithFault().then(
         () => 'succeeded',
         () => 'failed',
       )

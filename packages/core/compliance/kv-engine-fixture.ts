@@ -32,19 +32,19 @@ export const remove = (key: string, cf: ColumnFamily = 'default'): KeyChange => 
 export const unsynced = { sync: false }
 
 /** Helpers shared by the tests of this suite. */
-export interface EngineTests {
+export interface EngineTestHelpers {
   /** Defines a test with its own engine, which is disposed of afterwards. */
   test(name: string, body: (engine: KvEngine, fixture: KvEngineFixture) => Promise<void>): void
   get(reader: EngineReader, key: string, cf?: ColumnFamily): Promise<string | undefined>
   /** Returns all keys within the bounds, read with `next`. Checks that `prev` yields the same keys in reverse. */
-  keysIn(reader: EngineReader, bounds?: IterateOptions, cf?: ColumnFamily): Promise<(string | undefined)[]>
+  scanKeys(reader: EngineReader, bounds?: IterateOptions, cf?: ColumnFamily): Promise<(string | undefined)[]>
   /** Returns the iterator's current key, or the string `invalid` if the iterator is not valid. */
-  at(iterator: EngineIterator): string | undefined
+  currentKey(iterator: EngineIterator): string | undefined
   /** Checks that the call throws a ClosedError, or rejects with one. */
   expectClosedError(call: () => unknown): Promise<void>
 }
 
-export function engineTests(t: TestApi, options: KvEngineComplianceOptions): EngineTests {
+export function createEngineTestHelpers(t: TestApi, options: KvEngineComplianceOptions): EngineTestHelpers {
   const { it, expect } = t
 
   const test = (name: string, body: (engine: KvEngine, fixture: KvEngineFixture) => Promise<void>): void =>
@@ -60,7 +60,7 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
   const get = async (reader: EngineReader, key: string, cf: ColumnFamily = 'default') =>
     toText(await reader.get(cf, text(key)))
 
-  const keysIn = async (reader: EngineReader, bounds: IterateOptions = {}, cf: ColumnFamily = 'default') => {
+  const scanKeys = async (reader: EngineReader, bounds: IterateOptions = {}, cf: ColumnFamily = 'default') => {
     const iterator = reader.iterate(cf, bounds)
     const forward: string[] = []
     for (let found = await iterator.seekToFirst(); found; found = await iterator.next())
@@ -73,7 +73,7 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
     return forward.map((hex) => toText(Uint8Array.from(hex.match(/../g) ?? [], (byte) => Number.parseInt(byte, 16))))
   }
 
-  const at = (iterator: EngineIterator) => (iterator.valid ? toText(iterator.key) : 'invalid')
+  const currentKey = (iterator: EngineIterator) => (iterator.valid ? toText(iterator.key) : 'invalid')
 
   const expectClosedError = async (call: () => unknown) => {
     let thrown: unknown
@@ -85,5 +85,5 @@ export function engineTests(t: TestApi, options: KvEngineComplianceOptions): Eng
     expect(thrown).toBeInstanceOf(ClosedError)
   }
 
-  return { test, get, keysIn, at, expectClosedError }
+  return { test, get, scanKeys, currentKey, expectClosedError }
 }

@@ -3,7 +3,7 @@ import { columnFamilies } from '../src/column-family.ts'
 import { toHex } from '../src/hex.ts'
 import type { KeyChange, KvEngine } from '../src/kv-engine.ts'
 import {
-  engineTests,
+  createEngineTestHelpers,
   type KvEngineComplianceOptions,
   put,
   remove,
@@ -16,11 +16,11 @@ import type { TestApi } from './test-api.ts'
 /** Compliance tests for `EngineIterator`. */
 export function engineIteratorCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
-  const { test, keysIn, at, expectClosedError } = engineTests(t, options)
+  const { test, scanKeys, currentKey, expectClosedError } = createEngineTestHelpers(t, options)
 
   describe('iterators', () => {
     const letters = ['b', 'd', 'f', 'h']
-    const withLetters = (name: string, body: (engine: KvEngine) => Promise<void>) =>
+    const testWithLetterKeys = (name: string, body: (engine: KvEngine) => Promise<void>) =>
       test(name, async (engine) => {
         await engine.write(
           letters.map((letter) => put(letter, `value of ${letter}`)),
@@ -34,7 +34,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
         await body(engine)
       })
 
-    withLetters('start invalid, and are positioned by each kind of seek', async (engine) => {
+    testWithLetterKeys('start invalid, and are positioned by each kind of seek', async (engine) => {
       const iterator = engine.iterate('default')
       expect(iterator.valid).toBe(false)
       const seekCases: [string, string, string][] = [
@@ -46,73 +46,73 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       ]
       for (const [key, forward, backward] of seekCases) {
         expect(await iterator.seek(text(key))).toBe(forward !== 'invalid')
-        expect(at(iterator)).toBe(forward)
+        expect(currentKey(iterator)).toBe(forward)
         expect(await iterator.seekForPrev(text(key))).toBe(backward !== 'invalid')
-        expect(at(iterator)).toBe(backward)
+        expect(currentKey(iterator)).toBe(backward)
       }
       await iterator.seekToFirst()
-      expect(at(iterator)).toBe('b')
+      expect(currentKey(iterator)).toBe('b')
       expect(toText(iterator.value)).toBe('value of b')
       await iterator.seekToLast()
-      expect(at(iterator)).toBe('h')
+      expect(currentKey(iterator)).toBe('h')
       iterator.close()
     })
 
-    withLetters('become invalid past either end, and valid again after a seek', async (engine) => {
+    testWithLetterKeys('become invalid past either end, and valid again after a seek', async (engine) => {
       const iterator = engine.iterate('default')
       await iterator.seek(text('h'))
       expect(await iterator.next()).toBe(false)
       expect(iterator.valid).toBe(false)
       await iterator.seekForPrev(text('c'))
-      expect(at(iterator)).toBe('b')
+      expect(currentKey(iterator)).toBe('b')
       expect(await iterator.prev()).toBe(false)
       expect(iterator.valid).toBe(false)
       await iterator.seek(text('e'))
-      expect(at(iterator)).toBe('f')
+      expect(currentKey(iterator)).toBe('f')
       iterator.close()
     })
 
     for (const expectedCount of [undefined, 1, 2, 100]) {
-      withLetters(`change direction anywhere (expectedCount: ${expectedCount ?? 'unset'})`, async (engine) => {
+      testWithLetterKeys(`change direction anywhere (expectedCount: ${expectedCount ?? 'unset'})`, async (engine) => {
         const iterator = engine.iterate('default', expectedCount === undefined ? {} : { expectedCount })
         await iterator.seek(text('c'))
-        const visited = [at(iterator)]
+        const visited = [currentKey(iterator)]
         for (const move of 'npnnpnppnnn') {
           await (move === 'n' ? iterator.next() : iterator.prev())
-          visited.push(at(iterator))
+          visited.push(currentKey(iterator))
         }
         expect(visited).toEqual(['d', 'f', 'd', 'f', 'h', 'f', 'h', 'f', 'd', 'f', 'h', 'invalid'])
         await iterator.seekForPrev(text('g'))
         await iterator.next()
-        expect(at(iterator)).toBe('h')
+        expect(currentKey(iterator)).toBe('h')
         await iterator.seekToLast()
         await iterator.prev()
         await iterator.next()
-        expect(at(iterator)).toBe('h')
+        expect(currentKey(iterator)).toBe('h')
         iterator.close()
       })
     }
 
-    withLetters('respect their bounds: lower inclusive, upper exclusive', async (engine) => {
-      expect(await keysIn(engine, { lowerBound: text('d'), upperBound: text('h') })).toEqual(['d', 'f'])
-      expect(await keysIn(engine, { lowerBound: text('c') })).toEqual(['d', 'f', 'h'])
-      expect(await keysIn(engine, { upperBound: text('e') })).toEqual(['b', 'd'])
-      expect(await keysIn(engine, { lowerBound: emptyBytes, upperBound: emptyBytes })).toEqual(letters)
+    testWithLetterKeys('respect their bounds: lower inclusive, upper exclusive', async (engine) => {
+      expect(await scanKeys(engine, { lowerBound: text('d'), upperBound: text('h') })).toEqual(['d', 'f'])
+      expect(await scanKeys(engine, { lowerBound: text('c') })).toEqual(['d', 'f', 'h'])
+      expect(await scanKeys(engine, { upperBound: text('e') })).toEqual(['b', 'd'])
+      expect(await scanKeys(engine, { lowerBound: emptyBytes, upperBound: emptyBytes })).toEqual(letters)
       const iterator = engine.iterate('default', { lowerBound: text('d'), upperBound: text('h') })
       await iterator.seek(text('a'))
-      expect(at(iterator)).toBe('d')
+      expect(currentKey(iterator)).toBe('d')
       expect(await iterator.prev()).toBe(false)
       await iterator.seekForPrev(text('z'))
-      expect(at(iterator)).toBe('f')
+      expect(currentKey(iterator)).toBe('f')
       expect(await iterator.next()).toBe(false)
       for (const outside of ['h', 'i']) expect(await iterator.seek(text(outside))).toBe(false)
       for (const outside of ['a', 'c']) expect(await iterator.seekForPrev(text(outside))).toBe(false)
       await iterator.seekForPrev(text('h'))
-      expect(at(iterator)).toBe('f')
+      expect(currentKey(iterator)).toBe('f')
       iterator.close()
     })
 
-    withLetters('find nothing in an empty range', async (engine) => {
+    testWithLetterKeys('find nothing in an empty range', async (engine) => {
       for (const [lower, upper] of [
         ['d', 'd'],
         ['f', 'd'],
@@ -120,7 +120,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
         ['i', 'z'],
       ] as const) {
         const bounds = { lowerBound: text(lower), upperBound: text(upper) }
-        expect(await keysIn(engine, bounds)).toEqual([])
+        expect(await scanKeys(engine, bounds)).toEqual([])
         const iterator = engine.iterate('default', bounds)
         for (const key of ['a', 'd', 'e', 'z']) {
           expect(await iterator.seek(text(key))).toBe(false)
@@ -130,19 +130,19 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       }
     })
 
-    withLetters('copy their bounds, so the caller may reuse the buffers', async (engine) => {
+    testWithLetterKeys('copy their bounds, so the caller may reuse the buffers', async (engine) => {
       const bounds = { lowerBound: text('d'), upperBound: text('h') }
       const iterator = engine.iterate('default', bounds)
       bounds.lowerBound.fill(0x7a)
       bounds.upperBound.fill(0x61)
       await iterator.seekToFirst()
-      expect(at(iterator)).toBe('d')
+      expect(currentKey(iterator)).toBe('d')
       await iterator.seekToLast()
-      expect(at(iterator)).toBe('f')
+      expect(currentKey(iterator)).toBe('f')
       iterator.close()
     })
 
-    withLetters('return empty values with keysOnly', async (engine) => {
+    testWithLetterKeys('return empty values with keysOnly', async (engine) => {
       const iterator = engine.iterate('default', { keysOnly: true })
       expect(await iterator.seek(text('d'))).toBe(true)
       expect(toText(iterator.key)).toBe('d')
@@ -152,7 +152,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       iterator.close()
     })
 
-    test('return at least the newest version of each key with newestVersionBytes', async (engine) => {
+    test('return at least the newest version of each key with newestOnlySuffixBytes', async (engine) => {
       const versions = ['b-0000001', 'b-0000002', 'b-0000003', 'd-0000002', 'f-0000001', 'f-0000004']
       await engine.write(
         versions.map((version) => put(version)),
@@ -168,7 +168,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
           upperBound: text('g'),
           keysOnly: true,
           expectedCount: versions.length,
-          newestVersionBytes: 8,
+          newestOnlySuffixBytes: 8,
         })
         const newestForward = new Map<string, string>()
         for (let found = await iterator.seekToFirst(); found; found = await iterator.next()) {
@@ -187,7 +187,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       snapshot.release()
     })
 
-    withLetters('return views that stay intact after the iterator moves', async (engine) => {
+    testWithLetterKeys('return views that stay intact after the iterator moves', async (engine) => {
       const iterator = engine.iterate('default')
       const seen: [Uint8Array, Uint8Array][] = []
       for (let found = await iterator.seekToFirst(); found; found = await iterator.next())
@@ -200,17 +200,17 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       expect(seen.map(([key, value]) => [toText(key), toText(value)])).toEqual([...expected, ...expected.toReversed()])
     })
 
-    withLetters('see the engine as of their creation', async (engine) => {
+    testWithLetterKeys('see the engine as of their creation', async (engine) => {
       const iterator = engine.iterate('default')
       await engine.write([put('c'), remove('f'), put('d', 'new')], unsynced)
       expect(await iterator.seek(text('c'))).toBe(true)
       expect([toText(iterator.key), toText(iterator.value)]).toEqual(['d', 'value of d'])
       await iterator.next()
-      expect(at(iterator)).toBe('f')
+      expect(currentKey(iterator)).toBe('f')
       iterator.close()
     })
 
-    withLetters('close idempotently, and reject moves afterwards', async (engine) => {
+    testWithLetterKeys('close idempotently, and reject moves afterwards', async (engine) => {
       const iterator = engine.iterate('default')
       await iterator.seekToFirst()
       iterator.close()
@@ -306,7 +306,7 @@ export function engineIteratorCompliance(t: TestApi, options: KvEngineCompliance
       const visited: (string | undefined)[] = []
       for (const move of 'npnppnnn') {
         await (move === 'n' ? iterator.next() : iterator.prev())
-        visited.push(at(iterator))
+        visited.push(currentKey(iterator))
         expect(iterator.value.length).toBe(large.length)
       }
       expect(visited).toEqual(['c', 'b', 'c', 'b', 'a', 'b', 'c', 'd'])

@@ -20,22 +20,22 @@ export class ReferenceEngine {
     for (const change of batch) {
       const entries = this.#entries.get(change.cf)!
       const found = entries.findIndex(([key]) => compareBytes(key, change.key) >= 0)
-      const at = found < 0 ? entries.length : found
-      const present = found >= 0 && compareBytes(entries[found]![0], change.key) === 0 ? 1 : 0
-      if (change.type === 'put') entries.splice(at, present, [change.key, change.value])
-      else entries.splice(at, present)
+      const index = found < 0 ? entries.length : found
+      const deleteCount = found >= 0 && compareBytes(entries[found]![0], change.key) === 0 ? 1 : 0
+      if (change.type === 'put') entries.splice(index, deleteCount, [change.key, change.value])
+      else entries.splice(index, deleteCount)
     }
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): void {
-    const outside = this.#entries
+    const remaining = this.#entries
       .get(cf)!
       .filter(([key]) => compareBytes(key, start) < 0 || (end.length > 0 && compareBytes(key, end) >= 0))
-    this.#entries.set(cf, outside)
+    this.#entries.set(cf, remaining)
   }
 
   get(cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
-    return this.#entries.get(cf)!.find(([present]) => compareBytes(present, key) === 0)?.[1]
+    return this.#entries.get(cf)!.find(([entryKey]) => compareBytes(entryKey, key) === 0)?.[1]
   }
 
   /** The entries that an iterator with these options can visit, in key order. */

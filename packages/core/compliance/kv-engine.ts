@@ -2,7 +2,7 @@ import { emptyBytes } from '../src/byte-order.ts'
 import { columnFamilies } from '../src/column-family.ts'
 import { toHex } from '../src/hex.ts'
 import {
-  engineTests,
+  createEngineTestHelpers,
   type KvEngineComplianceOptions,
   put,
   remove,
@@ -10,21 +10,21 @@ import {
   toText,
   unsynced,
 } from './kv-engine-fixture.ts'
-import { runHistory } from './kv-engine-history.ts'
 import { engineIteratorCompliance } from './kv-engine-iterators.ts'
 import { TestDataGenerator } from './kv-engine-model.ts'
+import { runRandomOperations } from './kv-engine-random-operations.ts'
 import type { TestApi } from './test-api.ts'
 
 export type { KvEngineComplianceOptions, KvEngineFixture } from './kv-engine-fixture.ts'
 
 /** Seeds of the random operation sequences, and the number of operations in each sequence. */
-const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
-const historyOperationCount = 250
+const randomSeeds = [1, 2, 3, 5, 8, 13, 21, 34]
+const operationsPerSeed = 250
 
 /** Compliance suite for `KvEngine`. Tests every guarantee that the interface documents. */
 export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOptions): void {
   const { describe, expect } = t
-  const { test, get, keysIn, expectClosedError } = engineTests(t, options)
+  const { test, get, scanKeys, expectClosedError } = createEngineTestHelpers(t, options)
 
   describe('reads and writes', () => {
     test('reads written keys, and returns undefined for missing or deleted ones', async (engine) => {
@@ -47,7 +47,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       const remaining = await Promise.all(columnFamilies.map((cf) => get(engine, 'same', cf)))
       expect(remaining).toEqual(['default', undefined, undefined, 'raft'])
       for (const cf of columnFamilies)
-        expect((await keysIn(engine, {}, cf)).length).toBe(cf === 'lock' || cf === 'write' ? 0 : 1)
+        expect((await scanKeys(engine, {}, cf)).length).toBe(cf === 'lock' || cf === 'write' ? 0 : 1)
     })
 
     test('applies the last change when a batch changes a key more than once', async (engine) => {
@@ -65,7 +65,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       await Promise.all(writes)
       expect(resolved).toEqual(Array.from({ length: 200 }, (_, count) => count))
       expect(await get(engine, 'counter')).toBe('199')
-      expect(await keysIn(engine)).toEqual(['counter', 'key 199'])
+      expect(await scanKeys(engine)).toEqual(['counter', 'key 199'])
     })
 
     test('allows the caller to reuse its buffers once the write has resolved', async (engine) => {
@@ -75,17 +75,17 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       key.fill(0x7a)
       value.fill(0x7a)
       expect(await get(engine, 'key')).toBe('value')
-      expect(await keysIn(engine)).toEqual(['key'])
+      expect(await scanKeys(engine)).toEqual(['key'])
     })
 
     test('accepts keys and values that are views into larger buffers', async (engine) => {
-      const page = text('..key..value..')
+      const buffer = text('..key..value..')
       await engine.write(
-        [{ type: 'put', cf: 'default', key: page.subarray(2, 5), value: page.subarray(7, 12) }],
+        [{ type: 'put', cf: 'default', key: buffer.subarray(2, 5), value: buffer.subarray(7, 12) }],
         unsynced,
       )
-      expect(await keysIn(engine)).toEqual(['key'])
-      expect(toText(await engine.get('default', page.subarray(2, 5)))).toBe('value')
+      expect(await scanKeys(engine)).toEqual(['key'])
+      expect(toText(await engine.get('default', buffer.subarray(2, 5)))).toBe('value')
     })
 
     test('accepts an empty batch, empty values and values of 1 MiB', async (engine) => {
@@ -114,9 +114,9 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
           () => true,
         )
       expect(rejected).toBe(true)
-      expect(await keysIn(engine)).toEqual([])
+      expect(await scanKeys(engine)).toEqual([])
       await engine.write([put('b')], unsynced)
-      expect(await keysIn(engine)).toEqual(['b'])
+      expect(await scanKeys(engine)).toEqual(['b'])
     })
 
     test('keeps a value intact after the key is overwritten', async (engine) => {
@@ -138,29 +138,29 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
     })
 
     test('never exposes a partial batch to any kind of read', async (engine) => {
-      const cells = ['a', 'b', 'c', 'd']
-      const batch = (round: number) => cells.map((cell) => put(cell, String(round)))
+      const keys = ['a', 'b', 'c', 'd']
+      const batch = (round: number) => keys.map((key) => put(key, String(round)))
       await engine.write(batch(0), unsynced)
       let writing = true
       const writer = (async () => {
         for (let round = 1; round <= 300; round++) await engine.write(batch(round), { sync: round % 100 === 0 })
         writing = false
       })()
-      let last = 0
+      let lastRound = 0
       while (writing) {
         const snapshot = engine.snapshot()
         const iterator = engine.iterate('default')
-        const many = await engine.getMany('default', cells.map(text))
-        const seen = (await snapshot.getMany('default', cells.map(text))).map(toText)
-        const iterated: (string | undefined)[] = []
+        const engineValues = await engine.getMany('default', keys.map(text))
+        const snapshotValues = (await snapshot.getMany('default', keys.map(text))).map(toText)
+        const iteratorValues: (string | undefined)[] = []
         for (let found = await iterator.seekToFirst(); found; found = await iterator.next())
-          iterated.push(toText(iterator.value))
-        for (const one of [seen, iterated, many.map(toText)]) {
-          expect(one.length).toBe(cells.length)
-          expect(new Set(one).size).toBe(1)
+          iteratorValues.push(toText(iterator.value))
+        for (const values of [snapshotValues, iteratorValues, engineValues.map(toText)]) {
+          expect(values.length).toBe(keys.length)
+          expect(new Set(values).size).toBe(1)
         }
-        expect(Number(seen[0]) >= last).toBe(true)
-        last = Number(seen[0])
+        expect(Number(snapshotValues[0]) >= lastRound).toBe(true)
+        lastRound = Number(snapshotValues[0])
         iterator.close()
         snapshot.release()
       }
@@ -179,8 +179,8 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await get(snapshot, 'b')).toBe('2')
       expect(await get(snapshot, 'c')).toBe(undefined)
       expect(await get(snapshot, 'm', 'lock')).toBe('x')
-      expect(await keysIn(snapshot)).toEqual(['a', 'b'])
-      expect(await keysIn(engine)).toEqual(['c'])
+      expect(await scanKeys(snapshot)).toEqual(['a', 'b'])
+      expect(await scanKeys(engine)).toEqual(['c'])
       snapshot.release()
     })
 
@@ -192,7 +192,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       expect(await get(snapshot, 'a')).toBe('1')
       await after
       expect(await get(snapshot, 'a')).toBe('1')
-      expect(await keysIn(snapshot)).toEqual(['a'])
+      expect(await scanKeys(snapshot)).toEqual(['a'])
       snapshot.release()
     })
 
@@ -204,7 +204,7 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       }
       for (const index of [0, 7, 49, 20]) {
         expect(await get(snapshots[index]!, 'round')).toBe(String(index))
-        expect((await keysIn(snapshots[index]!)).length).toBe(index + 2)
+        expect((await scanKeys(snapshots[index]!)).length).toBe(index + 2)
         snapshots[index]!.release()
       }
       expect(await get(snapshots[8]!, 'round')).toBe('8')
@@ -240,28 +240,28 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
         )
       await fill()
       await engine.deleteRange('default', text('b'), text('c'), unsynced)
-      expect(await keysIn(engine)).toEqual(['a', 'c', 'd', '\xff\xff'])
+      expect(await scanKeys(engine)).toEqual(['a', 'c', 'd', '\xff\xff'])
       await engine.deleteRange('default', text('c'), text('c'), unsynced)
       await engine.deleteRange('default', text('d'), text('a'), unsynced)
-      expect(await keysIn(engine)).toEqual(['a', 'c', 'd', '\xff\xff'])
+      expect(await scanKeys(engine)).toEqual(['a', 'c', 'd', '\xff\xff'])
       await engine.deleteRange('default', text('d'), emptyBytes, { sync: true })
-      expect(await keysIn(engine)).toEqual(['a', 'c'])
+      expect(await scanKeys(engine)).toEqual(['a', 'c'])
       await fill()
       await engine.deleteRange('default', emptyBytes, text('b\x00'), unsynced)
-      expect(await keysIn(engine)).toEqual(['b\x00', 'c', 'd', '\xff\xff'])
+      expect(await scanKeys(engine)).toEqual(['b\x00', 'c', 'd', '\xff\xff'])
       await engine.deleteRange('default', emptyBytes, emptyBytes, unsynced)
-      expect(await keysIn(engine)).toEqual([])
+      expect(await scanKeys(engine)).toEqual([])
     })
 
     test('are deleted in order with the surrounding writes', async (engine) => {
       const before = Array.from({ length: 5000 }, (_, index) => put(`k${index}`, 'before'))
-      const done = [
+      const writes = [
         engine.write(before, unsynced),
         engine.deleteRange('default', text('k'), text('l'), unsynced),
         engine.write([put('k7', 'after')], unsynced),
       ]
-      await Promise.all(done)
-      expect(await keysIn(engine)).toEqual(['k7'])
+      await Promise.all(writes)
+      expect(await scanKeys(engine)).toEqual(['k7'])
       expect(await get(engine, 'k7')).toBe('after')
     })
 
@@ -311,9 +311,9 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       await Promise.all([...writes, closed])
       expect(settled.indexOf('close')).toBe(20)
       if (!engine.supports.durable || fixture.reopen === undefined) return
-      const again = await fixture.reopen()
-      expect((await keysIn(again)).length).toBe(20)
-      await again.close()
+      const reopened = await fixture.reopen()
+      expect((await scanKeys(reopened)).length).toBe(20)
+      await reopened.close()
     })
 
     test('loses no synced write, if the engine is durable', async (engine, fixture) => {
@@ -324,18 +324,18 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       await engine.syncWal()
       await engine.deleteRange('default', text('a'), text('b'), { sync: true })
       await engine.close()
-      const again = await fixture.reopen!()
-      expect(await keysIn(again)).toEqual(['c'])
-      expect(await get(again, 'b', 'raft')).toBe('2')
-      await again.write([put('d')], { sync: true })
-      await again.close()
+      const reopened = await fixture.reopen!()
+      expect(await scanKeys(reopened)).toEqual(['c'])
+      expect(await get(reopened, 'b', 'raft')).toBe('2')
+      await reopened.write([put('d')], { sync: true })
+      await reopened.close()
     })
   })
 
   describe('random operations', () => {
-    for (const seed of historySeeds) {
+    for (const seed of randomSeeds) {
       test(`matches the reference implementation (seed ${seed})`, async (engine) => {
-        await runHistory(engine, seed, historyOperationCount)
+        await runRandomOperations(engine, seed, operationsPerSeed)
       })
     }
 
@@ -343,16 +343,16 @@ export function kvEngineCompliance(t: TestApi, options: KvEngineComplianceOption
       const seed = 4711
       const rng = new TestDataGenerator(seed)
       const batches = Array.from({ length: 500 }, () => rng.changes())
-      const last = new Map<string, string | undefined>()
+      const expectedValues = new Map<string, string | undefined>()
       for (const change of batches.flat()) {
-        last.set(`${change.cf} ${toHex(change.key)}`, change.type === 'put' ? toHex(change.value) : undefined)
+        expectedValues.set(`${change.cf} ${toHex(change.key)}`, change.type === 'put' ? toHex(change.value) : undefined)
       }
       await Promise.all(batches.map((batch, index) => engine.write(batch, { sync: index % 97 === 0 })))
       const wrong: string[] = []
       for (const change of batches.flat()) {
         const value = await engine.get(change.cf, change.key)
         const name = `${change.cf} ${toHex(change.key)}`
-        if ((value === undefined ? undefined : toHex(value)) !== last.get(name)) wrong.push(name)
+        if ((value === undefined ? undefined : toHex(value)) !== expectedValues.get(name)) wrong.push(name)
       }
       expect({ seed, wrong }).toEqual({ seed, wrong: [] })
     })

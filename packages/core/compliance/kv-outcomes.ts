@@ -30,13 +30,13 @@ export function writeOutcomeTests({ it, expect }: TestApi, step: string, options
       const reported = [await write(kv, context, keyOf(0))]
       // Some implementations acknowledge a write before applying it, but suspend that optimization for a while after a
       // read. Read here so that the following writes wait for apply, and an apply failure reaches the writer.
-      const before = await kv.snapshot(context)
-      before.release()
+      const earlySnapshot = await kv.snapshot(context)
+      earlySnapshot.release()
       faults!.failAt(step)
       reported.push(...(await Promise.all([1, 2].map((index) => write(kv, context, keyOf(index))))))
       reported.push(await write(kv, context, keyOf(3)))
       expect(reported[0]).toBe('written')
-      expect(reported.filter((one) => typeof one === 'object')).toEqual([])
+      expect(reported.filter((outcome) => typeof outcome === 'object')).toEqual([])
 
       const reopened = await faults!.reopen()
       const snapshot = await reopened.snapshot(context)
@@ -46,7 +46,7 @@ export function writeOutcomeTests({ it, expect }: TestApi, step: string, options
       )
       snapshot.release()
       const found = values.map((value) => (value === undefined ? 'not written' : 'written'))
-      expect(reported.map((one, index) => (one === 'unknown' ? one : found[index]))).toEqual(reported)
+      expect(reported.map((outcome, index) => (outcome === 'unknown' ? outcome : found[index]))).toEqual(reported)
     } finally {
       await dispose()
     }

@@ -81,8 +81,8 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       const before = await kv.snapshot(context)
       await kv.write(context, [put('a', '2'), { type: 'delete', cf: 'default', key: text('b') }, put('c', '2')])
       expect(toText(await before.get('default', text('a')))).toBe('1')
-      const many = await before.getMany('default', [text('c'), text('b'), text('a')])
-      expect(many.map(toText)).toEqual([undefined, '1', '1'])
+      const values = await before.getMany('default', [text('c'), text('b'), text('a')])
+      expect(values.map(toText)).toEqual([undefined, '1', '1'])
       before.release()
       expect(await scanAll(kv, context)).toEqual(['a=2', 'c=2'])
     })
@@ -122,17 +122,17 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
     test('reports each stage at most once, in order: committed before the write resolves, applied before a read', async ({
       kv,
     }, context) => {
-      const seen: (WriteStage | 'done' | 'seen')[] = []
-      await kv.write(context, [put('a', '1')], (stage) => seen.push(stage))
-      seen.push('done')
+      const events: (WriteStage | 'done' | 'seen')[] = []
+      await kv.write(context, [put('a', '1')], (stage) => events.push(stage))
+      events.push('done')
       const snapshot = await kv.snapshot(context)
-      seen.push('seen')
+      events.push('seen')
       snapshot.release()
       const stages: readonly (WriteStage | 'done' | 'seen')[] = ['proposed', 'committed', 'applied']
-      expect(seen.filter((stage) => stages.includes(stage))).toEqual(stages.filter((stage) => seen.includes(stage)))
-      expect(seen.indexOf('done')).toBeGreaterThan(seen.indexOf('committed'))
-      expect(seen.indexOf('applied')).toBeGreaterThan(-1)
-      expect(seen.indexOf('seen')).toBeGreaterThan(seen.indexOf('applied'))
+      expect(events.filter((stage) => stages.includes(stage))).toEqual(stages.filter((stage) => events.includes(stage)))
+      expect(events.indexOf('done')).toBeGreaterThan(events.indexOf('committed'))
+      expect(events.indexOf('applied')).toBeGreaterThan(-1)
+      expect(events.indexOf('seen')).toBeGreaterThan(events.indexOf('applied'))
     })
 
     test('applies concurrent writes in a single order', async ({ kv }, context) => {
@@ -151,18 +151,18 @@ export function kvCompliance(t: TestApi, options: KvComplianceOptions): void {
       region,
     }, context) => {
       const peer = region.peers[0]!
-      const wrong: readonly (readonly [KvContext, abstract new (...args: never) => Error])[] = [
+      const invalidCases: readonly (readonly [KvContext, abstract new (...args: never) => Error])[] = [
         [{ ...context, peer: { id: peer.id, storeId: peer.storeId + 1000 } }, StoreNotMatchError],
         [{ ...context, peer: { id: peer.id + 1000, storeId: peer.storeId } }, PeerMismatchError],
         [{ ...context, regionId: region.id + 1000 }, RegionNotFoundError],
         [{ ...context, epoch: { ...region.epoch, version: region.epoch.version + 1 } }, EpochNotMatchError],
         [{ ...context, epoch: { ...region.epoch, version: region.epoch.version - 1 } }, EpochNotMatchError],
       ]
-      for (const [bad, kind] of wrong) {
-        expect(await captureError(() => kv.snapshot(bad))).toBeInstanceOf(kind)
-        expect(await captureError(() => kv.write(bad, [put('a', '1')]))).toBeInstanceOf(kind)
+      for (const [invalidContext, errorClass] of invalidCases) {
+        expect(await captureError(() => kv.snapshot(invalidContext))).toBeInstanceOf(errorClass)
+        expect(await captureError(() => kv.write(invalidContext, [put('a', '1')]))).toBeInstanceOf(errorClass)
       }
-      const mismatch = await captureError(() => kv.snapshot(wrong[3]![0]))
+      const mismatch = await captureError(() => kv.snapshot(invalidCases[3]![0]))
       expect((mismatch as EpochNotMatchError).currentRegions[0]).toEqual(region)
       expect(await scanAll(kv, context)).toEqual([])
     })

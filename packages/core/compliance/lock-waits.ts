@@ -24,14 +24,14 @@ export interface LockWaitsComplianceOptions {
  */
 export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOptions): void {
   const { describe, it, expect } = t
-  const key = (at: number) => Uint8Array.of(0x6b, at)
+  const key = (keyIndex: number) => Uint8Array.of(0x6b, keyIndex)
 
   interface TestContext extends LockWaitsFixture {
     /**
      * Starts waiting for the lock of transaction `lockTs`. The result is stored in `results` under the waiter's start
      * timestamp.
      */
-    startWaiting(startTs: bigint, at: number, lockTs: bigint, wait?: Partial<LockWait>): Promise<void>
+    startWaiting(startTs: bigint, keyIndex: number, lockTs: bigint, overrides?: Partial<LockWait>): Promise<void>
     readonly results: Map<bigint, LockWaitResult>
   }
 
@@ -39,11 +39,11 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
     it(name, async () => {
       const fixture = await options.create()
       const results = new Map<bigint, LockWaitResult>()
-      const startWaiting: TestContext['startWaiting'] = async (startTs, at, lockTs, wait) => {
+      const startWaiting: TestContext['startWaiting'] = async (startTs, keyIndex, lockTs, overrides) => {
         const [isFirstLock, tag, deadline] = [false, new Uint8Array(0), fixture.now() + 1_000]
         results.set(
           startTs,
-          await fixture.waits.wait({ key: key(at), startTs, lockTs, isFirstLock, tag, deadline, ...wait }),
+          await fixture.waits.wait({ key: key(keyIndex), startTs, lockTs, isFirstLock, tag, deadline, ...overrides }),
         )
       }
       if (fixture.waits.supports.waits) {
@@ -57,7 +57,7 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
 
   describe('lock waits compliance', () => {
     test('a release wakes only the waiters for its keys', async ({ waits, startWaiting, results, advance }) => {
-      const all = [startWaiting(20n, 1, 10n), startWaiting(21n, 1, 10n), startWaiting(22n, 2, 10n)]
+      const pendingWaits = [startWaiting(20n, 1, 10n), startWaiting(21n, 1, 10n), startWaiting(22n, 2, 10n)]
       await advance(10)
       expect([...results]).toEqual([])
       waits.release({ startTs: 10n, commitTs: 15n, keys: [key(1), key(3)] })
@@ -69,16 +69,16 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
         undefined,
       ])
       await advance(1_000)
-      await Promise.all(all)
+      await Promise.all(pendingWaits)
       expect(results.get(22n)).toEqual({ type: 'timeout' })
     })
 
     test('the oldest transaction wakes first', async ({ waits, startWaiting, results, advance }) => {
-      const all = [startWaiting(22n, 1, 10n), startWaiting(20n, 1, 10n), startWaiting(21n, 1, 10n)]
+      const pendingWaits = [startWaiting(22n, 1, 10n), startWaiting(20n, 1, 10n), startWaiting(21n, 1, 10n)]
       await advance(1)
       waits.release({ startTs: 10n, commitTs: 0n, keys: [key(1)] })
       await advance(500)
-      await Promise.all(all)
+      await Promise.all(pendingWaits)
       expect([...results.keys()][0]).toBe(20n)
     })
 
@@ -96,11 +96,11 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
     })
 
     test('a wait ends when its client cancels', async ({ startWaiting, results, advance }) => {
-      const client = new AbortController()
-      const wait = startWaiting(20n, 1, 10n, { signal: client.signal })
+      const controller = new AbortController()
+      const wait = startWaiting(20n, 1, 10n, { signal: controller.signal })
       const alreadyCancelled = startWaiting(21n, 1, 10n, { signal: AbortSignal.abort() })
       await advance(1)
-      client.abort()
+      controller.abort()
       await advance(1)
       await Promise.all([wait, alreadyCancelled])
       expect([results.get(20n), results.get(21n)]).toEqual([{ type: 'timeout' }, { type: 'timeout' }])
@@ -111,20 +111,22 @@ export function lockWaitsCompliance(t: TestApi, options: LockWaitsComplianceOpti
       results,
       advance,
     }) => {
-      const all = [startWaiting(20n, 1, 10n)]
+      const pendingWaits = [startWaiting(20n, 1, 10n)]
       await advance(10)
-      all.push(startWaiting(10n, 2, 20n))
+      pendingWaits.push(startWaiting(10n, 2, 20n))
       await advance(100)
       expect(results.has(20n)).toBe(false)
       const result = results.get(10n)
       if (result?.type !== 'deadlock') throw new Error(`expected a deadlock, got ${result?.type}`)
-      expect(result.chain.map(({ startTs, waitsForTs, key: waited }) => [startTs, waitsForTs, [...waited]])).toEqual([
+      expect(
+        result.chain.map(({ startTs, waitsForTs, key: lockedKey }) => [startTs, waitsForTs, [...lockedKey]]),
+      ).toEqual([
         [20n, 10n, [...key(1)]],
         [10n, 20n, [...key(2)]],
       ])
-      expect(result.heldKeyHash).toBe(result.chain[0]!.keyHash)
+      expect(result.deadlockKeyHash).toBe(result.chain[0]!.keyHash)
       await advance(1_000)
-      await Promise.all(all)
+      await Promise.all(pendingWaits)
     })
   })
 }

@@ -81,16 +81,16 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
     })
 
     testIfSupported('scans in key order, within bounds and limit', ({ locks }) => {
-      locks.acquire([5, 1, 9, 3, 7].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
-      const found = (start: Uint8Array, end: Uint8Array, limit: number) =>
-        locks.scan(start, end, limit).map((each) => Number(each.lock.startTs))
-      expect(found(unbounded, unbounded, 100)).toEqual([1, 3, 5, 7, 9])
-      expect(found(key(3), key(7), 100)).toEqual([3, 5])
-      expect(found(key(2), key(8), 2)).toEqual([3, 5])
-      expect(found(key(4), unbounded, 100)).toEqual([5, 7, 9])
-      expect(found(unbounded, key(5), 100)).toEqual([1, 3])
-      expect(found(key(6), key(7), 100)).toEqual([])
-      expect(found(unbounded, unbounded, 0)).toEqual([])
+      locks.acquire([5, 1, 9, 3, 7].map((index) => ({ key: key(index), lock: lock(BigInt(index)) })))
+      const scanStartTs = (start: Uint8Array, end: Uint8Array, limit: number) =>
+        locks.scan(start, end, limit).map((entry) => Number(entry.lock.startTs))
+      expect(scanStartTs(unbounded, unbounded, 100)).toEqual([1, 3, 5, 7, 9])
+      expect(scanStartTs(key(3), key(7), 100)).toEqual([3, 5])
+      expect(scanStartTs(key(2), key(8), 2)).toEqual([3, 5])
+      expect(scanStartTs(key(4), unbounded, 100)).toEqual([5, 7, 9])
+      expect(scanStartTs(unbounded, key(5), 100)).toEqual([1, 3])
+      expect(scanStartTs(key(6), key(7), 100)).toEqual([])
+      expect(scanStartTs(unbounded, unbounded, 0)).toEqual([])
       expect(lockedKeys(locks)).toEqual(['6B01', '6B03', '6B05', '6B07', '6B09'])
     })
 
@@ -122,7 +122,7 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
     })
 
     testIfSupported('keeps a lock visible until its removal has finished', ({ locks }) => {
-      locks.acquire([1, 2, 3].map((at) => ({ key: key(at), lock: lock(BigInt(at)) })))
+      locks.acquire([1, 2, 3].map((index) => ({ key: key(index), lock: lock(BigInt(index)) })))
       const removal = expectRemoval(locks.beginRemoval([key(2), key(3), key(4)]))
       expect(locks.get(key(2))?.startTs).toBe(2n)
       expect(lockedKeys(locks)).toEqual(['6B01', '6B02', '6B03'])
@@ -141,8 +141,8 @@ export function memoryLocksCompliance(t: TestApi, options: MemoryLocksCompliance
   })
 }
 
-function key(at: number): Uint8Array {
-  return Uint8Array.of(0x6b, at)
+function key(index: number): Uint8Array {
+  return Uint8Array.of(0x6b, index)
 }
 
 function numberedKey(index: number): Uint8Array {
@@ -156,5 +156,5 @@ function lock(startTs: bigint): MemoryLock {
 /** The keys of all locks, in hex. */
 function lockedKeys(locks: MemoryLocks): string[] {
   const unbounded = new Uint8Array(0)
-  return locks.scan(unbounded, unbounded, 1_000).map((each) => toHex(each.key))
+  return locks.scan(unbounded, unbounded, 1_000).map((entry) => toHex(entry.key))
 }

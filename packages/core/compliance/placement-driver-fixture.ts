@@ -38,7 +38,7 @@ export function storeMeta(id: number, address: string): StoreMeta {
   }
 }
 
-export function stats(storeId: number) {
+export function storeStats(storeId: number) {
   return {
     storeId,
     capacityBytes: 1000,
@@ -97,7 +97,7 @@ export async function splitIntoThreeRegions({
 }: PlacementDriverFixture): Promise<[Region, Region, Region]> {
   const { region, store } = await bootstrapCluster(pd)
   const firstId = await pd.allocateIds(4)
-  const part = (index: number, startKey: Uint8Array, endKey: Uint8Array): Region => ({
+  const newRegion = (index: number, startKey: Uint8Array, endKey: Uint8Array): Region => ({
     id: firstId + index,
     startKey,
     endKey,
@@ -105,9 +105,10 @@ export async function splitIntoThreeRegions({
     peers: [{ id: firstId + index + 2, storeId: store.id, role: 'voter' }],
   })
   const left: Region = { ...region, endKey: key('i'), epoch: { confVer: 1, version: 3 } }
-  const middle = part(0, key('i'), key('p'))
-  const right = part(1, key('p'), key(''))
-  for (const each of [left, middle, right]) await pd.regionHeartbeat(heartbeat(each, each.peers[0]!))
+  const middle = newRegion(0, key('i'), key('p'))
+  const right = newRegion(1, key('p'), key(''))
+  for (const splitRegion of [left, middle, right])
+    await pd.regionHeartbeat(heartbeat(splitRegion, splitRegion.peers[0]!))
   await waitForHeartbeats?.()
   return [left, middle, right]
 }

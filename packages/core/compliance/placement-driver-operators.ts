@@ -5,8 +5,8 @@ import {
   heartbeat,
   key,
   type PlacementDriverFixture,
-  stats,
   storeMeta,
+  storeStats,
 } from './placement-driver-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
@@ -46,7 +46,7 @@ export function operatorTests(
         const { store, region } = await bootstrapCluster(pd)
         const second = storeMeta(await pd.allocateIds(1), 'second:20160')
         await pd.putStore(second)
-        for (const each of [store, second]) await pd.storeHeartbeat(stats(each.id))
+        for (const upStore of [store, second]) await pd.storeHeartbeat(storeStats(upStore.id))
         const received: RegionOperator[] = []
         let isInsideCall = false
         const heartbeats = pd.openRegionHeartbeats(store.id, (operator) => {
@@ -59,32 +59,34 @@ export function operatorTests(
           isInsideCall = false
           await sent
         }
-        const awaitOperator = async (reported: Region, wanted: string) => {
+        const awaitOperator = async (reported: Region, changeType: string) => {
           const receivedBefore = received.length
           for (let attempt = 0; attempt < maxAttempts; attempt++) {
             await report(reported)
             await waitForOperators(fixture)
             const found = received.slice(receivedBefore).find(({ epoch, step }) => {
               return (
-                epoch.confVer === reported.epoch.confVer && step.type === 'change-peer' && step.change.type === wanted
+                epoch.confVer === reported.epoch.confVer &&
+                step.type === 'change-peer' &&
+                step.change.type === changeType
               )
             })
             if (found !== undefined) return found
           }
-          throw new Error(`no ${wanted} operator arrived`)
+          throw new Error(`no ${changeType} operator arrived`)
         }
         const first = await awaitOperator(region, 'add-learner')
         expect([first.regionId, first.epoch, first.targetPeer]).toEqual([region.id, region.epoch, region.peers[0]])
-        const again = await awaitOperator(region, 'add-learner')
-        expect(again.step).toEqual(first.step)
+        const resent = await awaitOperator(region, 'add-learner')
+        expect(resent.step).toEqual(first.step)
         const added = first.step.type === 'change-peer' ? first.step.change.peer : undefined
         expect(added?.storeId).toBe(second.id)
-        const grown: Region = {
+        const withLearner: Region = {
           ...region,
           epoch: { ...region.epoch, confVer: region.epoch.confVer + 1 },
           peers: [...region.peers, { id: added!.id, storeId: second.id, role: 'learner' }],
         }
-        const promotion = await awaitOperator(grown, 'add-voter')
+        const promotion = await awaitOperator(withLearner, 'add-voter')
         expect(promotion.step).toEqual({
           type: 'change-peer',
           change: { type: 'add-voter', peer: { id: added!.id, storeId: second.id, role: 'voter' } },
@@ -104,9 +106,9 @@ export function operatorTests(
         const current: Region = { ...region, epoch: { confVer: 2, version: 2 } }
         await pd.regionHeartbeat(heartbeat(current, region.peers[0]!))
         await fixture.waitForHeartbeats?.()
-        const given = await pd.askSplit(current, 3)
-        expect(given.length).toBe(3)
-        const ids = given.flatMap(({ regionId, peerIds }) => [regionId, ...peerIds])
+        const splitIds = await pd.askSplit(current, 3)
+        expect(splitIds.length).toBe(3)
+        const ids = splitIds.flatMap(({ regionId, peerIds }) => [regionId, ...peerIds])
         expect(ids.length).toBe(6)
         expect(new Set(ids).size).toBe(6)
         expect((await pd.allocateIds(1)) > Math.max(...ids)).toBe(true)

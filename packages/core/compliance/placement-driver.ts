@@ -8,8 +8,8 @@ import {
   key,
   type PlacementDriverFixture,
   splitIntoThreeRegions,
-  stats,
   storeMeta,
+  storeStats,
 } from './placement-driver-fixture.ts'
 import { operatorTests } from './placement-driver-operators.ts'
 import type { TestApi } from './test-api.ts'
@@ -112,7 +112,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         withFixture(async ({ pd }) => {
           const { store, region } = await initialStoreAndRegion(pd)
           const peer = region.peers[0]!
-          const wrong: Region[] = [
+          const invalidRegions: Region[] = [
             { ...region, startKey: key('a') },
             { ...region, endKey: key('z') },
             { ...region, id: 0 },
@@ -121,7 +121,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
             { ...region, peers: [{ ...peer, storeId: store.id + 1 }] },
             { ...region, peers: [{ ...peer, id: 0 }] },
           ]
-          for (const candidate of wrong) expect(await rejects(pd.bootstrap(store, candidate))).toBe(true)
+          for (const candidate of invalidRegions) expect(await rejects(pd.bootstrap(store, candidate))).toBe(true)
           expect(await rejects(pd.bootstrap({ ...store, id: 0 }, region))).toBe(true)
           expect(await pd.isBootstrapped()).toBe(false)
           expect(await pd.bootstrap(store, region)).toBe('bootstrapped')
@@ -249,8 +249,8 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
       it('can send heartbeats only once registered', () =>
         withFixture(async ({ pd }) => {
           const { store } = await bootstrapCluster(pd)
-          await pd.storeHeartbeat(stats(store.id))
-          expect(await rejects(pd.storeHeartbeat(stats(await pd.allocateIds(1))))).toBe(true)
+          await pd.storeHeartbeat(storeStats(store.id))
+          expect(await rejects(pd.storeHeartbeat(storeStats(await pd.allocateIds(1))))).toBe(true)
         }))
 
       it('can report resolved timestamps only once registered', () =>
@@ -319,7 +319,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           const leader = region.peers[0]!
           const current: Region = { ...region, epoch: { confVer: 3, version: 3 } }
           await pd.regionHeartbeat(heartbeat(current, leader, 7))
-          const older = [
+          const staleHeartbeats = [
             heartbeat({ ...current, epoch: { confVer: 3, version: 2 } }, leader, 7),
             heartbeat({ ...current, epoch: { confVer: 2, version: 3 } }, leader, 7),
             heartbeat(current, { ...leader, id: leader.id + 1 }, 6),
@@ -330,7 +330,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
             ),
           ]
           // An implementation may reject or ignore these heartbeats. Either way, its region metadata must not change.
-          for (const report of older) await rejects(pd.regionHeartbeat(report))
+          for (const report of staleHeartbeats) await rejects(pd.regionHeartbeat(report))
           await fixture.waitForHeartbeats?.()
           expect(await pd.regionsInRange(key(''), key(''), 0)).toEqual([{ region: current, leader }])
         }))
@@ -385,7 +385,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
     })
 
     describe('service safe points', () => {
-      const never = Number.POSITIVE_INFINITY
+      const infiniteTtl = Number.POSITIVE_INFINITY
 
       it('initially include only gc_worker, and an update returns the minimum', () =>
         withFixture((fixture) =>
@@ -397,16 +397,16 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
               expect(await pd.updateServiceSafePoint('backup', 100n, 1000)).toEqual({
                 serviceId: 'gc_worker',
                 safePoint: 0n,
-                ttlSeconds: never,
+                ttlSeconds: infiniteTtl,
               })
-              const moved = await pd.updateServiceSafePoint('gc_worker', pastTimestamp, never)
-              expect(moved.serviceId).toBe('backup')
-              expect(moved.safePoint).toBe(100n)
-              expect(moved.ttlSeconds > 900 && moved.ttlSeconds <= 1000).toBe(true)
+              const minimum = await pd.updateServiceSafePoint('gc_worker', pastTimestamp, infiniteTtl)
+              expect(minimum.serviceId).toBe('backup')
+              expect(minimum.safePoint).toBe(100n)
+              expect(minimum.ttlSeconds > 900 && minimum.ttlSeconds <= 1000).toBe(true)
             },
             async (pd) => {
-              const lowest = await pd.updateServiceSafePoint('changefeed', pastTimestamp + 5n, 1000)
-              expect([lowest.serviceId, lowest.safePoint]).toEqual(['backup', 100n])
+              const minimum = await pd.updateServiceSafePoint('changefeed', pastTimestamp + 5n, 1000)
+              expect([minimum.serviceId, minimum.safePoint]).toEqual(['backup', 100n])
             },
           ),
         ))
@@ -415,11 +415,15 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
         withFixture(async ({ pd }) => {
           await bootstrapCluster(pd)
           await pd.updateServiceSafePoint('backup', 100n, 1000)
-          await pd.updateServiceSafePoint('gc_worker', 200n, never)
-          const late = await pd.updateServiceSafePoint('changefeed', 50n, 1000)
-          expect([late.serviceId, late.safePoint]).toEqual(['backup', 100n])
-          const after = await pd.updateServiceSafePoint('backup', 0n, 0)
-          expect([after.serviceId, after.safePoint, after.ttlSeconds]).toEqual(['gc_worker', 200n, never])
+          await pd.updateServiceSafePoint('gc_worker', 200n, infiniteTtl)
+          const afterStaleUpdate = await pd.updateServiceSafePoint('changefeed', 50n, 1000)
+          expect([afterStaleUpdate.serviceId, afterStaleUpdate.safePoint]).toEqual(['backup', 100n])
+          const afterRemoval = await pd.updateServiceSafePoint('backup', 0n, 0)
+          expect([afterRemoval.serviceId, afterRemoval.safePoint, afterRemoval.ttlSeconds]).toEqual([
+            'gc_worker',
+            200n,
+            infiniteTtl,
+          ])
         }))
 
       it('reject an empty service ID and the removal of gc_worker', () =>

@@ -25,8 +25,8 @@ export interface RaftLogEngineComplianceOptions {
 }
 
 /** Seeds of the random operation sequences, and the number of steps in each sequence. */
-const historySeeds = [1, 2, 3, 5, 8, 13, 21, 34]
-const historyStepCount = 200
+const randomSeeds = [1, 2, 3, 5, 8, 13, 21, 34]
+const stepsPerSeed = 200
 
 const bytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0))
 const toText = (data: Uint8Array | undefined): string | undefined =>
@@ -50,7 +50,7 @@ const synced = { sync: true }
 const unsynced = { sync: false }
 
 /** Behaves like Node's Buffer, whose `slice` returns a view rather than a copy. */
-class ReusedBuffer extends Uint8Array {
+class NodeLikeBuffer extends Uint8Array {
   override slice(start?: number, end?: number): Uint8Array<ArrayBuffer> {
     return this.subarray(start, end) as Uint8Array<ArrayBuffer>
   }
@@ -80,12 +80,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     return undefined
   }
 
-  const log = async (engine: RaftLogEngine, regionId: number): Promise<(string | undefined)[]> => {
+  const readLog = async (engine: RaftLogEngine, regionId: number): Promise<(string | undefined)[]> => {
     const first = engine.firstIndex(regionId)
     if (first === undefined) return []
     return (await engine.entries(regionId, first, engine.lastIndex(regionId)! + 1)).map(toText)
   }
-  const values = async (
+  const readValues = async (
     engine: RaftLogEngine,
     regionId: number,
     ...range: Parameters<RaftLogEngine['values']> extends [unknown, ...infer Rest] ? Rest : never
@@ -107,9 +107,9 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
 
     test('are unaffected when the caller reuses its buffers', async (engine) => {
       const [key, value, entry] = [
-        ReusedBuffer.from(bytes('k')),
-        ReusedBuffer.from(bytes('v')),
-        ReusedBuffer.from(bytes('e')),
+        NodeLikeBuffer.from(bytes('k')),
+        NodeLikeBuffer.from(bytes('v')),
+        NodeLikeBuffer.from(bytes('e')),
       ]
       await engine.write(
         [
@@ -125,21 +125,25 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
 
     test('may be empty, large, or contain any bytes', async (engine) => {
       const long = Uint8Array.from({ length: 300_000 }, (_, at) => (at * 7 + (at >>> 9)) & 255)
-      const all = Uint8Array.from({ length: 256 }, (_, at) => at)
+      const allByteValues = Uint8Array.from({ length: 256 }, (_, at) => at)
       await engine.write(
-        [{ type: 'append', regionId: 1, firstIndex: 1, entries: [emptyBytes, all, long, emptyBytes] }],
+        [{ type: 'append', regionId: 1, firstIndex: 1, entries: [emptyBytes, allByteValues, long, emptyBytes] }],
         unsynced,
       )
       const readBack = await engine.entries(1, 1, 5)
       expect(readBack.map(({ length }) => length)).toEqual([0, 256, 300_000, 0])
-      expect(equalBytes(readBack[1]!, all) && equalBytes(readBack[2]!, long)).toBe(true)
+      expect(equalBytes(readBack[1]!, allByteValues) && equalBytes(readBack[2]!, long)).toBe(true)
     })
 
     test('are isolated between regions with large and small IDs', async (engine) => {
       const large = 2 ** 53 - 1
       await engine.write([append(1, 1, 'a'), append(large, 1, 'b'), append(256, 9, 'c')], unsynced)
       expect(engine.regions()).toEqual([1, 256, large])
-      expect([await log(engine, 1), await log(engine, large), await log(engine, 256)]).toEqual([['a'], ['b'], ['c']])
+      expect([await readLog(engine, 1), await readLog(engine, large), await readLog(engine, 256)]).toEqual([
+        ['a'],
+        ['b'],
+        ['c'],
+      ])
     })
 
     test('are limited by maxBytes, except for the first', async (engine) => {
@@ -166,11 +170,11 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     test('appended inside the log replace its entire tail', async (engine) => {
       await engine.write([append(1, 1, 'a1', 'a2', 'a3', 'a4')], unsynced)
       await engine.write([append(1, 2, 'b2')], unsynced)
-      expect(await log(engine, 1)).toEqual(['a1', 'b2'])
+      expect(await readLog(engine, 1)).toEqual(['a1', 'b2'])
       await engine.write([append(1, 1, 'c1')], unsynced)
-      expect(await log(engine, 1)).toEqual(['c1'])
+      expect(await readLog(engine, 1)).toEqual(['c1'])
       await engine.write([append(1, 2, 'd2', 'd3'), append(1, 3, 'e3')], unsynced)
-      expect(await log(engine, 1)).toEqual(['c1', 'd2', 'e3'])
+      expect(await readLog(engine, 1)).toEqual(['c1', 'd2', 'e3'])
     })
 
     test('that would leave a gap or precede the first index fail the whole write', async (engine) => {
@@ -187,13 +191,13 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       expect(inBatch).toBeInstanceOf(RaftLogGapError)
       expect(await describeRaftLog(engine)).toEqual(['1 from 5: [61] [62]; 6B=[76]'])
       await engine.write([append(1, 7, 'c')], unsynced)
-      expect(await log(engine, 1)).toEqual(['a', 'b', 'c'])
+      expect(await readLog(engine, 1)).toEqual(['a', 'b', 'c'])
     })
 
     test('of an empty append change nothing', async (engine) => {
       await engine.write([append(1, 100)], unsynced)
       await engine.write([append(1, 5, 'a'), append(1, 900)], unsynced)
-      expect(await log(engine, 1)).toEqual(['a'])
+      expect(await readLog(engine, 1)).toEqual(['a'])
     })
   })
 
@@ -202,11 +206,11 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       await engine.write([append(1, 1, 'a', 'b', 'c'), put(1, 'k', 'v'), append(2, 1, 'x')], unsynced)
       await engine.write([compact(1, 3)], unsynced)
       expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([3, 3])
-      expect(await log(engine, 1)).toEqual(['c'])
-      expect(await values(engine, 1)).toEqual(['k=v'])
-      expect(await log(engine, 2)).toEqual(['x'])
+      expect(await readLog(engine, 1)).toEqual(['c'])
+      expect(await readValues(engine, 1)).toEqual(['k=v'])
+      expect(await readLog(engine, 2)).toEqual(['x'])
       await engine.write([compact(1, 2), compact(1, 3), compact(7, 3)], unsynced)
-      expect(await log(engine, 1)).toEqual(['c'])
+      expect(await readLog(engine, 1)).toEqual(['c'])
     })
 
     test('past the end empties the log, which may then resume at any index', async (engine) => {
@@ -216,7 +220,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       await engine.write([append(1, 100, 'c')], unsynced)
       expect([engine.firstIndex(1), engine.lastIndex(1)]).toEqual([100, 100])
       await engine.write([compact(1, 101), append(1, 3, 'd')], unsynced)
-      expect(await log(engine, 1)).toEqual(['d'])
+      expect(await readLog(engine, 1)).toEqual(['d'])
     })
   })
 
@@ -231,7 +235,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         [put(1, 'k', '3'), remove(2, 'k'), remove(2, 'never'), put(1, 'm', '4'), remove(1, 'm')],
         unsynced,
       )
-      expect([await values(engine, 1), await values(engine, 2)]).toEqual([['k=3', 'l='], []])
+      expect([await readValues(engine, 1), await readValues(engine, 2)]).toEqual([['k=3', 'l='], []])
     })
 
     test('are listed in byte order within bounds, and in reverse', async (engine) => {
@@ -239,12 +243,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         [put(1, 'c', '3'), put(1, 'a', '1'), put(1, 'bb', '2'), put(1, 'b', '2'), put(2, 'b', 'x')],
         unsynced,
       )
-      expect(await values(engine, 1)).toEqual(['a=1', 'b=2', 'bb=2', 'c=3'])
-      expect(await values(engine, 1, { start: bytes('b'), end: bytes('c') })).toEqual(['b=2', 'bb=2'])
-      expect(await values(engine, 1, { start: bytes('b'), reverse: true })).toEqual(['c=3', 'bb=2', 'b=2'])
-      expect(await values(engine, 1, { end: bytes('b') })).toEqual(['a=1'])
-      expect(await values(engine, 1, { start: bytes('x'), end: bytes('a') })).toEqual([])
-      expect(await values(engine, 5)).toEqual([])
+      expect(await readValues(engine, 1)).toEqual(['a=1', 'b=2', 'bb=2', 'c=3'])
+      expect(await readValues(engine, 1, { start: bytes('b'), end: bytes('c') })).toEqual(['b=2', 'bb=2'])
+      expect(await readValues(engine, 1, { start: bytes('b'), reverse: true })).toEqual(['c=3', 'bb=2', 'b=2'])
+      expect(await readValues(engine, 1, { end: bytes('b') })).toEqual(['a=1'])
+      expect(await readValues(engine, 1, { start: bytes('x'), end: bytes('a') })).toEqual([])
+      expect(await readValues(engine, 5)).toEqual([])
     })
   })
 
@@ -264,7 +268,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
     test('can be recreated in the write that cleans them', async (engine) => {
       await engine.write([append(1, 5, 'old'), put(1, 'k', 'old')], unsynced)
       await engine.write([clean(1), append(1, 90, 'new'), put(1, 'l', 'new')], unsynced)
-      expect([await log(engine, 1), await values(engine, 1)]).toEqual([['new'], ['l=new']])
+      expect([await readLog(engine, 1), await readValues(engine, 1)]).toEqual([['new'], ['l=new']])
       await engine.write([append(1, 91, 'x'), clean(1)], unsynced)
       expect(engine.regions()).toEqual([])
     })
@@ -284,7 +288,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       )
       await Promise.all(writes)
       expect(toText(await engine.get(9, bytes('last')))).toBe('199')
-      expect(await log(engine, 2)).toEqual(Array.from({ length: 67 }, (_, index) => `${index * 3 + 1}`))
+      expect(await readLog(engine, 2)).toEqual(Array.from({ length: 67 }, (_, index) => `${index * 3 + 1}`))
     })
 
     test('that are invalid fail without affecting concurrent writes', async (engine) => {
@@ -302,7 +306,7 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
         'rejected',
         'fulfilled',
       ])
-      expect(await log(engine, 1)).toEqual(['a', 'b', 'c'])
+      expect(await readLog(engine, 1)).toEqual(['a', 'b', 'c'])
     })
 
     test('are never partially visible', async (engine) => {
@@ -392,9 +396,9 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       await Promise.all([...writes, engine.close().then(() => settled.push('close'))])
       expect(settled.indexOf('close')).toBe(20)
       if (!engine.supports.durable) return
-      const again = await fixture.reopen!()
-      expect([again.firstIndex(1), again.lastIndex(1)]).toEqual([1, 20])
-      await again.close()
+      const reopened = await fixture.reopen!()
+      expect([reopened.firstIndex(1), reopened.lastIndex(1)]).toEqual([1, 20])
+      await reopened.close()
     })
 
     test('loses nothing, if the engine is durable', async (engine, fixture) => {
@@ -405,23 +409,23 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
       await engine.sync()
       const before = await describeRaftLog(engine)
       await engine.close()
-      const again = await fixture.reopen!()
-      expect(await describeRaftLog(again)).toEqual(before)
-      await again.write([append(1, 8, 'd'), remove(1, 'k')], synced)
-      await again.close()
-      const third = await fixture.reopen!()
-      expect([await log(third, 1), await values(third, 1)]).toEqual([['b', 'C', 'd'], []])
-      await third.close()
+      const reopened = await fixture.reopen!()
+      expect(await describeRaftLog(reopened)).toEqual(before)
+      await reopened.write([append(1, 8, 'd'), remove(1, 'k')], synced)
+      await reopened.close()
+      const reopenedAgain = await fixture.reopen!()
+      expect([await readLog(reopenedAgain, 1), await readValues(reopenedAgain, 1)]).toEqual([['b', 'C', 'd'], []])
+      await reopenedAgain.close()
     })
   })
 
   describe('random operations', () => {
-    for (const seed of historySeeds) {
-      test(`match the reference implementation (seed ${seed})`, async (first, fixture) => {
-        let engine = first
+    for (const seed of randomSeeds) {
+      test(`match the reference implementation (seed ${seed})`, async (initialEngine, fixture) => {
+        let engine = initialEngine
         const reference = new ReferenceRaftLog()
         const rng = new RaftLogGenerator(seed)
-        for (let step = 0; step < historyStepCount; step++) {
+        for (let step = 0; step < stepsPerSeed; step++) {
           const writes: Promise<boolean>[] = []
           const expectedResults: boolean[] = []
           // Start several writes concurrently. The engine must apply them in call order even though none is awaited
@@ -437,12 +441,12 @@ export function raftLogEngineCompliance(t: TestApi, options: RaftLogEngineCompli
             )
             expectedResults.push(reference.write(changes))
           }
-          const where = `seed ${seed}, step ${step}`
-          expect([where, ...(await Promise.all(writes))]).toEqual([where, ...expectedResults])
+          const label = `seed ${seed}, step ${step}`
+          expect([label, ...(await Promise.all(writes))]).toEqual([label, ...expectedResults])
           const roll = rng.below(20)
           if (roll === 0) await engine.purge()
-          if (roll < 3 || step === historyStepCount - 1) {
-            expect([where, ...(await describeRaftLog(engine))]).toEqual([where, ...reference.describe()])
+          if (roll < 3 || step === stepsPerSeed - 1) {
+            expect([label, ...(await describeRaftLog(engine))]).toEqual([label, ...reference.describe()])
           }
           if (roll === 19 && fixture.reopen !== undefined && engine.supports.durable) {
             await engine.close()

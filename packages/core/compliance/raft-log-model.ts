@@ -31,19 +31,19 @@ export class ReferenceRaftLog {
     const copies = new Map<number, ReferenceRegion | undefined>()
     const lookup = (id: number): ReferenceRegion | undefined => {
       if (!copies.has(id)) {
-        const present = this.regions.get(id)
-        copies.set(id, present && { ...present, entries: [...present.entries], values: new Map(present.values) })
+        const existing = this.regions.get(id)
+        copies.set(id, existing && { ...existing, entries: [...existing.entries], values: new Map(existing.values) })
       }
       return copies.get(id)
     }
-    const region = (id: number): ReferenceRegion => {
+    const getOrCreateRegion = (id: number): ReferenceRegion => {
       const target = lookup(id) ?? { firstIndex: 0, entries: [], values: new Map() }
       copies.set(id, target)
       return target
     }
     for (const change of changes) {
       if (change.type === 'clean') copies.set(change.regionId, undefined)
-      else if (change.type === 'put') region(change.regionId).values.set(toHex(change.key), change.value)
+      else if (change.type === 'put') getOrCreateRegion(change.regionId).values.set(toHex(change.key), change.value)
       else if (change.type === 'delete') lookup(change.regionId)?.values.delete(toHex(change.key))
       else if (change.type === 'compact') {
         const log = lookup(change.regionId)
@@ -53,11 +53,11 @@ export class ReferenceRaftLog {
           log.firstIndex += dropped
         }
       } else if (change.entries.length > 0) {
-        const log = region(change.regionId)
+        const log = getOrCreateRegion(change.regionId)
         if (log.entries.length === 0) log.firstIndex = change.firstIndex
-        const at = change.firstIndex - log.firstIndex
-        if (at < 0 || at > log.entries.length) return false
-        log.entries = [...log.entries.slice(0, at), ...change.entries]
+        const offset = change.firstIndex - log.firstIndex
+        if (offset < 0 || offset > log.entries.length) return false
+        log.entries = [...log.entries.slice(0, offset), ...change.entries]
       }
     }
     for (const [id, log] of copies) {
@@ -150,8 +150,8 @@ export class RaftLogGenerator {
   payload(): Uint8Array {
     const length = this.#rng.pick([0, 1, 7, 30, 200, 200, 1500])
     const payload = new Uint8Array(length)
-    const repeats = this.below(2) === 0
-    for (let at = 0; at < length; at++) payload[at] = repeats && at > 16 ? payload[at - 13]! : this.below(256)
+    const isCompressible = this.below(2) === 0
+    for (let at = 0; at < length; at++) payload[at] = isCompressible && at > 16 ? payload[at - 13]! : this.below(256)
     return payload
   }
 
@@ -162,7 +162,7 @@ export class RaftLogGenerator {
   changes(reference: ReferenceRaftLog): RaftLogChange[] {
     // Track the first and next index of each region, because validity depends on the earlier changes in this write.
     const logBounds = new Map<number, { first: number; next: number } | undefined>()
-    const encodeScanBounds = (id: number) => {
+    const getLogBounds = (id: number) => {
       if (!logBounds.has(id)) {
         const log = reference.regions.get(id)
         const first = log?.firstIndex ?? 0
@@ -172,16 +172,17 @@ export class RaftLogGenerator {
     }
     return Array.from({ length: 1 + this.below(4) }, (): RaftLogChange => {
       const regionId = this.regionId()
-      const log = encodeScanBounds(regionId)
+      const bounds = getLogBounds(regionId)
       const roll = this.below(24)
       if (roll < 14) {
         const entries = Array.from({ length: this.below(5) }, () => this.payload())
-        let firstIndex = log?.next ?? 1 + this.below(50)
-        if (log !== undefined && this.below(4) === 0) firstIndex = log.first + this.below(log.next - log.first + 1)
+        let firstIndex = bounds?.next ?? 1 + this.below(50)
+        if (bounds !== undefined && this.below(4) === 0)
+          firstIndex = bounds.first + this.below(bounds.next - bounds.first + 1)
         if (this.below(40) === 0) firstIndex += 2
         if (entries.length > 0) {
           logBounds.set(regionId, {
-            first: Math.min(log?.first ?? firstIndex, firstIndex),
+            first: Math.min(bounds?.first ?? firstIndex, firstIndex),
             next: firstIndex + entries.length,
           })
         }
@@ -190,9 +191,12 @@ export class RaftLogGenerator {
       if (roll < 18) return { type: 'put', regionId, key: this.key(), value: this.payload() }
       if (roll < 20) return { type: 'delete', regionId, key: this.key() }
       if (roll < 23) {
-        const index = log === undefined ? this.below(10) : log.first + this.below(log.next - log.first + 3)
-        if (log !== undefined)
-          logBounds.set(regionId, index < log.next ? { first: Math.max(index, log.first), next: log.next } : undefined)
+        const index = bounds === undefined ? this.below(10) : bounds.first + this.below(bounds.next - bounds.first + 3)
+        if (bounds !== undefined)
+          logBounds.set(
+            regionId,
+            index < bounds.next ? { first: Math.max(index, bounds.first), next: bounds.next } : undefined,
+          )
         return { type: 'compact', regionId, index }
       }
       logBounds.set(regionId, undefined)

@@ -44,23 +44,23 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
       const random = await options.create()
       // The top bits of two consecutive numbers form one of four combinations, which must be equally frequent.
       const pairCounts = [0, 0, 0, 0]
-      let earlier = random.uint32() >>> 31
+      let previousBit = random.uint32() >>> 31
       for (let draw = 0; draw < drawCount; draw++) {
         const bit = random.uint32() >>> 31
-        pairCounts[earlier * 2 + bit]!++
-        earlier = bit
+        pairCounts[previousBit * 2 + bit]!++
+        previousBit = bit
       }
       for (const count of pairCounts) expect(Math.abs(count - drawCount / 4) < 650).toBe(true)
     })
 
     it('repeats its sequence only if it is repeatable', async () => {
-      const [one, other] = [await options.create(), await options.create()]
+      const [firstSource, secondSource] = [await options.create(), await options.create()]
       const draws = (random: Random) => Array.from({ length: 64 }, () => random.uint32())
-      const first = draws(one)
-      const second = draws(other)
+      const first = draws(firstSource)
+      const second = draws(secondSource)
       if (options.repeatable) expect(second).toEqual(first)
       else expect(first.some((drawn, index) => drawn !== second[index])).toBe(true)
-      expect(draws(one).some((drawn, index) => drawn !== first[index])).toBe(true)
+      expect(draws(firstSource).some((drawn, index) => drawn !== first[index])).toBe(true)
     })
 
     it('produces uniform fractions and bounded integers', async () => {

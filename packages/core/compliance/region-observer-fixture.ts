@@ -53,40 +53,40 @@ export class RegionListener implements RegionObserver {
    * leadership), `before` (before a handover), `kept` (handover aborted) and the type of a region change, such as
    * `split`. Writes are not included.
    */
-  readonly received: string[] = []
+  readonly events: string[] = []
   readonly writes: (AppliedWrite & { readonly regionId: RegionId })[] = []
   readonly changes: RegionChange[] = []
   /** The terms of the regions that this store leads. */
   readonly leaderTerms = new Map<RegionId, Term>()
   readonly regions: Map<RegionId, Region>
   /** The events after which the regions had a gap or an overlap. */
-  readonly gaps: string[] = []
+  readonly coverageViolations: string[] = []
 
-  constructor(first: Region) {
-    this.regions = new Map([[first.id, first]])
+  constructor(initialRegion: Region) {
+    this.regions = new Map([[initialRegion.id, initialRegion]])
   }
 
   onBecomeLeader({ id }: Region, term: Term): void {
-    this.received.push(`begin ${id}`)
+    this.events.push(`begin ${id}`)
     this.leaderTerms.set(id, term)
   }
 
   onLoseLeadership({ id }: Region): void {
-    this.received.push(`end ${id}`)
+    this.events.push(`end ${id}`)
     this.leaderTerms.delete(id)
   }
 
   beforeHandover({ id }: Region): void {
-    this.received.push(`before ${id}`)
+    this.events.push(`before ${id}`)
   }
 
   onHandoverAborted({ id }: Region): void {
-    this.received.push(`kept ${id}`)
+    this.events.push(`kept ${id}`)
   }
 
   onRegionChange(change: RegionChange): void {
     const { type, region } = change
-    this.received.push(`${type} ${region.id}`)
+    this.events.push(`${type} ${region.id}`)
     this.changes.push(change)
     this.regions.set(region.id, region)
     if (type === 'split') for (const created of change.created) this.regions.set(created.id, created)
@@ -95,7 +95,7 @@ export class RegionListener implements RegionObserver {
     const isContiguous = ordered.every(
       ({ startKey }, at) => compareBytes(startKey, ordered[at - 1]?.endKey ?? startKey) === 0,
     )
-    if (!isContiguous) this.gaps.push(`after ${type} ${region.id}`)
+    if (!isContiguous) this.coverageViolations.push(`after ${type} ${region.id}`)
   }
 
   onWrite({ id: regionId }: Region, { index, term, changes }: AppliedWrite): void {

@@ -12,10 +12,15 @@ export interface RegionObserverComplianceOptions {
 /** Maximum number of times the suite advances time while waiting for a condition. */
 const maxAdvanceCount = 5_000
 
-const text = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
+const toBytes = (string: string): Uint8Array => Uint8Array.from(string, (character) => character.charCodeAt(0))
 const toText = (bytes: Uint8Array | undefined): string | undefined =>
   bytes === undefined ? undefined : String.fromCharCode(...bytes)
-const put = (key: string, value: string): Modify => ({ type: 'put', cf: 'default', key: text(key), value: text(value) })
+const put = (key: string, value: string): Modify => ({
+  type: 'put',
+  cf: 'default',
+  key: toBytes(key),
+  value: toBytes(value),
+})
 
 function formatChange(change: Modify): string {
   if (change.type === 'delete-range') return `${toText(change.start)}..${toText(change.end)}`
@@ -58,14 +63,14 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const read = async (kv: Kv, regionId: RegionId, key: string) => {
         const snapshot = await firstSnapshot(kv, regionId)
         try {
-          return toText(await snapshot.get('default', text(key)))
+          return toText(await snapshot.get('default', toBytes(key)))
         } finally {
           snapshot.release()
         }
       }
       try {
         await body({ ...fixture, listener, until, firstSnapshot, read })
-        expect(listener.gaps).toEqual([])
+        expect(listener.coverageViolations).toEqual([])
       } finally {
         await fixture.dispose()
       }
@@ -73,7 +78,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
 
   /** Splits the region at key `m`. Returns the IDs of the new (left) region and the original (right) region. */
   const splitInTwo = async ({ region, split, settle, listener, until }: TestContext): Promise<[RegionId, RegionId]> => {
-    await settle(split(region.id, text('m')))
+    await settle(split(region.id, toBytes('m')))
     await until(() => listener.leaderTerms.size === 2)
     return [[...listener.regions.keys()].find((id) => id !== region.id)!, region.id]
   }
@@ -81,25 +86,25 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   describe('a region observer', () => {
     test('is notified of existing leaderships on registration, and of nothing once unregistered', async (ctx) => {
       const { region, observe, kv, settle, listener, transferAway } = ctx
-      expect(listener.received).toEqual([`begin ${region.id}`])
+      expect(listener.events).toEqual([`begin ${region.id}`])
       const other = new RegionListener(region)
       const unobserve = observe(other)
       expect(other.leaderTerms).toEqual(listener.leaderTerms)
       unobserve()
       await settle(kv.write({ regionId: region.id }, [put('a', '1')]))
       await settle(transferAway(region.id))
-      expect([other.received, other.writes]).toEqual([[`begin ${region.id}`], []])
+      expect([other.events, other.writes]).toEqual([[`begin ${region.id}`], []])
     })
 
     test('is notified of leadership before the region serves a request', async (ctx) => {
       const { region, kv, settle, listener, transferAway, winLeadership, firstSnapshot } = ctx
-      const before = listener.leaderTerms.get(region.id)!
+      const previousTerm = listener.leaderTerms.get(region.id)!
       await settle(transferAway(region.id))
-      expect(listener.received).toEqual([`begin ${region.id}`, `before ${region.id}`, `end ${region.id}`])
+      expect(listener.events).toEqual([`begin ${region.id}`, `before ${region.id}`, `end ${region.id}`])
       const won = winLeadership(region.id)
       const snapshot = await firstSnapshot(kv, region.id)
       expect(listener.leaderTerms.get(region.id)).toBe(snapshot.term)
-      expect(snapshot.term).toBeGreaterThan(before)
+      expect(snapshot.term).toBeGreaterThan(previousTerm)
       snapshot.release()
       await settle(won)
     })
@@ -149,10 +154,10 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       expect(await read(kv, region.id, 'a')).toBe('1')
       await settle(observerWrite!([put('a', '2')]))
       expect(await read(kv, region.id, 'a')).toBe('2')
-      expect(listener.received).toEqual([`begin ${region.id}`, `before ${region.id}`])
+      expect(listener.events).toEqual([`begin ${region.id}`, `before ${region.id}`])
       resume()
       await settle(transfer)
-      expect(listener.received.at(-1)).toBe(`end ${region.id}`)
+      expect(listener.events.at(-1)).toBe(`end ${region.id}`)
     })
 
     test('an observer can prevent the handover, and is notified that it was aborted', async (ctx) => {
@@ -161,11 +166,11 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const unobserve = observe({ beforeHandover: () => Promise.reject(rejection) })
       const outcome = await settle(transferAway(region.id).catch((error: unknown) => error))
       expect(outcome).toBe(rejection)
-      await until(() => listener.received.includes(`kept ${region.id}`))
+      await until(() => listener.events.includes(`kept ${region.id}`))
       expect(await read(kv, region.id, 'a')).toBe(undefined)
       unobserve()
       await settle(transferAway(region.id))
-      expect(listener.received.slice(1)).toEqual(
+      expect(listener.events.slice(1)).toEqual(
         ['before', 'kept', 'before', 'end'].map((word) => `${word} ${region.id}`),
       )
     })
@@ -175,10 +180,10 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     test('is reported as aborted, and the next transfer calls beforeHandover again', async (ctx) => {
       const { region, kv, settle, listener, failTransfer, transferAway, until } = ctx
       await settle(failTransfer(region.id))
-      await until(() => listener.received.includes(`kept ${region.id}`))
+      await until(() => listener.events.includes(`kept ${region.id}`))
       await settle(kv.write({ regionId: region.id }, [put('a', '1')]))
       await settle(transferAway(region.id))
-      expect(listener.received.slice(1)).toEqual(
+      expect(listener.events.slice(1)).toEqual(
         ['before', 'kept', 'before', 'end'].map((word) => `${word} ${region.id}`),
       )
     })
@@ -188,13 +193,13 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     test('are reported once each, in order, after they are applied', async (ctx) => {
       const { region, observe, kv, readEngine, settle, listener, until } = ctx
       const context = { regionId: region.id, epoch: region.epoch }
-      const seen: Promise<readonly [string, string | undefined]>[] = []
+      const engineReads: Promise<readonly [string, string | undefined]>[] = []
       observe({
         onWrite(_, { changes }) {
           for (const change of changes) {
             if (change.type !== 'put') continue
             const [key, value] = [change.key.slice(), toText(change.value)!]
-            seen.push(Promise.resolve(readEngine(key)).then((found) => [value, toText(found)]))
+            engineReads.push(Promise.resolve(readEngine(key)).then((found) => [value, toText(found)]))
           }
         },
       })
@@ -202,15 +207,15 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
         put(`k${at}`, `${at}`),
         put('a', 'x'),
       ])
-      writes.push([{ type: 'delete', cf: 'default', key: text('a') }])
-      writes.push([{ type: 'delete-range', cf: 'default', start: text('k'), end: text('l') }])
-      const old = { regionId: region.id, epoch: { ...region.epoch, version: region.epoch.version - 1 } }
+      writes.push([{ type: 'delete', cf: 'default', key: toBytes('a') }])
+      writes.push([{ type: 'delete-range', cf: 'default', start: toBytes('k'), end: toBytes('l') }])
+      const staleContext = { regionId: region.id, epoch: { ...region.epoch, version: region.epoch.version - 1 } }
       const rejected = Promise.resolve()
-        .then(() => kv.write(old, [put('b', '1')]))
+        .then(() => kv.write(staleContext, [put('b', '1')]))
         .catch(() => 'rejected')
-      for (const half of [writes.slice(0, 40), writes.slice(40)]) {
-        await settle(Promise.all(half.map((changes) => kv.write(context, changes))))
-        await until(() => listener.writes.length >= (half.length === 40 ? 40 : writes.length))
+      for (const group of [writes.slice(0, 40), writes.slice(40)]) {
+        await settle(Promise.all(group.map((changes) => kv.write(context, changes))))
+        await until(() => listener.writes.length >= (group.length === 40 ? 40 : writes.length))
       }
       expect(await settle(rejected)).toBe('rejected')
       expect(listener.writes.map(({ changes }) => changes.map(formatChange))).toEqual(
@@ -219,7 +224,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const indexes = listener.writes.map(({ index }) => index)
       expect(indexes).toEqual([...new Set(indexes)].sort((left, right) => left - right))
       expect(new Set(listener.writes.map(({ term }) => term))).toEqual(new Set([listener.leaderTerms.get(region.id)]))
-      const found = await settle(Promise.all(seen))
+      const found = await settle(Promise.all(engineReads))
       expect(found.map(([, value]) => value)).toEqual(found.map(([value]) => value))
     })
 
@@ -239,10 +244,10 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     test('by a split is reported with all new regions, before they have a leader', async (ctx) => {
       const { region, kv, settle, listener, until } = ctx
       const [left, right] = await splitInTwo(ctx)
-      expect(listener.received).toEqual([`begin ${right}`, `split ${right}`, `begin ${left}`])
+      expect(listener.events).toEqual([`begin ${right}`, `split ${right}`, `begin ${left}`])
       expect(listener.changes).toMatchObject([{ type: 'split', region: { id: right }, created: [{ id: left }] }])
-      expect(listener.regions.get(left)).toMatchObject({ startKey: region.startKey, endKey: text('m') })
-      expect(listener.regions.get(right)).toMatchObject({ startKey: text('m'), endKey: region.endKey })
+      expect(listener.regions.get(left)).toMatchObject({ startKey: region.startKey, endKey: toBytes('m') })
+      expect(listener.regions.get(right)).toMatchObject({ startKey: toBytes('m'), endKey: region.endKey })
       await settle(kv.write({ regionId: left }, [put('a', '1')]))
       await settle(kv.write({ regionId: right }, [put('z', '2')]))
       await until(() => listener.writes.length === 2)
@@ -257,12 +262,12 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
       const [source, target] = await splitInTwo(ctx)
       await settle(kv.write({ regionId: source }, [put('a', '1')]))
       observe({ beforeHandover: ({ id }, write) => (id === source ? write([put('kept', '2')]) : undefined) })
-      const from = listener.received.length
+      const firstEventIndex = listener.events.length
       await settle(merge(source, target))
       await until(() => listener.regions.size === 1)
       expect(await read(kv, target, 'kept')).toBe('2')
       expect(await read(kv, target, 'a')).toBe('1')
-      expect(listener.received.slice(from)).toEqual([
+      expect(listener.events.slice(firstEventIndex)).toEqual([
         `before ${source}`,
         `epoch ${source}`,
         `end ${source}`,
@@ -277,17 +282,17 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     test('by a Raft snapshot is reported once the engine has the data', async (ctx) => {
       const { region, observe, readEngine, settle, listener, transferAway, restore, otherStoreKv, until } = ctx
       if (restore === undefined) return
-      const seen: Promise<string | undefined>[] = []
+      const engineReads: Promise<string | undefined>[] = []
       observe({
         onRegionChange({ type }) {
-          if (type === 'snapshot') seen.push(Promise.resolve(readEngine(text('missed'))).then(toText))
+          if (type === 'snapshot') engineReads.push(Promise.resolve(readEngine(toBytes('missed'))).then(toText))
         },
       })
       await settle(transferAway(region.id))
       await settle(restore(region.id, [put('missed', '1')]))
-      await until(() => seen.length > 0)
-      expect(await settle(seen[0]!)).toBe('1')
-      expect(listener.received.at(-1)).toBe(`snapshot ${region.id}`)
+      await until(() => engineReads.length > 0)
+      expect(await settle(engineReads[0]!)).toBe('1')
+      expect(listener.events.at(-1)).toBe(`snapshot ${region.id}`)
       expect(listener.writes.flatMap(({ changes }) => changes.map(formatChange)).includes('missed=1')).toBe(false)
       await settle(otherStoreKv.write({ regionId: region.id }, [put('later', '2')]))
       await until(() => listener.writes.some(({ changes }) => formatChange(changes[0]!) === 'later=2'))

@@ -8,7 +8,7 @@ export interface RpcFixture {
   /** Address of the server: `host:port`. */
   readonly address: string
   /** An address on which no server is listening. */
-  readonly deadAddress: string
+  readonly unreachableAddress: string
   /** Stops the server abruptly, as if it had been killed: in-flight calls and connections break. */
   stopServer(): Promise<void>
   /** Starts the server again, with the same methods and address. */
@@ -24,18 +24,18 @@ export interface RpcComplianceOptions {
   create(methods: readonly MethodBinding[]): Promise<RpcFixture> | RpcFixture
 }
 
-const text: MessageCodec<string> = {
+const textCodec: MessageCodec<string> = {
   encode: (message) => new TextEncoder().encode(message),
   decode: (bytes) => new TextDecoder().decode(bytes),
 }
-const raw: MessageCodec<Uint8Array> = { encode: (message) => message, decode: (bytes) => bytes }
+const rawCodec: MessageCodec<Uint8Array> = { encode: (message) => message, decode: (bytes) => bytes }
 
 export function textMethod(name: string, kind: MethodKind): MethodDefinition<string, string> {
-  return { path: `/suite.Text/${name}`, kind, request: text, response: text }
+  return { path: `/suite.Text/${name}`, kind, request: textCodec, response: textCodec }
 }
 
 export function rawMethod(name: string, kind: MethodKind): MethodDefinition<Uint8Array, Uint8Array> {
-  return { path: `/suite.Raw/${name}`, kind, request: raw, response: raw }
+  return { path: `/suite.Raw/${name}`, kind, request: rawCodec, response: rawCodec }
 }
 
 export const echo = textMethod('Echo', 'unary')
@@ -93,7 +93,7 @@ export interface Received<T> {
   readonly end: Promise<RpcStatusError | undefined>
 }
 
-export function listen<T>(stream: RpcCallStream<never, T>, onMessage?: (message: T) => void): Received<T> {
+export function collectResponses<T>(stream: RpcCallStream<never, T>, onMessage?: (message: T) => void): Received<T> {
   const messages: T[] = []
   const end = deferred<RpcStatusError | undefined>()
   let endCount = 0

@@ -2,9 +2,9 @@ import { ClosedError } from '../src/errors.ts'
 import { RpcStatusError, rpcStatus, streaming, unary } from '../src/rpc-service.ts'
 import {
   captureError,
+  collectResponses,
   deferred,
   echo,
-  listen,
   pump,
   type RpcComplianceOptions,
   rawMethod,
@@ -28,7 +28,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     it('carry messages in order in both directions, and end after the last', () =>
       withServer(options, [echoHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         pump(
           stream,
           3000,
@@ -51,7 +51,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       withServer(options, [echoHandler, unary(echo, (request) => request)], async ({ rpc, address }) => {
         const streams = texts(20).map((name) => {
           const stream = rpc.stream(address, chat)
-          const received = listen(stream)
+          const received = collectResponses(stream)
           pump(
             stream,
             100,
@@ -71,17 +71,17 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     it('never invoke callbacks synchronously', () =>
       withServer(options, [echoHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
-        let isInside = true
-        let calledInside = false
+        let isInStreamCall = true
+        let wasCalledSynchronously = false
         const recordCallback = () => {
-          calledInside ||= isInside
+          wasCalledSynchronously ||= isInStreamCall
         }
         const end = deferred<void>()
         stream.onMessage(() => {
           recordCallback()
-          isInside = true
+          isInStreamCall = true
           stream.halfClose()
-          isInside = false
+          isInStreamCall = false
         })
         stream.onEnd(() => {
           recordCallback()
@@ -89,9 +89,9 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         })
         stream.onDrain(recordCallback)
         stream.write('a')
-        isInside = false
+        isInStreamCall = false
         await end.promise
-        expect(calledInside).toBe(false)
+        expect(wasCalledSynchronously).toBe(false)
       }))
 
     it('may be half-closed by the caller while the server keeps writing', () => {
@@ -107,7 +107,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return withServer(options, [countdown], async ({ rpc, address }) => {
         const stream = rpc.stream(address, textMethod('Countdown', 'bidi'))
-        const received = listen(stream)
+        const received = collectResponses(stream)
         stream.write('a')
         stream.write('b')
         stream.halfClose()
@@ -118,15 +118,15 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
 
     it('may be ended by the server while the caller still writes', () => {
       const first = textMethod('First', 'bidi')
-      const one = streaming(first, (stream) => {
+      const firstHandler = streaming(first, (stream) => {
         stream.onMessage((message) => {
           stream.write(message)
           stream.end()
         })
       })
-      return withServer(options, [one], async ({ rpc, address }) => {
+      return withServer(options, [firstHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, first)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         for (const message of texts(5)) stream.write(message)
         expect(await received.end).toBe(undefined)
         expect(received.messages).toEqual(['0'])
@@ -137,18 +137,18 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       const count = textMethod('Count', 'server-stream')
       const countHandler = streaming(count, (stream) => {
         stream.onMessage((message) => {
-          for (const each of texts(Number(message))) stream.write(each)
+          for (const response of texts(Number(message))) stream.write(response)
           stream.end()
         })
       })
       return withServer(options, [countHandler], async ({ rpc, address }) => {
-        for (const wanted of [0, 1, 200]) {
+        for (const responseCount of [0, 1, 200]) {
           const stream = rpc.stream(address, count)
-          const received = listen(stream)
-          stream.write(`${wanted}`)
+          const received = collectResponses(stream)
+          stream.write(`${responseCount}`)
           stream.halfClose()
           expect(await received.end).toBe(undefined)
-          expect(received.messages).toEqual(texts(wanted))
+          expect(received.messages).toEqual(texts(responseCount))
         }
       })
     })
@@ -165,16 +165,16 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return withServer(options, [joinHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, join)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         for (const part of ['a', 'b', 'c']) stream.write(part)
         stream.halfClose()
         expect(await received.end).toBe(undefined)
         expect(received.messages).toEqual(['a+b+c'])
         const empty = rpc.stream(address, join)
-        const nothing = listen(empty)
+        const emptyReceived = collectResponses(empty)
         empty.halfClose()
-        expect(await nothing.end).toMatchObject({ status: rpcStatus.internal })
-        expect(nothing.messages).toEqual([])
+        expect(await emptyReceived.end).toMatchObject({ status: rpcStatus.internal })
+        expect(emptyReceived.messages).toEqual([])
       })
     })
 
@@ -188,7 +188,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       })
       return withServer(options, [failingHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         stream.write('fail')
         const error = await received.end
         expect(error instanceof RpcStatusError).toBe(true)
@@ -212,10 +212,10 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         }),
       ]
       return withServer(options, methods, async ({ rpc, address }) => {
-        const first = listen(rpc.stream(address, broken))
+        const first = collectResponses(rpc.stream(address, broken))
         expect(await first.end).toMatchObject({ status: rpcStatus.internal, message: 'boom' })
         const stream = rpc.stream(address, chat)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         stream.write('good')
         stream.write('bad')
         expect(await received.end).toMatchObject({ status: rpcStatus.internal, message: 'boom later' })
@@ -224,41 +224,41 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
     })
 
     it('fail with UNIMPLEMENTED and UNAVAILABLE as unary calls do', () =>
-      withServer(options, [echoHandler], async ({ rpc, address, deadAddress }) => {
-        const missing = listen(rpc.stream(address, textMethod('Missing', 'bidi')))
+      withServer(options, [echoHandler], async ({ rpc, address, unreachableAddress }) => {
+        const missing = collectResponses(rpc.stream(address, textMethod('Missing', 'bidi')))
         expect(await missing.end).toMatchObject({ status: rpcStatus.unimplemented })
-        const dead = rpc.stream(deadAddress, chat)
-        const received = listen(dead)
+        const dead = rpc.stream(unreachableAddress, chat)
+        const received = collectResponses(dead)
         dead.write('a')
         expect(await received.end).toMatchObject({ status: rpcStatus.unavailable })
         expect(received.endCount()).toBe(1)
       }))
 
     it('carry metadata', () => {
-      const responses = streaming(chat, (stream) => {
+      const metadataHandler = streaming(chat, (stream) => {
         stream.write(`${stream.metadata('who')}`)
         stream.end()
       })
-      return withServer(options, [responses], async ({ rpc, address }) => {
-        const received = listen(rpc.stream(address, chat, { metadata: { who: 'me' } }))
+      return withServer(options, [metadataHandler], async ({ rpc, address }) => {
+        const received = collectResponses(rpc.stream(address, chat, { metadata: { who: 'me' } }))
         expect(await received.end).toBe(undefined)
         expect(received.messages).toEqual(['me'])
       })
     })
 
     it('are terminated by cancel, abort and deadline, notify the handler, and deliver nothing afterwards', () => {
-      const notifiedOf: string[] = []
+      const abortedCases: string[] = []
       let notified = deferred<void>()
-      const holdingHandler = streaming(chat, (stream) => {
+      const neverEndingHandler = streaming(chat, (stream) => {
         stream.onMessage((message) => {
           waitForAbort(stream.signal).then(() => {
-            notifiedOf.push(message)
+            abortedCases.push(message)
             notified.resolve()
           })
           stream.write(message)
         })
       })
-      return withServer(options, [holdingHandler], async ({ rpc, address }) => {
+      return withServer(options, [neverEndingHandler], async ({ rpc, address }) => {
         const abort = new AbortController()
         const cases = [
           {
@@ -278,7 +278,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         for (const testCase of cases) {
           notified = deferred<void>()
           const stream = rpc.stream(address, chat, testCase.options)
-          const received = listen(stream, () => testCase.cancel(stream))
+          const received = collectResponses(stream, () => testCase.cancel(stream))
           stream.write(testCase.name)
           const error = await received.end
           expect(error instanceof RpcStatusError).toBe(true)
@@ -287,7 +287,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
           expect(received.messages).toEqual([testCase.name])
           expect(received.endCount()).toBe(1)
         }
-        expect(notifiedOf).toEqual(cases.map(({ name }) => name))
+        expect(abortedCases).toEqual(cases.map(({ name }) => name))
       })
     })
 
@@ -298,10 +298,10 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         stream.onHalfClose(() => stream.end())
       })
       return withServer(options, [countHandler], async ({ rpc, address }) => {
-        const gone = listen(rpc.stream(address, chat, { signal: AbortSignal.abort() }))
-        expect(await gone.end).toMatchObject({ status: rpcStatus.cancelled })
+        const aborted = collectResponses(rpc.stream(address, chat, { signal: AbortSignal.abort() }))
+        expect(await aborted.end).toMatchObject({ status: rpcStatus.cancelled })
         const stream = rpc.stream(address, chat)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         stream.halfClose()
         expect(await received.end).toBe(undefined)
         expect(callCount).toBe(1)
@@ -323,13 +323,13 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         streaming(bulk, (stream) => {
           stream.pause()
           resumeStream = () => stream.resume()
-          stream.onMessage((message) => received.push(indexOf(message)))
+          stream.onMessage((message) => received.push(messageIndex(message)))
           stream.onHalfClose(() => stream.end())
         }),
       ]
       return withServer(options, methods, async ({ rpc, address }) => {
         const stream = rpc.stream(address, bulk)
-        const call = listen(stream)
+        const call = collectResponses(stream)
         const progress = pump(stream, messageCount, numberedMessage, () => stream.halfClose())
         // These round trips give the stream time to transfer all the messages it can.
         for (let trip = 0; trip < 50; trip++) await rpc.unary(address, echo, '-')
@@ -355,7 +355,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       ]
       return withServer(options, methods, async ({ rpc, address }) => {
         const stream = rpc.stream(address, bulk)
-        const received = listen(stream)
+        const received = collectResponses(stream)
         stream.pause()
         stream.write(new Uint8Array(1))
         stream.halfClose()
@@ -365,20 +365,20 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
         expect(written() < messageCount).toBe(true)
         stream.resume()
         expect(await received.end).toBe(undefined)
-        expect(received.messages.map(indexOf)).toEqual(Array.from({ length: messageCount }, (_, index) => index))
+        expect(received.messages.map(messageIndex)).toEqual(Array.from({ length: messageCount }, (_, index) => index))
       })
     })
 
     it('fail with UNAVAILABLE when the server stops, and notify their handlers', () => {
       const notified = deferred<void>()
-      const holdingHandler = streaming(chat, (stream) => {
+      const neverEndingHandler = streaming(chat, (stream) => {
         waitForAbort(stream.signal).then(notified.resolve)
         stream.onMessage((message) => stream.write(message))
       })
-      return withServer(options, [holdingHandler], async (fixture) => {
+      return withServer(options, [neverEndingHandler], async (fixture) => {
         const stream = fixture.rpc.stream(fixture.address, chat)
         const arrived = deferred<void>()
-        const received = listen(stream, () => arrived.resolve())
+        const received = collectResponses(stream, () => arrived.resolve())
         stream.write('a')
         await arrived.promise
         await fixture.stopServer()
@@ -392,7 +392,7 @@ export function rpcStreamCompliance(t: TestApi, options: RpcComplianceOptions): 
       withServer(options, [echoHandler], async ({ rpc, address }) => {
         const stream = rpc.stream(address, chat)
         const arrived = deferred<void>()
-        const received = listen(stream, () => arrived.resolve())
+        const received = collectResponses(stream, () => arrived.resolve())
         stream.write('a')
         await arrived.promise
         await rpc.close()
@@ -410,6 +410,6 @@ function numberedMessage(index: number): Uint8Array {
   return message
 }
 
-function indexOf(message: Uint8Array): number {
+function messageIndex(message: Uint8Array): number {
   return new DataView(message.buffer, message.byteOffset).getUint32(0)
 }

@@ -44,8 +44,11 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
 
       it('pass exactly the metadata that was sent to the handler', () => {
         const whoAmI = textMethod('WhoAmI', 'unary')
-        const response = unary(whoAmI, (_request, call) => `${call.metadata('who')} ${call.metadata('constructor')}`)
-        return withServer(options, [response], async ({ rpc, address }) => {
+        const whoAmIHandler = unary(
+          whoAmI,
+          (_request, call) => `${call.metadata('who')} ${call.metadata('constructor')}`,
+        )
+        return withServer(options, [whoAmIHandler], async ({ rpc, address }) => {
           expect(await rpc.unary(address, whoAmI, '-', { metadata: { who: 'me' } })).toBe('me undefined')
           expect(await rpc.unary(address, whoAmI, '-')).toBe('undefined undefined')
         })
@@ -92,11 +95,11 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
       })
 
       it('fail with UNIMPLEMENTED for an unknown method, and UNAVAILABLE for an address without a server', () =>
-        withServer(options, [echoHandler], async ({ rpc, address, deadAddress }) => {
+        withServer(options, [echoHandler], async ({ rpc, address, unreachableAddress }) => {
           const missing = textMethod('Missing', 'unary')
           const first = await captureError(() => rpc.unary(address, missing, '-'))
           expect(first).toMatchObject({ status: rpcStatus.unimplemented })
-          const second = await captureError(() => rpc.unary(deadAddress, echo, '-'))
+          const second = await captureError(() => rpc.unary(unreachableAddress, echo, '-'))
           expect(second instanceof RpcStatusError).toBe(true)
           expect(second).toMatchObject({ status: rpcStatus.unavailable })
           expect(await rpc.unary(address, echo, 'still there')).toBe('still there')
@@ -118,8 +121,8 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           const error = await captureError(() => rpc.unary(address, never, '-', { timeoutMs: 100 }))
           expect(error).toMatchObject({ status: rpcStatus.deadlineExceeded })
           await notified.promise
-          const passed = await captureError(() => rpc.unary(address, echo, '-', { timeoutMs: 0 }))
-          expect(passed).toMatchObject({ status: rpcStatus.deadlineExceeded })
+          const expiredError = await captureError(() => rpc.unary(address, echo, '-', { timeoutMs: 0 }))
+          expect(expiredError).toMatchObject({ status: rpcStatus.deadlineExceeded })
           expect(await rpc.unary(address, echo, 'in time', { timeoutMs: 60_000 })).toBe('in time')
         })
       })
@@ -187,10 +190,10 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
         ]
         return withServer(options, methods, async (fixture) => {
           const { rpc, address } = fixture
-          const running = captureError(() => rpc.unary(address, never, '-'))
+          const inFlight = captureError(() => rpc.unary(address, never, '-'))
           await arrived.promise
           await fixture.stopServer()
-          const error = await running
+          const error = await inFlight
           expect(error instanceof RpcStatusError).toBe(true)
           expect(error).toMatchObject({ status: rpcStatus.unavailable })
           for (let attempt = 0; attempt < 3; attempt++) {
@@ -200,14 +203,14 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           await fixture.startServer()
           // The implementation may back off before it reconnects.
           const clock = systemClock()
-          let last: unknown
+          let lastError: unknown
           for (let poll = 0; poll < maxReconnectPolls; poll++) {
-            last = await captureError(() => rpc.unary(address, echo, '-'))
-            if (last === undefined) break
-            expect(last).toMatchObject({ status: rpcStatus.unavailable })
+            lastError = await captureError(() => rpc.unary(address, echo, '-'))
+            if (lastError === undefined) break
+            expect(lastError).toMatchObject({ status: rpcStatus.unavailable })
             await sleep(clock, reconnectPollMs)
           }
-          expect(last).toBe(undefined)
+          expect(lastError).toBe(undefined)
           expect(await rpc.unary(address, echo, 'back')).toBe('back')
         })
       })
@@ -227,10 +230,10 @@ export function rpcCompliance(t: TestApi, options: RpcComplianceOptions): void {
           }),
         ]
         return withServer(options, methods, async ({ rpc, address }) => {
-          const running = captureError(() => rpc.unary(address, never, '-'))
+          const inFlight = captureError(() => rpc.unary(address, never, '-'))
           await arrived.promise
           await rpc.close()
-          expect(await running).toMatchObject({ status: rpcStatus.cancelled })
+          expect(await inFlight).toMatchObject({ status: rpcStatus.cancelled })
           await notified.promise
           expect((await captureError(() => rpc.unary(address, echo, '-'))) instanceof ClosedError).toBe(true)
           await rpc.close()

@@ -28,7 +28,7 @@ export interface TransportComplianceOptions {
 }
 
 /** A receiver that records all messages, snapshots and notifications. */
-class Listener implements TransportReceiver {
+class RecordingReceiver implements TransportReceiver {
   readonly messages: string[] = []
   readonly snapshots: string[] = []
   readonly interruptions: unknown[] = []
@@ -54,11 +54,11 @@ class Listener implements TransportReceiver {
   }
 }
 
-const bytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0))
+const toBytes = (text: string): Uint8Array => Uint8Array.from(text, (character) => character.charCodeAt(0))
 const toText = (data: Uint8Array): string => Array.from(data, (byte) => String.fromCharCode(byte)).join('')
 const chunksOf = (...parts: string[]): SnapshotChunks => ({
   async *open() {
-    for (const part of parts) yield bytes(part)
+    for (const part of parts) yield toBytes(part)
   },
 })
 
@@ -67,23 +67,27 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
   const { describe, it, expect } = t
 
   /** The transports of stores 1 and 2, and what each store has received. */
-  interface Pair {
+  interface TransportPair {
     readonly one: Transport
     readonly two: Transport
-    readonly receivedByOne: Listener
-    readonly receivedByTwo: Listener
+    readonly receivedByOne: RecordingReceiver
+    readonly receivedByTwo: RecordingReceiver
     readonly fixture: TransportFixture
   }
 
-  const test = (name: string, body: (pair: Pair) => Promise<void>, second: Listener = new Listener()): void =>
+  const test = (
+    name: string,
+    body: (pair: TransportPair) => Promise<void>,
+    secondReceiver: RecordingReceiver = new RecordingReceiver(),
+  ): void =>
     it(name, async () => {
       const fixture = await options.create()
       const [one, two] = [await fixture.connect(1), await fixture.connect(2)]
-      const receivedByOne = new Listener()
+      const receivedByOne = new RecordingReceiver()
       one.start(receivedByOne)
-      two.start(second)
+      two.start(secondReceiver)
       try {
-        await body({ one, two, receivedByOne, receivedByTwo: second, fixture })
+        await body({ one, two, receivedByOne, receivedByTwo: secondReceiver, fixture })
       } finally {
         await one.close()
         await two.close()
@@ -100,8 +104,8 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       fixture,
     }) => {
       expect([one.storeId, two.storeId]).toEqual([1, 2])
-      expect(one.send(2, 7, bytes('to two'))).toBe(true)
-      expect(two.send(1, 8, bytes('to one'))).toBe(true)
+      expect(one.send(2, 7, toBytes('to two'))).toBe(true)
+      expect(two.send(1, 8, toBytes('to one'))).toBe(true)
       await fixture.settle()
       expect(receivedByTwo.messages).toEqual(['1 to two'])
       expect(receivedByOne.messages).toEqual(['2 to one'])
@@ -111,7 +115,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     test('of a region keep their order', async ({ one, receivedByTwo, fixture }) => {
       const all = Array.from({ length: Math.min(50, options.maxQueueCount) }, (_, at) => `message ${at}`)
       for (const [at, text] of all.entries()) {
-        one.send(2, 7, bytes(text))
+        one.send(2, 7, toBytes(text))
         if (at % 10 === 9) one.flush()
       }
       await fixture.settle()
@@ -119,7 +123,7 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     })
 
     test('are never delivered synchronously', async ({ one, receivedByTwo, fixture }) => {
-      one.send(2, 7, bytes('later'))
+      one.send(2, 7, toBytes('later'))
       one.flush()
       expect(receivedByTwo.messages).toEqual([])
       await fixture.settle()
@@ -135,12 +139,12 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
     })
 
     test('are dropped and counted when the queue is full', async ({ one, receivedByTwo, fixture }) => {
-      const results = Array.from({ length: options.maxQueueCount + 10 }, () => one.send(2, 7, bytes('x')))
+      const results = Array.from({ length: options.maxQueueCount + 10 }, () => one.send(2, 7, toBytes('x')))
       expect(results.filter((isAccepted) => !isAccepted).length).toBe(10)
       await fixture.settle()
       expect(receivedByTwo.messages.length).toBe(options.maxQueueCount)
       expect(one.counts()).toEqual({ sentCount: options.maxQueueCount, droppedCount: 10 })
-      expect(one.send(2, 7, bytes('accepted again'))).toBe(true)
+      expect(one.send(2, 7, toBytes('accepted again'))).toBe(true)
     })
 
     test('to an unknown store are dropped, with rate-limited notifications', async ({
@@ -148,72 +152,72 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       receivedByOne,
       fixture,
     }) => {
-      for (let time = 0; time < 3; time++) {
-        one.send(9, 7, bytes('first attempt'))
+      for (let attempt = 0; attempt < 3; attempt++) {
+        one.send(9, 7, toBytes('first attempt'))
         await fixture.settle()
       }
       expect(receivedByOne.unreachable).toEqual([9])
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 3 })
       await fixture.advance(unreachableIntervalMs)
-      one.send(9, 7, bytes('later attempt'))
+      one.send(9, 7, toBytes('later attempt'))
       await fixture.settle()
       expect(receivedByOne.unreachable).toEqual([9, 9])
     })
 
     test('reach a store that has reconnected', async ({ one, two, receivedByTwo, fixture }) => {
       await two.close()
-      one.send(2, 7, bytes('lost'))
+      one.send(2, 7, toBytes('lost'))
       await fixture.settle()
       await fixture.advance(unreachableIntervalMs)
-      const again = await fixture.connect(2)
-      const received = new Listener()
-      again.start(received)
-      one.send(2, 7, bytes('found'))
+      const reconnected = await fixture.connect(2)
+      const received = new RecordingReceiver()
+      reconnected.start(received)
+      one.send(2, 7, toBytes('found'))
       await fixture.settle()
       expect(received.messages).toEqual(['1 found'])
       expect(receivedByTwo.messages).toEqual([])
-      await again.close()
+      await reconnected.close()
     })
   })
 
   describe('snapshots', () => {
     test('arrive complete', async ({ one, receivedByTwo }) => {
-      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc', 'def', 'g'))).toBe('accepted')
+      expect(await one.sendSnapshot(2, 7, toBytes('head'), chunksOf('abc', 'def', 'g'))).toBe('accepted')
       expect(receivedByTwo.snapshots).toEqual(['1 head abcdefg'])
     })
 
     test('may have no content', async ({ one, receivedByTwo }) => {
-      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf())).toBe('accepted')
+      expect(await one.sendSnapshot(2, 7, toBytes('head'), chunksOf())).toBe('accepted')
       expect(receivedByTwo.snapshots).toEqual(['1 head '])
     })
 
     test('fail if their source fails', async ({ one, receivedByTwo, fixture }) => {
       const content: SnapshotChunks = {
         async *open() {
-          yield bytes('half')
+          yield toBytes('half')
           throw new RangeError('disk')
         },
       }
-      expect(await one.sendSnapshot(2, 7, bytes('head'), content)).toBe('source-failed')
+      expect(await one.sendSnapshot(2, 7, toBytes('head'), content)).toBe('source-failed')
       await fixture.settle()
       expect(receivedByTwo.snapshots).toEqual([])
       expect(receivedByTwo.interruptions[0]).toBeInstanceOf(SnapshotInterruptedError)
     })
 
-    const rejecting = new Listener()
-    rejecting.onSnapshot = async () => {
+    const rejectingReceiver = new RecordingReceiver()
+    rejectingReceiver.onSnapshot = async () => {
       throw new RangeError('not wanted')
     }
     test(
       'may be rejected',
       async ({ one }) => {
-        expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc'))).toBe('rejected')
+        expect(await one.sendSnapshot(2, 7, toBytes('head'), chunksOf('abc'))).toBe('rejected')
       },
-      rejecting,
+      rejectingReceiver,
     )
 
     test('to an unknown store are reported as unreachable', async ({ one, fixture }) => {
-      const outcome = one.sendSnapshot(9, 7, bytes('head'), chunksOf('abc'))
+      const outcome = one.sendSnapshot(9, 7, toBytes('head'), chunksOf('abc'))
       await fixture.settle()
       expect(await outcome).toBe('unreachable')
     })
@@ -229,12 +233,12 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
         })
         const content: SnapshotChunks = {
           async *open() {
-            yield bytes('half')
+            yield toBytes('half')
             markStarted()
             await new Promise<void>(() => {})
           },
         }
-        const outcome = pair.one.sendSnapshot(2, 7, bytes('head'), content)
+        const outcome = pair.one.sendSnapshot(2, 7, toBytes('head'), content)
         await started
         await pair.fixture.settle()
         await pair[closing].close()
@@ -253,35 +257,35 @@ export function transportCompliance(t: TestApi, options: TransportComplianceOpti
       const content: SnapshotChunks = {
         async *open() {
           await released
-          yield bytes('x')
+          yield toBytes('x')
         },
       }
       const running = Array.from({ length: options.maxSnapshotCount }, (_, at) =>
-        one.sendSnapshot(2, at + 1, bytes('head'), content),
+        one.sendSnapshot(2, at + 1, toBytes('head'), content),
       )
-      expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('busy')
+      expect(await one.sendSnapshot(2, 99, toBytes('head'), content)).toBe('busy')
       release()
       expect([...new Set(await Promise.all(running))]).toEqual(['accepted'])
       expect(receivedByTwo.snapshots.length).toBe(options.maxSnapshotCount)
-      expect(await one.sendSnapshot(2, 99, bytes('head'), content)).toBe('accepted')
+      expect(await one.sendSnapshot(2, 99, toBytes('head'), content)).toBe('accepted')
     })
   })
 
   describe('after close', () => {
     test('nothing is sent', async ({ one, receivedByTwo, fixture }) => {
-      one.send(2, 7, bytes('waits'))
+      one.send(2, 7, toBytes('waits'))
       await one.close()
       await one.close()
-      expect(one.send(2, 7, bytes('late'))).toBe(false)
+      expect(one.send(2, 7, toBytes('late'))).toBe(false)
       one.flush()
-      expect(await one.sendSnapshot(2, 7, bytes('head'), chunksOf('abc'))).toBe('closed')
+      expect(await one.sendSnapshot(2, 7, toBytes('head'), chunksOf('abc'))).toBe('closed')
       await fixture.settle()
       expect([receivedByTwo.messages, receivedByTwo.snapshots]).toEqual([[], []])
       expect(one.counts()).toEqual({ sentCount: 0, droppedCount: 2 })
     })
 
     test('nothing is received', async ({ one, two, receivedByTwo, fixture }) => {
-      one.send(2, 7, bytes('in flight'))
+      one.send(2, 7, toBytes('in flight'))
       await two.close()
       await fixture.settle()
       expect(receivedByTwo.messages).toEqual([])

@@ -81,7 +81,7 @@ const mismatch = (expected: string, value: unknown): Violation => ({
   reason: `must be ${expected}, got ${describe(value)}`,
 })
 
-const prependPath = (step: string, { path, reason }: Violation): Violation => ({ path: step + path, reason })
+const prependPath = (segment: string, { path, reason }: Violation): Violation => ({ path: segment + path, reason })
 
 function satisfying(expected: string, test: (value: unknown) => boolean): Check {
   return (value) => (test(value) ? undefined : mismatch(expected, value))
@@ -132,7 +132,7 @@ function having<T = Record<string, unknown>>(shape: NoInfer<Shape<T>>): Check {
 }
 
 function object<T>(shape: NoInfer<Shape<T>>): Check {
-  const properties = having<T>(shape)
+  const checkProperties = having<T>(shape)
   return (value) => {
     // Without this check, an array, a buffer, a Map or a Promise would be accepted as an options object with no
     // options set.
@@ -141,7 +141,7 @@ function object<T>(shape: NoInfer<Shape<T>>): Check {
       if (Object.hasOwn(shape, name)) continue
       return { path: `.${name}`, reason: `is not a known property; use one of: ${Object.keys(shape).join(', ')}` }
     }
-    return properties(value)
+    return checkProperties(value)
   }
 }
 
@@ -156,8 +156,8 @@ const anyObject: Check = (value) =>
 function variant<Tag extends string>(tag: string, shapes: Record<Tag, Record<string, Check>>): Check {
   const entries = Object.entries<Record<string, Check>>(shapes)
   const checks = new Map<unknown, Check>(entries.map(([name, shape]) => [name, having(shape)]))
-  const unknownTag = having({ [tag]: oneOf(...checks.keys()) })
-  return (value) => (checks.get((value as Record<string, unknown> | undefined)?.[tag]) ?? unknownTag)(value)
+  const tagCheck = having({ [tag]: oneOf(...checks.keys()) })
+  return (value) => (checks.get((value as Record<string, unknown> | undefined)?.[tag]) ?? tagCheck)(value)
 }
 
 function keyOf<T extends string>(members: Record<T, true>): Check {

@@ -10,7 +10,7 @@ export interface CompactionBacklog {
   /** The column families whose data is in this tree. Each column family is in exactly one tree. */
   readonly columnFamilies: readonly ColumnFamily[]
   /** Immutable memtables waiting to be flushed. 0 if the engine does not report them. */
-  readonly waitingMemtables: number
+  readonly immutableMemtables: number
   /** SST files at level 0. Reads have to check each of them, and compaction has to merge them into level 1. */
   readonly level0Files: number
   /** Estimated bytes that compaction must rewrite to bring every level down to its target size. */
@@ -25,7 +25,7 @@ export interface WriteStallThreshold {
 
 /** Per-tree write stall thresholds. An omitted threshold means that the engine does not stall on that metric. */
 export interface WriteStallThresholds {
-  readonly waitingMemtables?: WriteStallThreshold
+  readonly immutableMemtables?: WriteStallThreshold
   readonly level0Files?: WriteStallThreshold
   readonly pendingCompactionBytes?: WriteStallThreshold
 }
@@ -51,14 +51,14 @@ export interface FlowSignals {
 /** Run-time check for arguments of type {@link CompactionBacklog}. */
 export const compactionBacklogCheck = is.having<CompactionBacklog>({
   columnFamilies: is.arrayOf(is.columnFamily),
-  waitingMemtables: is.anyNumber,
+  immutableMemtables: is.anyNumber,
   level0Files: is.anyNumber,
   pendingCompactionBytes: is.anyNumber,
 })
 const writeStallThresholdCheck = is.having<WriteStallThreshold>({ slow: is.anyNumber, stop: is.anyNumber })
 /** Run-time check for arguments of type {@link WriteStallThresholds}. */
 export const writeStallThresholdsCheck = is.having<WriteStallThresholds>({
-  waitingMemtables: is.optional(writeStallThresholdCheck),
+  immutableMemtables: is.optional(writeStallThresholdCheck),
   level0Files: is.optional(writeStallThresholdCheck),
   pendingCompactionBytes: is.optional(writeStallThresholdCheck),
 })

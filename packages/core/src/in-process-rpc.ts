@@ -68,8 +68,8 @@ class Server implements InProcessServer {
     this.terminateCalls(() => serverClosedError(this.address))
   }
 
-  terminateCalls(error: () => RpcStatusError, caller?: Rpc): void {
-    for (const [call, rpc] of [...this.calls]) if (caller === undefined || rpc === caller) call.terminate(error())
+  terminateCalls(createError: () => RpcStatusError, caller?: Rpc): void {
+    for (const [call, rpc] of [...this.calls]) if (caller === undefined || rpc === caller) call.terminate(createError())
   }
 }
 

@@ -44,20 +44,20 @@ export function deadlineExceeded(timeoutMs: number): RpcStatusError {
 
 /** A handler's abort signal, created lazily on first access. */
 export class CallSignal {
-  #abort: AbortController | undefined
+  #controller: AbortController | undefined
   #isAborted = false
 
   get signal(): AbortSignal {
-    if (this.#abort === undefined) {
-      this.#abort = new AbortController()
-      if (this.#isAborted) this.#abort.abort()
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController()
+      if (this.#isAborted) this.#controller.abort()
     }
-    return this.#abort.signal
+    return this.#controller.signal
   }
 
   abort(): void {
     this.#isAborted = true
-    this.#abort?.abort()
+    this.#controller?.abort()
   }
 }
 
@@ -80,7 +80,7 @@ class Pipe<T> {
   #notifyEnd: (() => void) | undefined
   #notifyDrain: (() => void) | undefined
   #isEnded = false
-  #isDropped = false
+  #isDestroyed = false
   #isPaused = false
   #isScheduled = false
   #needsDrain = false
@@ -95,7 +95,7 @@ class Pipe<T> {
   }
 
   write(message: T): boolean {
-    if (this.#isEnded || this.#isDropped) return true
+    if (this.#isEnded || this.#isDestroyed) return true
     if (this.#queue.length >= maxQueuedMessages) {
       this.#onOverflow()
       return true
@@ -114,8 +114,8 @@ class Pipe<T> {
   }
 
   /** Discards all queued messages. No further callbacks are invoked. */
-  drop(): void {
-    this.#isDropped = true
+  destroy(): void {
+    this.#isDestroyed = true
     this.#queue = []
     this.#yieldTimer?.cancel()
   }
@@ -144,7 +144,7 @@ class Pipe<T> {
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#isDropped || this.#isPaused) return
+    if (this.#isScheduled || this.#isDestroyed || this.#isPaused) return
     this.#isScheduled = true
     queueMicrotask(this.#run)
   }
@@ -167,7 +167,7 @@ class Pipe<T> {
         deliveredCount < this.#queue.length &&
         this.#receive !== undefined &&
         !this.#isPaused &&
-        !this.#isDropped
+        !this.#isDestroyed
       ) {
         if (++this.#counter.messageCount % messagesPerYield === 0) {
           this.#isScheduled = true
@@ -180,14 +180,14 @@ class Pipe<T> {
       if (deliveredCount >= this.#queue.length) this.#queue.length = 0
       else if (deliveredCount > 0) this.#queue.splice(0, deliveredCount)
     }
-    if (this.#isDropped || this.#queue.length > 0) return
+    if (this.#isDestroyed || this.#queue.length > 0) return
     if (this.#needsDrain) {
       this.#needsDrain = false
       this.#notifyDrain?.()
     }
     // The queue is empty, so the reader has received all messages and can be notified of the end.
     if (this.#isEnded && !this.#isPaused && this.#queue.length === 0 && this.#notifyEnd !== undefined) {
-      this.#isDropped = true
+      this.#isDestroyed = true
       this.#notifyEnd()
     }
   }
@@ -300,8 +300,8 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
     if (this.#isFinished) return
     this.#isFinished = true
     this.#status = error
-    this.#responses.drop()
-    this.#requests.drop()
+    this.#responses.destroy()
+    this.#requests.destroy()
     this.#cleanUp()
     if (!this.#isHandlerDone) {
       this.#isHandlerDone = true
@@ -316,7 +316,7 @@ export class InProcessStream implements RpcCallStream<unknown, unknown> {
   endFromHandler(): void {
     if (this.#isHandlerDone) return
     this.#isHandlerDone = true
-    this.#requests.drop()
+    this.#requests.destroy()
     this.#responses.end()
   }
 

@@ -75,7 +75,7 @@ class InProcessTransport implements Transport {
   readonly #schedule: (deliver: () => void) => void
   readonly #options: Required<InProcessTransportOptions>
   readonly #queues = new Map<StoreId, Uint8Array[]>()
-  readonly #unreachableAt = new Map<StoreId, Instant>()
+  readonly #unreachableReportedAt = new Map<StoreId, Instant>()
   /** Callbacks that interrupt the snapshots this transport is sending or receiving. */
   readonly #interrupts = new Set<() => void>()
   #receiver: TransportReceiver | undefined
@@ -144,9 +144,9 @@ class InProcessTransport implements Transport {
 
   #reportUnreachable(storeId: StoreId): void {
     const now = this.#clock.now()
-    const reportedAt = this.#unreachableAt.get(storeId)
+    const reportedAt = this.#unreachableReportedAt.get(storeId)
     if (this.#isClosed || (reportedAt !== undefined && now - reportedAt < unreachableIntervalMs)) return
-    this.#unreachableAt.set(storeId, now)
+    this.#unreachableReportedAt.set(storeId, now)
     this.#receiver?.onUnreachable(storeId)
   }
 

@@ -34,13 +34,13 @@ export interface IterateOptions {
    * timestamp). If no such version exists, the iterator may land on a later key or become invalid. An engine may ignore
    * this hint.
    */
-  readonly versionBytes?: number
+  readonly prefixSeekSuffixBytes?: number
   /**
    * A hint that the caller needs only the newest MVCC version of each key (the first of the keys that differ only in
    * the timestamp). The value is the length in bytes of each key's timestamp suffix. If it is set, `lowerBound` and
    * `upperBound` must have no timestamp suffix. An engine may skip the older versions, or ignore this hint.
    */
-  readonly newestVersionBytes?: number
+  readonly newestOnlySuffixBytes?: number
 }
 
 /**
@@ -53,7 +53,7 @@ export interface EngineIterator {
   /** True while the iterator is positioned on an entry. */
   readonly valid: boolean
   /**
-   * True if the iterator has skipped versions, as {@link IterateOptions.newestVersionBytes} allows. Omitted if the
+   * True if the iterator has skipped versions, as {@link IterateOptions.newestOnlySuffixBytes} allows. Omitted if the
    * iterator never skips versions.
    */
   readonly hasSkippedVersions?: boolean
@@ -162,8 +162,8 @@ export const iterateOptionsCheck = is.options<IterateOptions>({
   upperBound: is.bytes,
   keysOnly: is.boolean,
   expectedCount: is.nonNegative,
-  versionBytes: is.nonNegative,
-  newestVersionBytes: is.nonNegative,
+  prefixSeekSuffixBytes: is.nonNegative,
+  newestOnlySuffixBytes: is.nonNegative,
 })
 /** Run-time check for arguments of type {@link KeyChange}. */
 export const keyChangeCheck = is.variant<KeyChange['type']>('type', {

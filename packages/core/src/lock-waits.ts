@@ -46,7 +46,7 @@ export interface WaitForEdge {
 export type LockWaitResult =
   | { readonly type: 'released'; readonly lockTs: Timestamp; readonly commitTs: Timestamp }
   | { readonly type: 'timeout' }
-  | { readonly type: 'deadlock'; readonly heldKeyHash: bigint; readonly chain: readonly WaitForEdge[] }
+  | { readonly type: 'deadlock'; readonly deadlockKeyHash: bigint; readonly chain: readonly WaitForEdge[] }
 
 /** Locks released by a transaction. */
 export interface LockRelease {

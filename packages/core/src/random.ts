@@ -23,7 +23,7 @@ export function randomBelow(random: Random, bound: number): number {
   checkArgument('bound', bound, boundCheck)
   const unbiasedLimit = 2 ** 32 - (2 ** 32 % bound)
   for (;;) {
-    const drawn = random.uint32()
-    if (drawn < unbiasedLimit) return drawn % bound
+    const value = random.uint32()
+    if (value < unbiasedLimit) return value % bound
   }
 }

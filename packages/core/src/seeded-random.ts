@@ -66,9 +66,9 @@ function hash53(name: string, seed: number): number {
   let low = (0x811c9dc5 ^ (seed % 2 ** 32)) | 0
   let high = (0x01000193 ^ Math.floor(seed / 2 ** 32)) | 0
   for (let index = 0; index < name.length; index++) {
-    const unit = name.charCodeAt(index)
-    low = Math.imul(low ^ unit, 0x01000193)
-    high = Math.imul(high ^ unit, 0x01000193) ^ (low >>> 13)
+    const codeUnit = name.charCodeAt(index)
+    low = Math.imul(low ^ codeUnit, 0x01000193)
+    high = Math.imul(high ^ codeUnit, 0x01000193) ^ (low >>> 13)
   }
   const lowMixed = splitMix32(low)() >>> 0
   const highMixed = splitMix32(high)() >>> 0

@@ -15,8 +15,8 @@ export function systemClock(): Clock {
   }
 }
 
-function startTimer(delayMs: number, fire: () => void): Timer {
-  const due = performance.now() + delayMs
+function startTimer(delayMs: number, callback: () => void): Timer {
+  const deadline = performance.now() + delayMs
   let handle = arm(delayMs)
 
   function arm(remainingMs: number): ReturnType<typeof setTimeout> {
@@ -26,9 +26,9 @@ function startTimer(delayMs: number, fire: () => void): Timer {
   // The delay may not have elapsed yet: a system timer can fire a fraction of a millisecond early, and a long delay
   // needs several timers.
   function check(): void {
-    const remainingMs = due - performance.now()
+    const remainingMs = deadline - performance.now()
     if (remainingMs > 0) handle = arm(remainingMs)
-    else fire()
+    else callback()
   }
 
   return { cancel: () => clearTimeout(handle) }

@@ -15,7 +15,7 @@ export const varintUnsafe = -3
 export function varintBytes(value: number): number {
   if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
   let bytes = 1
-  for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes++
+  for (let remaining = value; remaining >= 0x80; remaining = Math.floor(remaining / 0x80)) bytes++
   return bytes
 }
 
@@ -28,19 +28,19 @@ export function putVarint(target: Uint8Array, offset: number, value: number): nu
   if (!(target instanceof Uint8Array)) checkArgument('target', target, is.bytes)
   if (!Number.isSafeInteger(offset) || offset < 0) checkArgument('offset', offset, is.unsigned)
   if (!Number.isSafeInteger(value) || value < 0) checkArgument('value', value, is.unsigned)
-  let at = offset
-  let rest = value
+  let position = offset
+  let remaining = value
   // JavaScript's bitwise operators truncate to 32 bits, so use division until the remaining value fits in 31 bits.
-  while (rest > 0x7fff_ffff) {
-    target[at++] = (rest % 0x80) | 0x80
-    rest = Math.floor(rest / 0x80)
+  while (remaining > 0x7fff_ffff) {
+    target[position++] = (remaining % 0x80) | 0x80
+    remaining = Math.floor(remaining / 0x80)
   }
-  while (rest >= 0x80) {
-    target[at++] = (rest & 0x7f) | 0x80
-    rest >>>= 7
+  while (remaining >= 0x80) {
+    target[position++] = (remaining & 0x7f) | 0x80
+    remaining >>>= 7
   }
-  target[at++] = rest
-  return at
+  target[position++] = remaining
+  return position
 }
 
 /** Reads consecutive varints without allocating objects or bigints. */
@@ -90,16 +90,16 @@ export class VarintCursor {
   }
 
   /** Reads the rest of a varint of five or more bytes. `low` holds its first 28 bits; up to 36 more follow. */
-  #readLong(from: number, low: number): number {
+  #readLong(startOffset: number, low: number): number {
     const { bytes, end } = this
     let high = 0
-    let weight = 1
-    for (let at = from, position = 5; ; position++) {
+    let multiplier = 1
+    for (let at = startOffset, byteCount = 5; ; byteCount++) {
       if (at >= end) return varintTruncated
       const byte = bytes[at++]!
-      if (position === maxVarintBytes && byte > 1) return varintOverflow
-      high += (byte & 0x7f) * weight
-      weight *= 0x80
+      if (byteCount === maxVarintBytes && byte > 1) return varintOverflow
+      high += (byte & 0x7f) * multiplier
+      multiplier *= 0x80
       if (byte >= 0x80) continue
       this.at = at
       return high < 2 ** 25 ? high * 2 ** 28 + low : varintUnsafe

@@ -11,7 +11,7 @@ import type { RegionId } from './region.ts'
  */
 export type UnknownOutcomeReason = 'failure' | 'replica-gone' | 'deadline'
 
-const explanations: Record<UnknownOutcomeReason, string> = {
+const reasonMessages: Record<UnknownOutcomeReason, string> = {
   failure: 'the store failed or was closed while it was in flight',
   'replica-gone': 'the replica that proposed it was removed or replaced',
   deadline: 'its deadline passed while it was in flight',
@@ -28,7 +28,7 @@ export class WriteOutcomeUnknownError extends StrataError {
 
   constructor(regionId: RegionId, reason: UnknownOutcomeReason, options?: ErrorOptions) {
     const cause = options?.cause instanceof Error ? ` (${options.cause.message})` : ''
-    super(`region ${regionId}: the outcome of the write is unknown: ${explanations[reason]}${cause}`, options)
+    super(`region ${regionId}: the outcome of the write is unknown: ${reasonMessages[reason]}${cause}`, options)
     this.regionId = regionId
     this.reason = reason
   }

@@ -12,7 +12,7 @@ flowSignalsCompliance(
         stallThresholds: { level0Files: { slow: 8, stop: 12 }, pendingCompactionBytes: { slow: 100, stop: 100 } },
         backlogs() {
           if (state.closed) return []
-          const nothing = { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
+          const nothing = { immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
           const pendingCompactionBytes = state.files < 4 ? 0 : state.files * 1000
           return [
             { ...nothing, columnFamilies: ['raft', 'lock'] },
@@ -33,7 +33,7 @@ flowSignalsCompliance(
       return {
         signals,
         deleteRange: () => deleteRange(false),
-        failToDeleteRange: () => deleteRange(true),
+        deleteRangeWithFault: () => deleteRange(true),
         load: {
           write: () => {
             state.files++

@@ -13,7 +13,7 @@ rpcCompliance(
       return {
         rpc,
         address,
-        deadAddress: '127.0.0.1:2',
+        unreachableAddress: '127.0.0.1:2',
         stopServer: async () => server.close(),
         async startServer() {
           server = servers.serve(address, methods)

@@ -66,25 +66,25 @@ async function handleApi(
 ): Promise<HttpResponse | undefined> {
   const { query, search = query.toString(), signal } = request
   const [section, ...rest] = name.split('/')
-  const path = (parts: readonly string[]) =>
+  const pathWithQuery = (parts: readonly string[]) =>
     search === '' ? parts.join('/') : `${parts.join('/')}?${search.replace(/^\?/, '')}`
   try {
     if (section === 'pd' && rest.length > 0) {
-      return await cluster.requestPlacementDriver(`/pd/api/v1/${path(rest)}`, signal)
+      return await cluster.requestPlacementDriver(`/pd/api/v1/${pathWithQuery(rest)}`, signal)
     }
     if (name === 'keyvisual/heatmaps') {
-      const response = await cluster.requestPlacementDriver(`/pd/api/v1/${path([section!, ...rest])}`, signal)
+      const response = await cluster.requestPlacementDriver(`/pd/api/v1/${pathWithQuery([section!, ...rest])}`, signal)
       return response.status === 404 ? textResponse(404, "Key Visualizer requires StrataKV's PD\n") : response
     }
     if (section === 'data' && dataPaths.has(rest.join('/')))
       return await cluster.requestStore(
         await pickLiveStore(cluster, signal),
-        `/dashboard/api/${path([section, ...rest])}`,
+        `/dashboard/api/${pathWithQuery([section, ...rest])}`,
         signal,
       )
     const [id = '', ...storePath] = rest
     if (section === 'stores' && /^\d{1,15}$/.test(id) && storePaths.has(storePath.join('/'))) {
-      return await cluster.requestStore(Number(id), `/${path(storePath)}`, signal)
+      return await cluster.requestStore(Number(id), `/${pathWithQuery(storePath)}`, signal)
     }
     return undefined
   } catch (error) {
@@ -97,9 +97,9 @@ async function pickLiveStore(cluster: ClusterAccess, signal: AbortSignal | undef
   const { body } = await cluster.requestPlacementDriver('/pd/api/v1/stores', signal)
   const text = typeof body === 'string' ? body : new TextDecoder().decode(body)
   const { stores } = JSON.parse(text) as StoreList
-  const found = stores.find(({ store }) => store.state_name === 'Up' && store.status_address)
-  if (found === undefined) throw new Error('no store with a status port is up')
-  return found.store.id
+  const liveStore = stores.find(({ store }) => store.state_name === 'Up' && store.status_address)
+  if (liveStore === undefined) throw new Error('no store with a status port is up')
+  return liveStore.store.id
 }
 
 interface StoreList {

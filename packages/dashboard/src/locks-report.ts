@@ -62,11 +62,11 @@ const locksCheck = is.arrayOf(lockReportCheck)
  */
 export function expiredLocks<Lock extends LockReport>(locks: readonly Lock[]): ReadonlySet<Lock> {
   checkArgument('locks', locks, locksCheck)
-  const nameOf = (startTs: string, key: string) => `${startTs} ${key}`
-  const byName = new Map(locks.map((lock) => [nameOf(lock.start_ts, lock.key), lock]))
+  const lockIdOf = (startTs: string, key: string) => `${startTs} ${key}`
+  const locksById = new Map(locks.map((lock) => [lockIdOf(lock.start_ts, lock.key), lock]))
   return new Set(
     locks.filter((lock) => {
-      const { age_ms, ttl_ms } = byName.get(nameOf(lock.start_ts, lock.primary)) ?? lock
+      const { age_ms, ttl_ms } = locksById.get(lockIdOf(lock.start_ts, lock.primary)) ?? lock
       return age_ms > ttl_ms
     }),
   )

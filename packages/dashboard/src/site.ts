@@ -31,7 +31,7 @@ export const securityHeaders = {
 }
 
 /** The build puts the pages in a directory next to the bundle that contains this module. */
-const builtPages = fileURLToPath(new URL('site', import.meta.url))
+const defaultSiteDirectory = fileURLToPath(new URL('site', import.meta.url))
 
 export const siteCheck = is.implementing('Site', 'respond')
 
@@ -39,7 +39,7 @@ export const siteCheck = is.implementing('Site', 'respond')
  * Loads the pages (less than 1 MiB) into memory. Browsers cache and revalidate them. A missing directory yields an
  * empty site.
  */
-export async function openSite(directory = builtPages): Promise<Site> {
+export async function openSite(directory = defaultSiteDirectory): Promise<Site> {
   checkArgument('directory', directory, is.string)
   const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return []

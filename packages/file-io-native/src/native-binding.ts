@@ -54,12 +54,12 @@ export type BindingLoadResult = { readonly binding: NativeBinding } | { readonly
  * Loads the binary. Prefers a local build (`npm run build:native`) in this package's directory, and falls back to the
  * platform-specific package, which npm installs as an optional dependency.
  */
-export function findBinding(packageDirectory = installedDirectory()): BindingLoadResult {
+export function loadBinding(packageDirectory = installedDirectory()): BindingLoadResult {
   const target = platformTarget()
-  const built = fileURLToPath(new URL(`stratakv-file-io.${target}.node`, packageDirectory))
-  const published = `@stratakv/file-io-native-${target}`
+  const localBuildPath = fileURLToPath(new URL(`stratakv-file-io.${target}.node`, packageDirectory))
+  const platformPackage = `@stratakv/file-io-native-${target}`
   const require = createRequire(packageDirectory)
-  const source = existsSync(built) ? built : published
+  const source = existsSync(localBuildPath) ? localBuildPath : platformPackage
   let binding: NativeBinding
   try {
     binding = require(source) as NativeBinding

@@ -77,17 +77,17 @@ export class NativeCalls {
     this.#onIdle?.()
   }
 
-  #settle(at: number): void {
-    const slot = this.#completions[at]!
+  #settle(offset: number): void {
+    const slot = this.#completions[offset]!
     const call = this.#pending[slot]!
     this.#pending[slot] = undefined
     this.#freeSlots.push(slot)
     this.#inFlightCount--
-    if (this.#completions[at + 1] === 0) call.resolve(this.#completions[at + 2]!)
-    else call.reject(this.#failure(slot, call.path))
+    if (this.#completions[offset + 1] === 0) call.resolve(this.#completions[offset + 2]!)
+    else call.reject(this.#errorFor(slot, call.path))
   }
 
-  #failure(slot: number, path: string): Error {
+  #errorFor(slot: number, path: string): Error {
     const { operation, errno, message } = this.disk.failure(slot)
     if (errno === 'PANIC') return new NativePanicError(path, operation, message)
     return fileError(errno, path, operation, { cause: Object.assign(new Error(message), { code: errno }) })

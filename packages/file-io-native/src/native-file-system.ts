@@ -14,7 +14,7 @@ import {
 } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { NativeUnavailableError } from './errors.ts'
-import { findBinding, type NativeBinding } from './native-binding.ts'
+import { loadBinding, type NativeBinding } from './native-binding.ts'
 import { NativeCalls } from './native-calls.ts'
 import { NativeFile } from './native-file.ts'
 
@@ -71,10 +71,10 @@ const fileCheck = is.implementing('File', 'sizeBytes', 'readAt')
  */
 export function openNativeFileSystem(options: NativeFileSystemOptions = {}): NativeFileSystem {
   checkArgument('options', options, nativeFileSystemOptionsCheck)
-  const found = findBinding()
-  if ('unavailableReason' in found)
-    throw new NativeUnavailableError(options.backend ?? 'native', found.unavailableReason)
-  return new RustFileSystem(found.binding, options)
+  const loadResult = loadBinding()
+  if ('unavailableReason' in loadResult)
+    throw new NativeUnavailableError(options.backend ?? 'native', loadResult.unavailableReason)
+  return new RustFileSystem(loadResult.binding, options)
 }
 
 /**
@@ -91,7 +91,7 @@ export function findNativeFileSystem(options: NativeFileSystemOptions = {}): Nat
   }
 }
 
-const modes: Readonly<Record<OpenMode, number>> = { read: 0, write: 1, create: 2, 'create-new': 3 }
+const openModeCodes: Readonly<Record<OpenMode, number>> = { read: 0, write: 1, create: 2, 'create-new': 3 }
 
 /**
  * File I/O and directory syncs run in Rust. All other calls are delegated to `@stratakv/file-io`, because they are
@@ -131,7 +131,7 @@ class RustFileSystem implements NativeFileSystem {
   async open(path: string, mode: OpenMode): Promise<File> {
     checkArgument('path', path, is.string)
     checkArgument('mode', mode, openModeCheck)
-    const fileId = await this.#calls.run(path, 'open', (slot) => this.#calls.disk.open(slot, path, modes[mode]))
+    const fileId = await this.#calls.run(path, 'open', (slot) => this.#calls.disk.open(slot, path, openModeCodes[mode]))
     const file = new NativeFile(path, this.#calls, fileId, mode !== 'read')
     this.#fileIds.set(file, fileId)
     return file

@@ -60,9 +60,9 @@ export class NativeFile implements File {
     await this.#runWrite('truncate', (disk, slot) => disk.truncate(slot, this.#fileId, sizeBytes))
   }
 
-  async sync(what: 'data' | 'all'): Promise<void> {
-    checkArgument('what', what, syncCheck)
-    await this.#run('sync', (disk, slot) => disk.sync(slot, this.#fileId, syncKinds[what]))
+  async sync(mode: 'data' | 'all'): Promise<void> {
+    checkArgument('what', mode, syncCheck)
+    await this.#run('sync', (disk, slot) => disk.sync(slot, this.#fileId, syncKinds[mode]))
   }
 
   close(): Promise<void> {

@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { NativeUnavailableError } from '@stratakv/file-io-native'
 import { expect, it } from 'vitest'
-import { checkBindingVersion, findBinding, interfaceVersion, platformTarget } from '../src/native-binding.ts'
+import { checkBindingVersion, interfaceVersion, loadBinding, platformTarget } from '../src/native-binding.ts'
 
 const packageDirectory = join(import.meta.dirname, '..')
 const readJson = async (path: string) => JSON.parse(await readFile(path, 'utf8'))
 
 it('is unavailable, with the build command in the reason, if it was neither built nor installed', () => {
-  const found = findBinding(new URL('file:///nowhere/'))
+  const found = loadBinding(new URL('file:///nowhere/'))
   expect(found).toEqual({ unavailableReason: expect.stringMatching(/no binary for .*npm run build:native/) })
   const error = new NativeUnavailableError('native', 'unavailableReason' in found ? found.unavailableReason : '')
   expect(error).toMatchObject({ code: 'NATIVE_IO_UNAVAILABLE', backend: 'native' })
@@ -20,7 +20,7 @@ it('is unavailable, with the loader error, if the binary is broken', async () =>
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-binding-'))
   try {
     await writeFile(join(directory, `stratakv-file-io.${platformTarget()}.node`), 'no binary')
-    expect(findBinding(pathToFileURL(`${directory}/`))).toEqual({
+    expect(loadBinding(pathToFileURL(`${directory}/`))).toEqual({
       unavailableReason: expect.stringMatching(/cannot be loaded: ./),
     })
   } finally {

@@ -7,7 +7,7 @@ import { AssertionError, ClosedError, FileIoError, FileLockedError, NoSpaceError
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { NativePanicError, openNativeFileSystem } from '@stratakv/file-io-native'
 import { expect, it } from 'vitest'
-import { findBinding } from '../src/native-binding.ts'
+import { loadBinding } from '../src/native-binding.ts'
 import { NativeCalls } from '../src/native-calls.ts'
 import { configurations, describeNative, nativeDisk } from './native-disks.ts'
 
@@ -41,7 +41,7 @@ const ourThreads = () => threadNames().filter((name) => name === 'stratakv-io' |
 
 describeNative('a panic', () => {
   function createNativeCalls(): NativeCalls {
-    const found = findBinding()
+    const found = loadBinding()
     if ('unavailableReason' in found) throw new Error(found.unavailableReason)
     return new NativeCalls(found.binding, { threadCount: 1, direct: false })
   }

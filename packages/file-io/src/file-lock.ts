@@ -7,7 +7,7 @@ import { getErrno } from './errno.ts'
 
 // Uses raw file descriptors instead of FileHandles, because Node closes a FileHandle when it is garbage collected,
 // which would release the lock.
-const descriptor = {
+const fdOps = {
   open: promisify(open),
   close: promisify(close),
   truncate: promisify(ftruncate),
@@ -23,20 +23,20 @@ const descriptor = {
  */
 export async function lockFile(path: string): Promise<FileLock> {
   const { tryLock } = loadAddon(path)
-  const fd = await descriptor.open(path, constants.O_RDWR | constants.O_CREAT)
+  const fd = await fdOps.open(path, constants.O_RDWR | constants.O_CREAT)
   try {
     if (!tryLock(fd)) throw new FileLockedError(path, await readHolder(path))
-    await descriptor.truncate(fd, 0)
-    await descriptor.write(fd, `process ${process.pid}\n`, 0)
+    await fdOps.truncate(fd, 0)
+    await fdOps.write(fd, `process ${process.pid}\n`, 0)
   } catch (error) {
-    await descriptor.close(fd)
+    await fdOps.close(fd)
     // Windows reports a held lock as an error.
     throw getErrno(error) === 'EBUSY' ? new FileLockedError(path, undefined, { cause: error }) : error
   }
   let releasing: Promise<void> | undefined
   // Clear the process id while the lock is still held. After the release, the file could already contain the next
   // holder's id.
-  return { release: () => (releasing ??= descriptor.truncate(fd, 0).finally(() => descriptor.close(fd))) }
+  return { release: () => (releasing ??= fdOps.truncate(fd, 0).finally(() => fdOps.close(fd))) }
 }
 
 /**

@@ -62,8 +62,8 @@ class NodeFileSystem implements FileSystem {
   async list(path: string): Promise<DirectoryEntry[]> {
     checkArgument('path', path, is.string)
     return withFileErrors(path, 'list', async () => {
-      const found = await readdir(path, { withFileTypes: true })
-      const entries = await Promise.all(found.map((entry) => toDirectoryEntry(path, entry)))
+      const dirents = await readdir(path, { withFileTypes: true })
+      const entries = await Promise.all(dirents.map((entry) => toDirectoryEntry(path, entry)))
       // Sort by UTF-8 bytes. JavaScript's string comparison gives a different order for characters above U+FFFF.
       return entries.sort((left, right) => Buffer.compare(Buffer.from(left.name), Buffer.from(right.name)))
     })
@@ -73,8 +73,8 @@ class NodeFileSystem implements FileSystem {
     checkArgument('path', path, is.string)
     return withFileErrors(path, 'stat', async () => {
       try {
-        const found = await stat(path)
-        return found.isDirectory() ? { kind: 'directory', sizeBytes: 0 } : { kind: 'file', sizeBytes: found.size }
+        const stats = await stat(path)
+        return stats.isDirectory() ? { kind: 'directory', sizeBytes: 0 } : { kind: 'file', sizeBytes: stats.size }
       } catch (error) {
         // ENOTDIR means that a parent component of the path is a file, so the path does not exist.
         if (getErrno(error) === 'ENOENT' || getErrno(error) === 'ENOTDIR') return undefined
@@ -120,9 +120,9 @@ class NodeFileSystem implements FileSystem {
   async removeDirectory(path: string): Promise<void> {
     checkArgument('path', path, is.string)
     return withFileErrors(path, 'removeDirectory', async () => {
-      const found = await this.stat(path)
-      if (found === undefined) return
-      if (found.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
+      const status = await this.stat(path)
+      if (status === undefined) return
+      if (status.kind === 'file') throw new FileIoError(path, 'removeDirectory', 'ENOTDIR')
       await rm(path, { recursive: true, force: true })
     })
   }
@@ -149,9 +149,9 @@ class NodeFileSystem implements FileSystem {
   async diskSpace(path: string): Promise<DiskSpace> {
     checkArgument('path', path, is.string)
     return withFileErrors(path, 'diskSpace', async () => {
-      const found = await statfs(path)
+      const stats = await statfs(path)
       // Use `bavail` rather than `bfree`, because `bfree` includes blocks reserved for root.
-      return { capacityBytes: found.blocks * found.bsize, availableBytes: found.bavail * found.bsize }
+      return { capacityBytes: stats.blocks * stats.bsize, availableBytes: stats.bavail * stats.bsize }
     })
   }
 }

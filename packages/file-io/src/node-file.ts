@@ -2,7 +2,7 @@ import type { FileHandle } from 'node:fs/promises'
 import { ClosedError, checkArgument, checkBytes, type File, FileIoError, is } from '@stratakv/core'
 import { toFileError } from './errno.ts'
 import { ResizeLock } from './resize-lock.ts'
-import { type FileWrites, systemWrites, writeFully } from './write-fully.ts'
+import { defaultWriteSyscalls, type WriteSyscalls, writeFully } from './write-fully.ts'
 
 /** Maximum bytes in one read. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
 const maxReadBytes = 2 ** 30
@@ -14,9 +14,9 @@ export class NodeFile implements File {
   readonly path: string
   readonly #handle: FileHandle
   readonly #writable: boolean
-  readonly #writes: FileWrites
+  readonly #syscalls: WriteSyscalls
   readonly #resizeLock = new ResizeLock()
-  /** A second handle to the file, opened lazily with O_DSYNC; see {@link FileWrites.openDurable}. */
+  /** A second handle to the file, opened lazily with O_DSYNC; see {@link WriteSyscalls.openDsync}. */
   #dsyncHandle: Promise<FileHandle | undefined> | undefined
   /**
    * `#changeCount` counts modifications that need a sync, and `#syncedCount` counts those that have been synced.
@@ -28,11 +28,11 @@ export class NodeFile implements File {
   #closing: Promise<void> | undefined
   #onIdle: (() => void) | undefined
 
-  constructor(path: string, handle: FileHandle, writable: boolean, writes: FileWrites = systemWrites) {
+  constructor(path: string, handle: FileHandle, writable: boolean, syscalls: WriteSyscalls = defaultWriteSyscalls) {
     this.path = path
     this.#handle = handle
     this.#writable = writable
-    this.#writes = writes
+    this.#syscalls = syscalls
   }
 
   sizeBytes(): Promise<number> {
@@ -64,7 +64,7 @@ export class NodeFile implements File {
       // An O_DSYNC write is faster than a write followed by a sync. But it syncs only its own bytes, so it can be used
       // only if nothing else is unsynced.
       const dsyncHandle =
-        sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDurable() : undefined
+        sync === 'data' && this.#syncedCount === this.#changeCount ? await this.#openDsync() : undefined
       await this.#resizeLock.write(() => this.#write(dsyncHandle ?? this.#handle, chunks, offset))
       if (dsyncHandle !== undefined) return
       this.#changeCount++
@@ -114,9 +114,9 @@ export class NodeFile implements File {
     })
   }
 
-  async sync(what: 'data' | 'all'): Promise<void> {
-    checkArgument('what', what, syncCheck)
-    return this.#run('sync', () => this.#sync(what))
+  async sync(mode: 'data' | 'all'): Promise<void> {
+    checkArgument('what', mode, syncCheck)
+    return this.#run('sync', () => this.#sync(mode))
   }
 
   close(): Promise<void> {
@@ -155,14 +155,14 @@ export class NodeFile implements File {
     }
   }
 
-  async #sync(what: 'data' | 'all'): Promise<void> {
+  async #sync(mode: 'data' | 'all'): Promise<void> {
     const count = this.#changeCount
-    await (what === 'data' ? this.#handle.datasync() : this.#handle.sync())
+    await (mode === 'data' ? this.#handle.datasync() : this.#handle.sync())
     this.#syncedCount = Math.max(this.#syncedCount, count)
   }
 
   #write({ fd }: FileHandle, chunks: readonly Uint8Array[], offset: number): Promise<void> {
-    return writeFully(this.#writes, { fd, path: this.path, chunks, offset })
+    return writeFully(this.#syscalls, { fd, path: this.path, chunks, offset })
   }
 
   async #resize(sizeBytes: number): Promise<void> {
@@ -170,8 +170,8 @@ export class NodeFile implements File {
     this.#changeCount++
   }
 
-  #openDurable(): Promise<FileHandle | undefined> {
-    this.#dsyncHandle ??= this.#writes.openDurable(this.#handle.fd)
+  #openDsync(): Promise<FileHandle | undefined> {
+    this.#dsyncHandle ??= this.#syscalls.openDsync(this.#handle.fd)
     return this.#dsyncHandle
   }
 

@@ -5,24 +5,24 @@ import { FileIoError } from '@stratakv/core'
 type WriteCallback = (error: Error | null, byteCount: number) => void
 
 /** Low-level writes to an open file, as in `node:fs`. A call may be a short write. */
-export interface FileWrites {
+export interface WriteSyscalls {
   write(fd: number, chunk: Uint8Array, start: number, length: number, offset: number, callback: WriteCallback): void
   writev(fd: number, chunks: readonly Uint8Array[], offset: number, callback: WriteCallback): void
   /**
    * Reopens the file with O_DSYNC, so that each write returns only when its bytes are durable. Resolves to `undefined`
    * where this is not supported.
    */
-  openDurable(fd: number): Promise<FileHandle | undefined>
+  openDsync(fd: number): Promise<FileHandle | undefined>
 }
 
-export const systemWrites: FileWrites = {
+export const defaultWriteSyscalls: WriteSyscalls = {
   write,
   writev,
   /**
    * Reopens the file through its descriptor, because its path may now refer to another file. Only Linux supports that.
    * Besides, on macOS O_DSYNC gives weaker guarantees than fdatasync.
    */
-  async openDurable(fd) {
+  async openDsync(fd) {
     if (process.platform !== 'linux') return undefined
     // This fails if /proc is not mounted. The caller then falls back to a write followed by a sync.
     return open(`/proc/self/fd/${fd}`, constants.O_WRONLY | constants.O_DSYNC).catch(() => undefined)
@@ -34,7 +34,7 @@ const maxVectorCount = 1024
 /** Maximum bytes in one write. Node allows less than 2^31, and Linux transfers at most 2^31 - 4096. */
 const maxWriteBytes = 2 ** 30
 
-export interface FileWrite {
+export interface WriteRequest {
   readonly fd: number
   /** Used only in error messages. */
   readonly path: string
@@ -48,24 +48,24 @@ export interface FileWrite {
  * Uses callbacks rather than `node:fs/promises`: for a small write, the promises and checks of a FileHandle cost as
  * much as the write.
  */
-export function writeFully(writes: FileWrites, { fd, path, chunks, offset }: FileWrite): Promise<void> {
+export function writeFully(syscalls: WriteSyscalls, { fd, path, chunks, offset }: WriteRequest): Promise<void> {
   return new Promise((resolve, reject) => {
     let pending = chunks.filter((chunk) => chunk.length > 0)
-    let at = offset
+    let position = offset
     const callback: WriteCallback = (error, byteCount) => {
       if (error !== null) reject(error)
       // The system wrote nothing and reported no error. Retrying could loop forever.
       else if (byteCount === 0) reject(new FileIoError(path, 'write', 'EIO'))
       else {
-        at += byteCount
+        position += byteCount
         pending = skipBytes(pending, byteCount)
         next()
       }
     }
     const next = (): void => {
       if (pending.length === 0) resolve()
-      else if (pending.length > 1) writes.writev(fd, pending.slice(0, maxVectorCount), at, callback)
-      else writes.write(fd, pending[0]!, 0, Math.min(pending[0]!.length, maxWriteBytes), at, callback)
+      else if (pending.length > 1) syscalls.writev(fd, pending.slice(0, maxVectorCount), position, callback)
+      else syscalls.write(fd, pending[0]!, 0, Math.min(pending[0]!.length, maxWriteBytes), position, callback)
     }
     next()
   })
@@ -73,13 +73,13 @@ export function writeFully(writes: FileWrites, { fd, path, chunks, offset }: Fil
 
 /** The chunks without their first `byteCount` bytes. */
 function skipBytes(chunks: readonly Uint8Array[], byteCount: number): Uint8Array[] {
-  let skipped = byteCount
+  let bytesToSkip = byteCount
   let index = 0
-  while (index < chunks.length && skipped >= chunks[index]!.length) {
-    skipped -= chunks[index]!.length
+  while (index < chunks.length && bytesToSkip >= chunks[index]!.length) {
+    bytesToSkip -= chunks[index]!.length
     index++
   }
   const rest = chunks.slice(index)
-  if (skipped > 0) rest[0] = rest[0]!.subarray(skipped)
+  if (bytesToSkip > 0) rest[0] = rest[0]!.subarray(bytesToSkip)
   return rest
 }

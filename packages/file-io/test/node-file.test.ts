@@ -5,7 +5,7 @@ import { concatBytes, FileIoError, NoSpaceError } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { describe, expect, it } from 'vitest'
 import { NodeFile } from '../src/node-file.ts'
-import type { FileWrites } from '../src/write-fully.ts'
+import type { WriteSyscalls } from '../src/write-fully.ts'
 
 const durableFd = -2
 
@@ -29,7 +29,7 @@ function shortWriteFile(stepBytes: number, capacityBytes = Number.POSITIVE_INFIN
       written(error as Error, 0)
     }
   }
-  const writes: FileWrites = {
+  const writes: WriteSyscalls = {
     write(fd, data, start, length, offset, written) {
       calls.push({ name: fd === durableFd ? 'durable write' : 'write', count: 1, offset })
       reported(written, () => store(data.subarray(start, start + length), offset))
@@ -38,7 +38,7 @@ function shortWriteFile(stepBytes: number, capacityBytes = Number.POSITIVE_INFIN
       calls.push({ name: 'writev', count: chunks.length, offset })
       reported(written, () => store(concatBytes(...chunks), offset))
     },
-    openDurable: async () => ({ fd: durableFd, close: async () => {} }) as unknown as FileHandle,
+    openDsync: async () => ({ fd: durableFd, close: async () => {} }) as unknown as FileHandle,
   }
   const handle = {
     fd: -1,

@@ -32,7 +32,9 @@ export const defaultFlowThresholds: FlowThresholds = {
 }
 
 /** The TiKV config key and the value formatter of each threshold. */
-const descriptions: Readonly<Record<keyof FlowThresholds, { readonly key: string; format(value: number): string }>> = {
+const thresholdDescriptors: Readonly<
+  Record<keyof FlowThresholds, { readonly key: string; format(value: number): string }>
+> = {
   memtablesThreshold: { key: 'storage.flow-control.memtables-threshold', format: String },
   l0FilesThreshold: { key: 'storage.flow-control.l0-files-threshold', format: String },
   softPendingCompactionBytesLimit: {
@@ -75,12 +77,12 @@ export function flowThresholds(options: Partial<FlowThresholds> = {}): FlowThres
   for (const name of Object.keys(defaultFlowThresholds) as (keyof FlowThresholds)[]) {
     const value = thresholds[name]
     if (Number.isSafeInteger(value) && value >= 1) continue
-    throw new FlowThresholdError(descriptions[name].key, value, 'an integer of at least 1')
+    throw new FlowThresholdError(thresholdDescriptors[name].key, value, 'an integer of at least 1')
   }
   const { softPendingCompactionBytesLimit: soft, hardPendingCompactionBytesLimit: hard } = thresholds
   if (soft > hard) {
-    const expected = `at most ${descriptions.hardPendingCompactionBytesLimit.key} (${hard})`
-    throw new FlowThresholdError(descriptions.softPendingCompactionBytesLimit.key, soft, expected)
+    const expected = `at most ${thresholdDescriptors.hardPendingCompactionBytesLimit.key} (${hard})`
+    throw new FlowThresholdError(thresholdDescriptors.softPendingCompactionBytesLimit.key, soft, expected)
   }
   return thresholds
 }
@@ -112,23 +114,23 @@ export function thresholdsBelowWriteStall(
   checkArgument('stallThresholds', stallThresholds, writeStallThresholdsCheck)
   const thresholds = flowThresholds(requested)
   const notes: string[] = []
-  const lower = (name: keyof FlowThresholds, stallThreshold: number | undefined, effect: string): number => {
+  const lower = (name: keyof FlowThresholds, stallThreshold: number | undefined, stallEffect: string): number => {
     const before = thresholds[name]
     if (stallThreshold === undefined) return before
     const after = Math.max(1, Math.min(before, Math.floor(stallThreshold * stallThresholdRatio)))
-    const { key, format } = descriptions[name]
+    const { key, format } = thresholdDescriptors[name]
     if (after < before) {
       notes.push(
-        `${key} lowered from ${format(before)} to ${format(after)}, because the engine ${effect} at ${format(stallThreshold)}`,
+        `${key} lowered from ${format(before)} to ${format(after)}, because the engine ${stallEffect} at ${format(stallThreshold)}`,
       )
     }
     return after
   }
-  const { waitingMemtables, level0Files, pendingCompactionBytes } = stallThresholds
+  const { immutableMemtables, level0Files, pendingCompactionBytes } = stallThresholds
   const [slows, stops] = ['slows down writes', 'stops writes']
   return {
     thresholds: {
-      memtablesThreshold: lower('memtablesThreshold', waitingMemtables?.slow, slows),
+      memtablesThreshold: lower('memtablesThreshold', immutableMemtables?.slow, slows),
       l0FilesThreshold: lower('l0FilesThreshold', level0Files?.slow, slows),
       softPendingCompactionBytesLimit: lower('softPendingCompactionBytesLimit', pendingCompactionBytes?.slow, slows),
       hardPendingCompactionBytesLimit: lower('hardPendingCompactionBytesLimit', pendingCompactionBytes?.stop, stops),

@@ -96,7 +96,7 @@ describe('adaptive policy', () => {
 
   it('takes no action on a store that has only followers', () => {
     const policy = new AdaptivePolicy(thresholds)
-    const backlogs = [{ columnFamilies, waitingMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
+    const backlogs = [{ columnFamilies, immutableMemtables: 0, level0Files: 11, pendingCompactionBytes: MiB(500) }]
     for (let now = 0; now < 60_000; now += 100) {
       const seen = { now, backlogs, isDeletingRange: false, chargedBytes: 0, wasLimitReached: false }
       expect(policy.observe(seen)).toEqual({ limits: noLimits, actions: [] })
@@ -108,7 +108,7 @@ describe('adaptive policy', () => {
   it('does not slow clients down for the removal of a large table', () => {
     const policy = new AdaptivePolicy(thresholds)
     const observe = (second: number, pendingCompactionBytes: number, isDeletingRange: boolean) => {
-      const backlog = { columnFamilies, waitingMemtables: 0, level0Files: second % 4, pendingCompactionBytes }
+      const backlog = { columnFamilies, immutableMemtables: 0, level0Files: second % 4, pendingCompactionBytes }
       const seen = {
         now: second * 1000,
         backlogs: [backlog],

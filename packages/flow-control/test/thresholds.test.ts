@@ -54,7 +54,7 @@ describe('flow thresholds', () => {
   it("are lowered below RocksDB's thresholds: the soft limit by its slowdown trigger, the hard limit by its stop trigger", () => {
     const { thresholds, notes } = thresholdsBelowWriteStall(
       {},
-      { waitingMemtables: { slow: 1, stop: 2 }, pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) } },
+      { immutableMemtables: { slow: 1, stop: 2 }, pendingCompactionBytes: { slow: GiB(64), stop: GiB(256) } },
     )
     expect(thresholds).toEqual({
       ...defaultFlowThresholds,

@@ -43,14 +43,14 @@ export class CallScheduler {
   readonly #runNextBatch = (): void => {
     this.#runCount = 0
     if (this.#waiting.length === 0) return
-    let doneCount = 0
-    while (doneCount < this.#waiting.length && this.#runCount < maxCallsPerIteration) {
-      const call = this.#waiting[doneCount++]!
+    let dequeuedCount = 0
+    while (dequeuedCount < this.#waiting.length && this.#runCount < maxCallsPerIteration) {
+      const call = this.#waiting[dequeuedCount++]!
       if (!call.isActive) continue
       this.#runCount++
       call.run()
     }
-    this.#waiting = this.#waiting.slice(doneCount)
+    this.#waiting = this.#waiting.slice(dequeuedCount)
     if (this.#runCount > 0) this.#schedule(this.#runNextBatch)
   }
 }

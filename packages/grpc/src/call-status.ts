@@ -3,7 +3,7 @@ import { type RpcStatusCode, RpcStatusError, rpcStatus } from '@stratakv/core'
 
 export type CallOutcome = 'ok' | RpcStatusError
 
-const maxCode = 16
+const maxStatusCode = 16
 
 /** Parses the outcome from the trailers, or returns `undefined` if they have no `grpc-status`. */
 export function parseOutcome(trailers: IncomingHttpHeaders): CallOutcome | undefined {
@@ -11,7 +11,7 @@ export function parseOutcome(trailers: IncomingHttpHeaders): CallOutcome | undef
   if (typeof text !== 'string') return undefined
   const code = Number(text)
   if (code === 0) return 'ok'
-  const isKnown = Number.isInteger(code) && code > 0 && code <= maxCode
+  const isKnown = Number.isInteger(code) && code > 0 && code <= maxStatusCode
   const message = trailers['grpc-message']
   return new RpcStatusError(
     isKnown ? (code as RpcStatusCode) : rpcStatus.unknown,
@@ -21,10 +21,13 @@ export function parseOutcome(trailers: IncomingHttpHeaders): CallOutcome | undef
 
 /** Maps a non-gRPC HTTP response, from a proxy or another service on the port, to an error. */
 export function errorFromHttpStatus(httpStatus: number): RpcStatusError {
-  return new RpcStatusError(httpCodes[httpStatus] ?? rpcStatus.unknown, `unexpected HTTP status ${httpStatus}`)
+  return new RpcStatusError(
+    rpcStatusByHttpStatus[httpStatus] ?? rpcStatus.unknown,
+    `unexpected HTTP status ${httpStatus}`,
+  )
 }
 
-const httpCodes: Readonly<Record<number, RpcStatusCode>> = {
+const rpcStatusByHttpStatus: Readonly<Record<number, RpcStatusCode>> = {
   400: rpcStatus.internal,
   401: rpcStatus.unauthenticated,
   403: rpcStatus.permissionDenied,

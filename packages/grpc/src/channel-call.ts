@@ -17,7 +17,7 @@ import { closeReason } from './shutdown.ts'
 export interface ChannelContext {
   readonly clock: Clock
   readonly maxMessageBytes: number
-  readonly running: Set<ChannelCall<never, unknown>>
+  readonly activeCalls: Set<ChannelCall<never, unknown>>
 }
 
 const userAgent = 'grpc-node-stratakv'
@@ -81,7 +81,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
       this.#timer = this.context.clock.after(timeoutMs, onTimeout)
     }
     signal?.addEventListener('abort', this.#onAbort)
-    this.context.running.add(this as unknown as ChannelCall<never, unknown>)
+    this.context.activeCalls.add(this as unknown as ChannelCall<never, unknown>)
     return true
   }
 
@@ -168,7 +168,7 @@ export abstract class ChannelCall<Req, Res> implements SessionWaiter {
     this.#isFinished = true
     this.#timer?.cancel()
     this.#options?.signal?.removeEventListener('abort', this.#onAbort)
-    this.context.running.delete(this as unknown as ChannelCall<never, unknown>)
+    this.context.activeCalls.delete(this as unknown as ChannelCall<never, unknown>)
     this.reportOutcome(outcome)
   }
 

@@ -217,6 +217,6 @@ export class ChannelConnection {
 
 /** Splits `host:port`. The host may be an IPv6 address in brackets. */
 function splitAddress(address: string): { host: string; port: number } {
-  const at = address.lastIndexOf(':')
-  return { host: address.slice(0, at).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(at + 1)) }
+  const colonIndex = address.lastIndexOf(':')
+  return { host: address.slice(0, colonIndex).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colonIndex + 1)) }
 }

@@ -22,7 +22,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   #pendingBytes = 0
   #isHalfClosed = false
   #isPaused = false
-  #receive: ((message: Res) => void) | undefined
+  #onMessage: ((message: Res) => void) | undefined
   #notifyDrain: (() => void) | undefined
   #notifyEnd: ((error: RpcStatusError | undefined) => void) | undefined
   /** The outcome, held back until the preceding messages have been delivered. */
@@ -56,12 +56,12 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
   }
 
   onMessage(receive: (message: Res) => void): void {
-    this.#receive = receive
+    this.#onMessage = receive
   }
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
     this.#notifyEnd = notify
-    if (this.#outcome !== undefined) queueMicrotask(this.#flushEnd)
+    if (this.#outcome !== undefined) queueMicrotask(this.#deliverEnd)
   }
 
   pause(): void {
@@ -94,14 +94,14 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
       if (!this.isFinished) this.#notifyDrain?.()
     })
     if (this.#isPaused) stream.pause()
-    const wasOverMark = this.#pendingBytes >= pendingHighWaterMark
+    const wasAboveHighWaterMark = this.#pendingBytes >= pendingHighWaterMark
     let hasCapacity = true
     for (const part of this.#pendingFrames) hasCapacity = stream.write(part)
     this.#pendingFrames = []
     this.#pendingBytes = 0
     if (this.#isHalfClosed) stream.end()
     // `write` returned false before the stream existed, so notify the writer that it can continue.
-    else if (wasOverMark && hasCapacity) queueMicrotask(() => this.#notifyDrain?.())
+    else if (wasAboveHighWaterMark && hasCapacity) queueMicrotask(() => this.#notifyDrain?.())
   }
 
   protected onData(): void {
@@ -116,7 +116,7 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
       // Rethrow an error from the caller's callback asynchronously, so that it is not mistaken for an invalid
       // response.
       try {
-        this.#receive?.(message)
+        this.#onMessage?.(message)
       } catch (error) {
         queueMicrotask(() => {
           throw error
@@ -138,10 +138,10 @@ export class ChannelStream<Req, Res> extends ChannelCall<Req, Res> implements Rp
     // Until both directions are closed, the stream counts towards the connection's limit of concurrent streams.
     this.stream?.end()
     this.#outcome = outcome
-    queueMicrotask(this.#flushEnd)
+    queueMicrotask(this.#deliverEnd)
   }
 
-  readonly #flushEnd = (): void => {
+  readonly #deliverEnd = (): void => {
     if (this.#isEndNotified || this.#notifyEnd === undefined || this.#outcome === undefined) return
     this.#isEndNotified = true
     this.#notifyEnd(this.#outcome === 'ok' ? undefined : this.#outcome)

@@ -104,16 +104,16 @@ export function grpcRpc(deps: GrpcRpcDeps, options: GrpcRpcOptions = {}): Rpc {
 }
 
 /** The connections to one address. */
-interface Connections {
+interface ConnectionPool {
   readonly list: readonly ChannelConnection[]
-  next: number
+  lastUsedIndex: number
 }
 
 class GrpcRpc implements Rpc {
   readonly supports: RpcSupports = { prefersBatching: true }
   readonly #deps: ConnectionDeps
   readonly #options: Required<Omit<GrpcRpcOptions, 'security'>>
-  readonly #connections = new Map<string, Connections>()
+  readonly #poolsByAddress = new Map<string, ConnectionPool>()
   readonly #context: ChannelContext
   #isClosed = false
 
@@ -123,7 +123,7 @@ class GrpcRpc implements Rpc {
     this.#context = {
       clock: deps.clock,
       maxMessageBytes: options.maxMessageBytes,
-      running: new Set<ChannelCall<never, unknown>>(),
+      activeCalls: new Set<ChannelCall<never, unknown>>(),
     }
   }
 
@@ -159,22 +159,22 @@ class GrpcRpc implements Rpc {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    for (const call of [...this.#context.running]) {
+    for (const call of [...this.#context.activeCalls]) {
       call.abort(new RpcStatusError(rpcStatus.cancelled, 'the channel was closed'))
     }
-    for (const { list } of this.#connections.values()) for (const connection of list) connection.close()
-    this.#connections.clear()
+    for (const { list } of this.#poolsByAddress.values()) for (const connection of list) connection.close()
+    this.#poolsByAddress.clear()
   }
 
   #connectionTo(address: string): ChannelConnection {
     if (this.#isClosed) throw new ClosedError('gRPC channel')
-    let connections = this.#connections.get(address)
-    if (connections === undefined) {
+    let pool = this.#poolsByAddress.get(address)
+    if (pool === undefined) {
       const open = () => new ChannelConnection(this.#deps, this.#options, address)
-      connections = { list: Array.from({ length: this.#options.connectionsPerAddress }, open), next: 0 }
-      this.#connections.set(address, connections)
+      pool = { list: Array.from({ length: this.#options.connectionsPerAddress }, open), lastUsedIndex: 0 }
+      this.#poolsByAddress.set(address, pool)
     }
-    connections.next = (connections.next + 1) % connections.list.length
-    return connections.list[connections.next]!
+    pool.lastUsedIndex = (pool.lastUsedIndex + 1) % pool.list.length
+    return pool.list[pool.lastUsedIndex]!
   }
 }

@@ -9,7 +9,7 @@ export const acceptedEncodings = 'identity,deflate,gzip'
  * Returns the decompressor for a `grpc-encoding`. Decompression is synchronous to preserve message order; it takes
  * about as long as decoding the message.
  */
-export function decompressorOf(encoding: string | undefined): Decompress {
+export function decompressorFor(encoding: string | undefined): Decompress {
   switch (encoding) {
     case undefined:
     case 'identity':

@@ -1,5 +1,5 @@
 import { RpcStatusError, rpcStatus } from '@stratakv/core'
-import { objectBytes } from './request-memory.ts'
+import { objectOverheadBytes } from './request-memory.ts'
 
 /**
  * Prefix of each message: a one-byte compressed flag and a four-byte length (gRPC over HTTP/2,
@@ -10,7 +10,7 @@ const prefixBytes = 5
  * A message up to this size is copied into the same buffer as its prefix, which is cheaper than writing two buffers.
  */
 const maxCopyBytes = 64 * 1024
-const noBytes = Buffer.alloc(0)
+const emptyBuffer = Buffer.alloc(0)
 
 /** Decompresses one message. @throws RpcStatusError on failure, or if the result exceeds `maxBytes` */
 export type Decompress = (message: Uint8Array, maxBytes: number) => Uint8Array
@@ -34,7 +34,7 @@ export class FrameReader {
   readonly #maxMessageBytes: number
   readonly #decompress: Decompress
   /** The contiguous start of the buffered data. */
-  #bytes: Buffer = noBytes
+  #head: Buffer = emptyBuffer
   /** The chunks after `#head`. They are concatenated lazily, because a large message arrives in thousands of chunks. */
   #queuedChunks: Buffer[] = []
   #byteCount = 0
@@ -54,19 +54,19 @@ export class FrameReader {
 
   /** Estimated memory of the buffered data that `next` has not returned yet. */
   get bufferedBytes(): number {
-    return this.#byteCount + this.#queuedChunks.length * objectBytes
+    return this.#byteCount + this.#queuedChunks.length * objectOverheadBytes
   }
 
   /** Drops all buffered bytes. */
   clear(): void {
-    this.#bytes = noBytes
+    this.#head = emptyBuffer
     this.#queuedChunks = []
     this.#byteCount = 0
     this.#frameBytes = 0
   }
 
   push(chunk: Buffer): void {
-    if (this.#bytes.length === 0) this.#bytes = chunk
+    if (this.#head.length === 0) this.#head = chunk
     else this.#queuedChunks.push(chunk)
     this.#byteCount += chunk.length
   }
@@ -87,7 +87,7 @@ export class FrameReader {
     const bytes = this.#coalesce(end)
     const message = bytes.subarray(prefixBytes, end)
     const isCompressed = bytes[0] !== 0
-    this.#bytes = bytes.length === end ? (this.#queuedChunks.shift() ?? noBytes) : bytes.subarray(end)
+    this.#head = bytes.length === end ? (this.#queuedChunks.shift() ?? emptyBuffer) : bytes.subarray(end)
     this.#byteCount -= end
     this.#frameBytes = 0
     return isCompressed ? this.#decompress(message, this.#maxMessageBytes) : message
@@ -104,10 +104,10 @@ export class FrameReader {
 
   /** Returns a contiguous buffer with at least the first `byteCount` buffered bytes. */
   #coalesce(byteCount: number): Buffer {
-    if (this.#bytes.length < byteCount) {
-      this.#bytes = Buffer.concat([this.#bytes, ...this.#queuedChunks])
+    if (this.#head.length < byteCount) {
+      this.#head = Buffer.concat([this.#head, ...this.#queuedChunks])
       this.#queuedChunks = []
     }
-    return this.#bytes
+    return this.#head
   }
 }

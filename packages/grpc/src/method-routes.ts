@@ -12,7 +12,7 @@ export function createMethodRouter(methods: readonly MethodBinding[], context: S
   for (const binding of methods) {
     const { path } = binding.method
     assert(!routes.has(path), `${path} is bound twice`)
-    routes.set(path, routeTo(binding, context))
+    routes.set(path, createRoute(binding, context))
   }
   return (call) => {
     const { stream, headers } = call
@@ -27,7 +27,7 @@ export function createMethodRouter(methods: readonly MethodBinding[], context: S
   }
 }
 
-function routeTo(binding: MethodBinding, context: ServerContext): Route {
+function createRoute(binding: MethodBinding, context: ServerContext): Route {
   const { method, style } = binding
   assert(
     (style === 'unary') === (method.kind === 'unary'),

@@ -154,7 +154,7 @@ const defaultMaxBackoffMs = 10_000
  * Page size of a region scan, in regions per request. Keeps each response below 4 MiB, a size that every gRPC client
  * accepts.
  */
-const maxScanCount = 4096
+const maxScanPageSize = 4096
 /** Maximum number of IDs per call; the protocol field has 32 bits. */
 const maxIdCount = 2 ** 32 - 1
 /** Maximum number of regions per split; the protocol field has 32 bits. PD may impose a lower limit. */
@@ -198,7 +198,7 @@ export class PdClient implements PlacementDriver {
   readonly #timeoutMs: number
   readonly #maxBackoffMs: number
   readonly #members: PdMembers
-  readonly #timestamps: TsoClient
+  readonly #tsoClient: TsoClient
   readonly #defaultHeartbeatStream: PdHeartbeatStream
   readonly #heartbeatStreams = new Set<PdHeartbeatStream>()
   #isClosed = false
@@ -211,7 +211,7 @@ export class PdClient implements PlacementDriver {
     this.#timeoutMs = timeoutMs
     this.#maxBackoffMs = maxBackoffMs
     this.#members = new PdMembers(deps, { ...options, timeoutMs })
-    this.#timestamps = new TsoClient({ ...deps, members: this.#members }, { timeoutMs, maxBackoffMs })
+    this.#tsoClient = new TsoClient({ ...deps, members: this.#members }, { timeoutMs, maxBackoffMs })
     this.#defaultHeartbeatStream = new PdHeartbeatStream({ ...deps, members: this.#members })
   }
 
@@ -222,7 +222,7 @@ export class PdClient implements PlacementDriver {
   close(): void {
     this.#isClosed = true
     this.#members.close()
-    this.#timestamps.close()
+    this.#tsoClient.close()
     this.#defaultHeartbeatStream.close()
     for (const heartbeatStream of this.#heartbeatStreams) heartbeatStream.close()
   }
@@ -392,7 +392,7 @@ export class PdClient implements PlacementDriver {
     checkArgument('limit', limit, unsigned)
     const found: RegionWithLeader[] = []
     for (let startKey = start; ; ) {
-      const pageLimit = limit === 0 ? maxScanCount : Math.min(maxScanCount, limit - found.length)
+      const pageLimit = limit === 0 ? maxScanPageSize : Math.min(maxScanPageSize, limit - found.length)
       const request = { startKey, endKey: end, limit: pageLimit }
       const { regions, regionMetas, leaders } = await this.#call(pdMethods.scanRegions, request, options)
       // PD before 4.0.10 fills only the parallel lists `regionMetas` and `leaders`.
@@ -415,7 +415,7 @@ export class PdClient implements PlacementDriver {
     } catch (error) {
       return Promise.reject(error)
     }
-    return this.#timestamps.take(count, options?.signal)
+    return this.#tsoClient.take(count, options?.signal)
   }
 
   async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
@@ -541,9 +541,9 @@ function checkHeader(leader: PdLeader, header: ResponseHeader | undefined): void
   }
 }
 
-function checkCount(what: string, count: number, maxCount: number): void {
+function checkCount(itemName: string, count: number, maxCount: number): void {
   if (typeof count !== 'number') checkArgument('count', count, unsigned)
-  if (!Number.isInteger(count) || count < 1 || count > maxCount) throw new PdCountError(what, count, maxCount)
+  if (!Number.isInteger(count) || count < 1 || count > maxCount) throw new PdCountError(itemName, count, maxCount)
 }
 
 /** If the leader is unknown, PD may either omit it or return a peer with ID 0. */

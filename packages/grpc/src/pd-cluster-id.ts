@@ -24,20 +24,20 @@ export function identifyCluster(
   query: (address: string) => Promise<EndpointClusterInfo | undefined>,
 ): Promise<ClusterId> {
   return new Promise((resolve, reject) => {
-    const addressesOf = new Map<ClusterId, string[]>()
+    const addressesByClusterId = new Map<ClusterId, string[]>()
     const queries = endpoints.map(async (address) => {
       const info = await query(address)
       if (info === undefined) return
-      const addresses = [address, ...info.members, ...(addressesOf.get(info.clusterId) ?? [])]
-      addressesOf.set(info.clusterId, addresses)
+      const addresses = [address, ...info.members, ...(addressesByClusterId.get(info.clusterId) ?? [])]
+      addressesByClusterId.set(info.clusterId, addresses)
       if (2 * endpoints.filter((each) => addresses.includes(each)).length > endpoints.length) resolve(info.clusterId)
     })
     void Promise.allSettled(queries).then((outcomes) => {
       const errors = outcomes.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []))
-      const [first, second] = addressesOf.keys()
+      const [first, second] = addressesByClusterId.keys()
       if (first === undefined) reject(new NoPdLeaderError(endpoints, errors))
       else if (second === undefined) resolve(first)
-      else reject(new PdClusterMismatchError(addressesOf.get(second)![0]!, first, second))
+      else reject(new PdClusterMismatchError(addressesByClusterId.get(second)![0]!, first, second))
     })
   })
 }

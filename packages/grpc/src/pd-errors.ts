@@ -68,8 +68,8 @@ export class PdProtocolError extends StrataError {
 export class PdCountError extends StrataError {
   readonly code = 'PD_CLIENT_COUNT'
   readonly count: number
-  constructor(what: string, count: number, maxCount: number) {
-    super(`${what}: ${count} is not an integer from 1 to ${maxCount}`)
+  constructor(itemName: string, count: number, maxCount: number) {
+    super(`${itemName}: ${count} is not an integer from 1 to ${maxCount}`)
     this.count = count
   }
 }

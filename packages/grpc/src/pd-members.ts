@@ -74,21 +74,21 @@ export class PdMembers {
   /** The member that responded last. It is queried first. */
   #lastResponder: string | undefined
   #pendingSearch: Promise<PdLeader> | undefined
-  #lastSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
+  #lastFailedSearch: { readonly endedAt: Instant; readonly error: unknown } | undefined
   #refreshTimer: Timer | undefined
   #isClosed = false
 
   constructor(deps: PdMembersDeps, { endpoints, timeoutMs, clusterId, failFast = false }: PdMembersOptions) {
     this.#failFast = failFast
     this.#deps = deps
-    this.#seeds = [...new Set(endpoints.map(addressOf))]
+    this.#seeds = [...new Set(endpoints.map(toHostPort))]
     this.#clusterId = clusterId
     this.#timeoutMs = timeoutMs
   }
 
   /** All addresses to query: the advertised member addresses, then the configured endpoints. */
   get addresses(): readonly string[] {
-    const known = this.#members.flatMap(({ clientUrls }) => clientUrls.map(addressOf))
+    const known = this.#members.flatMap(({ clientUrls }) => clientUrls.map(toHostPort))
     return [...new Set([...known, ...this.#seeds])]
   }
 
@@ -99,7 +99,7 @@ export class PdMembers {
    */
   leader(): PdLeader | Promise<PdLeader> {
     if (this.#leader !== undefined) return this.#leader
-    const last = this.#lastSearch
+    const last = this.#lastFailedSearch
     if (last !== undefined && this.#deps.clock.now() - last.endedAt < minSearchIntervalMs)
       return Promise.reject(last.error)
     return this.#refresh()
@@ -156,7 +156,7 @@ export class PdMembers {
     this.#pendingSearch ??= this.#search(failedAddress)
       .then(
         (leader) => {
-          this.#lastSearch = undefined
+          this.#lastFailedSearch = undefined
           this.#scheduleRefresh()
           return leader
         },
@@ -164,7 +164,7 @@ export class PdMembers {
           const isRefused = cause instanceof NoPdLeaderError && cause.isConnectionRefused
           const isFinal = isRefused && this.#failFast && this.#members.length === 0
           const error = isFinal ? new PdUnavailableError(this.#seeds, cause) : cause
-          this.#lastSearch = { endedAt: this.#deps.clock.now(), error }
+          this.#lastFailedSearch = { endedAt: this.#deps.clock.now(), error }
           throw error
         },
       )
@@ -180,7 +180,7 @@ export class PdMembers {
       if (!header?.clusterId) return undefined
       const urls = leader === undefined ? [] : members.flatMap(({ clientUrls }) => clientUrls)
       if (leader !== undefined) this.#lastResponder ??= address
-      return { clusterId: header.clusterId, members: urls.map(addressOf) }
+      return { clusterId: header.clusterId, members: urls.map(toHostPort) }
     })
   }
 
@@ -194,7 +194,7 @@ export class PdMembers {
       const errors: Error[] = []
       let isFinished = false
       let hedgeTimer: Timer | undefined
-      const end = (settle: () => void) => {
+      const finish = (settle: () => void) => {
         isFinished = true
         hedgeTimer?.cancel()
         settle()
@@ -203,7 +203,7 @@ export class PdMembers {
         hedgeTimer?.cancel()
         const address = this.#addressesByPriority(failedAddress).find((each) => !queried.has(each))
         if (address === undefined) {
-          if (inFlightCount === 0) end(() => reject(new NoPdLeaderError([...queried], errors)))
+          if (inFlightCount === 0) finish(() => reject(new NoPdLeaderError([...queried], errors)))
           return
         }
         queried.add(address)
@@ -214,7 +214,7 @@ export class PdMembers {
             inFlightCount--
             if (isFinished) return
             if (leader === undefined) queryNext()
-            else end(() => resolve(leader))
+            else finish(() => resolve(leader))
           },
           (error) => {
             inFlightCount--
@@ -222,7 +222,7 @@ export class PdMembers {
             errors.push(error)
             const isSkipped = error instanceof PdClusterMismatchError && ++mismatchCount < this.addresses.length
             if (isSkipped || error instanceof RpcStatusError || error instanceof PdRejectedError) queryNext()
-            else end(() => reject(error))
+            else finish(() => reject(error))
           },
         )
       }
@@ -277,10 +277,10 @@ export class PdMembers {
     if (leaderUrl !== undefined || this.#members.length === 0)
       this.#members = members.map((member) => toMember(member, leader?.memberId))
     if (leader === undefined || leaderUrl === undefined) return undefined
-    const found = addressOf(leaderUrl)
-    const isSelfReported = leader.clientUrls.some((url) => addressOf(url) === address)
-    if (found === failedAddress && !isSelfReported) return undefined
-    return this.#setLeader(found, clusterId)
+    const leaderAddress = toHostPort(leaderUrl)
+    const isSelfReported = leader.clientUrls.some((url) => toHostPort(url) === address)
+    if (leaderAddress === failedAddress && !isSelfReported) return undefined
+    return this.#setLeader(leaderAddress, clusterId)
   }
 
   #setLeader(address: string, clusterId: ClusterId): PdLeader {
@@ -300,6 +300,6 @@ function toMember({ name, memberId, clientUrls }: Member, leaderId: bigint | und
 }
 
 /** `host:port` of an endpoint that may be a URL. The scheme is dropped: the `Rpc` decides whether calls are encrypted. */
-function addressOf(endpoint: string): string {
+function toHostPort(endpoint: string): string {
   return endpoint.replace(/^[a-z]+:\/\//, '').replace(/\/.*$/, '')
 }

@@ -4,7 +4,7 @@ import { type Clock, type Instant, KiB, maxMessageFields, RpcStatusError, rpcSta
  * Estimated heap bytes used by one decoded field or one received chunk: an object or a typed array, plus its slot in an
  * array.
  */
-export const objectBytes = 128
+export const objectOverheadBytes = 128
 
 /**
  * Requests up to this size are always admitted, so that heartbeats and point reads keep working. Their number is
@@ -18,15 +18,15 @@ const smallRequestBytes = KiB(16)
  */
 const maxSizeToFreeRatio = 4
 /** Time after which a partially received request may be evicted to free memory for another request. */
-const maxUploadMs = 10_000
+const minEvictionAgeMs = 10_000
 
 /** Returns the smallest request memory limit with which an idle server still admits the largest allowed request. */
-export function defaultMaxRequestBytes(maxReceiveBytes: number): number {
-  return (maxReceiveBytes + maxMessageFields * objectBytes) * (1 + 1 / maxSizeToFreeRatio)
+export function defaultMaxRequestMemoryBytes(maxReceiveBytes: number): number {
+  return (maxReceiveBytes + maxMessageFields * objectOverheadBytes) * (1 + 1 / maxSizeToFreeRatio)
 }
 
 /** A call whose request is only partially received. */
-export interface Upload {
+export interface PartialRequest {
   /** Ends the call with `error` and synchronously releases the call's memory. */
   evict(error: RpcStatusError): void
 }
@@ -36,7 +36,7 @@ export class RequestMemory {
   readonly #clock: Clock
   readonly #limitBytes: number
   /** When each incomplete request started, oldest first. */
-  readonly #uploads = new Map<Upload, Instant>()
+  readonly #partialRequests = new Map<PartialRequest, Instant>()
   #usedBytes = 0
 
   constructor(clock: Clock, limitBytes: number) {
@@ -54,15 +54,15 @@ export class RequestMemory {
    * @throws RpcStatusError UNAVAILABLE, which clients retry, if there is not enough memory; the request then still
    * holds `fromBytes`
    */
-  resize(call: Upload, fromBytes: number, toBytes: number): void {
+  resize(call: PartialRequest, fromBytes: number, toBytes: number): void {
     if (toBytes > smallRequestBytes && toBytes > fromBytes && !this.#fits(fromBytes, toBytes)) {
       const error = new RpcStatusError(
         rpcStatus.unavailable,
         `requests in flight use ${this.#usedBytes} of ${this.#limitBytes} bytes of memory; retry later or send smaller batches`,
       )
-      for (const [upload, since] of this.#uploads) {
-        if (this.#clock.now() - since < maxUploadMs || this.#fits(fromBytes, toBytes)) break
-        if (upload !== call) upload.evict(error)
+      for (const [partialRequest, startedAt] of this.#partialRequests) {
+        if (this.#clock.now() - startedAt < minEvictionAgeMs || this.#fits(fromBytes, toBytes)) break
+        if (partialRequest !== call) partialRequest.evict(error)
       }
       if (!this.#fits(fromBytes, toBytes)) throw error
     }
@@ -73,12 +73,12 @@ export class RequestMemory {
     this.#usedBytes -= sizeBytes
   }
 
-  beginUpload(call: Upload): void {
-    this.#uploads.set(call, this.#clock.now())
+  beginPartialRequest(call: PartialRequest): void {
+    this.#partialRequests.set(call, this.#clock.now())
   }
 
-  endUpload(call: Upload): void {
-    this.#uploads.delete(call)
+  endPartialRequest(call: PartialRequest): void {
+    this.#partialRequests.delete(call)
   }
 
   #fits(fromBytes: number, toBytes: number): boolean {

@@ -4,7 +4,7 @@ import { ByteQuota, type Clock, checkArgument, is, type MethodBinding, MiB } fro
 import { ActiveCalls } from './active-calls.ts'
 import { CallScheduler } from './call-scheduler.ts'
 import { createMethodRouter } from './method-routes.ts'
-import { defaultMaxRequestBytes, RequestMemory } from './request-memory.ts'
+import { defaultMaxRequestMemoryBytes, RequestMemory } from './request-memory.ts'
 import type { UnexpectedErrorHandler } from './server-call.ts'
 import { ServerConnection } from './server-connection.ts'
 import type { ServerSecurity } from './server-security.ts'
@@ -40,7 +40,7 @@ export interface RpcServerOptions {
    * data. Under memory pressure, the largest requests are rejected with UNAVAILABLE. Default: just enough for the
    * largest request that is allowed.
    */
-  readonly maxRequestBytes?: number
+  readonly maxRequestMemoryBytes?: number
   /**
    * Maximum number of calls in flight per connection. Further calls wait in the client (HTTP/2
    * SETTINGS_MAX_CONCURRENT_STREAMS).
@@ -72,7 +72,7 @@ const validOptions = is.object<RpcServerOptions>({
   host: is.nonEmptyString,
   port: is.integer(0, 65_535),
   maxReceiveBytes: is.number(1),
-  maxRequestBytes: is.optional(is.number(1)),
+  maxRequestMemoryBytes: is.optional(is.number(1)),
   maxConcurrentStreams: is.integer(1, 2 ** 32 - 1),
   maxConnectionCount: is.optional(is.number(1)),
   unreadResponses: is.optional(
@@ -114,35 +114,38 @@ const http1IdleMs = 90_000
 export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOptions): Promise<RpcServer> {
   checkArgument('deps', deps, validDeps)
   checkArgument('options', options, validOptions)
-  const unread = new UnreadResponses(
+  const unreadResponses = new UnreadResponses(
     options.unreadResponses ?? { total: new ByteQuota(maxUnreadBytes), maxConnectionBytes: maxUnreadConnectionBytes },
   )
-  const { clock, http1: onHttp1, onUnexpectedError: report } = deps
+  const { clock, http1: onHttp1, onUnexpectedError: reportUnexpectedError } = deps
   const scheduler = new CallScheduler((run) => void setImmediate(run))
   const { maxReceiveBytes } = options
-  const active = new ActiveCalls()
-  const requests = new RequestMemory(clock, options.maxRequestBytes ?? defaultMaxRequestBytes(maxReceiveBytes))
+  const activeCalls = new ActiveCalls()
+  const requestMemory = new RequestMemory(
+    clock,
+    options.maxRequestMemoryBytes ?? defaultMaxRequestMemoryBytes(maxReceiveBytes),
+  )
   const serve = createMethodRouter(deps.methods, {
     clock,
-    active,
+    activeCalls,
     scheduler,
-    unread,
-    requests,
+    unreadResponses,
+    requestMemory,
     maxReceiveBytes,
-    report,
+    reportUnexpectedError,
   })
   const connections = new Set<ServerConnection>()
   let closing: Promise<void> | undefined
   const http1 = createHttpServer(onHttp1)
   http1.on('request', (_request, response) => {
-    active.begin()
-    response.once('close', active.end)
+    activeCalls.begin()
+    response.once('close', activeCalls.end)
   })
   // Node enforces request timeouts only for an HTTP server that has its own listening socket. This server is handed
   // its connections instead, so it needs a socket timeout.
   http1.timeout = http1IdleMs
   const listenOptions = { ...options, maxConnectionCount: options.maxConnectionCount ?? Number.POSITIVE_INFINITY }
-  const port = await listenShared(deps, listenOptions, {
+  const listener = await listenShared(deps, listenOptions, {
     http2(socket) {
       if (closing !== undefined) {
         socket.destroy()
@@ -154,25 +157,26 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
     },
     ...(onHttp1 && { http1: (socket: Socket) => void http1.emit('connection', socket) }),
   })
-  const stopChecks = closeStuckReaders(clock, unread, port)
+  const stopStuckReaderChecks = closeStuckReaders(clock, unreadResponses, listener)
   const close = async (graceMs: number) => {
-    stopChecks()
-    await port.stopListening()
-    const drained = graceMs > 0 ? [...[...connections].map((connection) => connection.goAway()), active.drain()] : []
+    stopStuckReaderChecks()
+    await listener.stopListening()
+    const drained =
+      graceMs > 0 ? [...[...connections].map((connection) => connection.goAway()), activeCalls.drain()] : []
     await withTimeout(clock, graceMs, Promise.all(drained))
-    await port.destroyConnections()
+    await listener.destroyConnections()
     http1.close()
   }
   return {
-    port: port.port,
+    port: listener.port,
     get connectionCount() {
-      return port.connectionCount
+      return listener.connectionCount
     },
     get requestBytes() {
-      return requests.usedBytes
+      return requestMemory.usedBytes
     },
     get unreadResponseBytes() {
-      return unread.totalBytes
+      return unreadResponses.totalBytes
     },
     close(graceMs) {
       checkArgument('graceMs', graceMs, is.number(0))
@@ -183,9 +187,9 @@ export async function startRpcServer(deps: RpcServerDeps, options: RpcServerOpti
 }
 
 /** Resolves when `work` resolves or after `timeoutMs`, whichever comes first. */
-function withTimeout(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<void> {
+function withTimeout(clock: Clock, timeoutMs: number, work: Promise<unknown>): Promise<void> {
   return new Promise((resolve) => {
-    const timer = clock.after(limitMs, resolve)
+    const timer = clock.after(timeoutMs, resolve)
     work.then(() => {
       timer.cancel()
       resolve()

@@ -13,9 +13,9 @@ import {
 import type { ActiveCalls } from './active-calls.ts'
 import type { CallScheduler } from './call-scheduler.ts'
 import { type CallOutcome, toTrailers } from './call-status.ts'
-import { acceptedEncodings, decompressorOf } from './message-compression.ts'
+import { acceptedEncodings, decompressorFor } from './message-compression.ts'
 import { FrameReader, frameMessage } from './message-frames.ts'
-import { objectBytes, type RequestMemory, type Upload } from './request-memory.ts'
+import { objectOverheadBytes, type PartialRequest, type RequestMemory } from './request-memory.ts'
 import type { UnreadResponses } from './unread-responses.ts'
 
 /** Called with an unexpected handler error, which indicates a bug. */
@@ -24,13 +24,13 @@ export type UnexpectedErrorHandler = (path: string, error: unknown) => void
 /** State that all calls of one server share. */
 export interface ServerContext {
   readonly clock: Clock
-  readonly active: ActiveCalls
+  readonly activeCalls: ActiveCalls
   readonly scheduler: CallScheduler
-  readonly unread: UnreadResponses
-  readonly requests: RequestMemory
+  readonly unreadResponses: UnreadResponses
+  readonly requestMemory: RequestMemory
   /** Maximum size of a request message. A larger one fails its call with RESOURCE_EXHAUSTED. */
   readonly maxReceiveBytes: number
-  readonly report: UnexpectedErrorHandler
+  readonly reportUnexpectedError: UnexpectedErrorHandler
 }
 
 /** An incoming call. */
@@ -51,17 +51,17 @@ const responseHeaders: OutgoingHttpHeaders = {
  * The server side of one call, from receiving the request headers to sending the status. Subclasses define how many
  * messages the call may carry, and pass the messages to the handler.
  */
-export abstract class ServerCall implements RpcCall, Upload {
+export abstract class ServerCall implements RpcCall, PartialRequest {
   readonly peer: string
   protected readonly method: MethodDefinition<unknown, unknown>
   protected readonly context: ServerContext
   protected readonly stream: ServerHttp2Stream
   protected readonly reader: FrameReader
   readonly #headers: IncomingHttpHeaders
-  #deadline: Timer | undefined
+  #deadlineTimer: Timer | undefined
   #outcome: CallOutcome | undefined
   /** Created lazily, because unary handlers rarely use the signal. */
-  #abort: AbortController | undefined
+  #abortController: AbortController | undefined
   #isAborted = false
   #isClosed = false
   #isBusy = false
@@ -86,7 +86,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     this.stream = stream
     this.reader = new FrameReader(
       context.maxReceiveBytes,
-      decompressorOf(headers['grpc-encoding'] as string | undefined),
+      decompressorFor(headers['grpc-encoding'] as string | undefined),
     )
     this.#headers = headers
   }
@@ -105,7 +105,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     stream.on('data', (chunk: Buffer) => {
       if (this.#outcome !== undefined) return
       this.reader.push(chunk)
-      this.read()
+      this.processBufferedData()
     })
     stream.on('end', () => this.runOrFail(() => this.handleHalfClose()))
     stream.on('wantTrailers', () => {
@@ -121,8 +121,8 @@ export abstract class ServerCall implements RpcCall, Upload {
   setBusy(isBusy: boolean): void {
     if (isBusy === this.#isBusy || this.#isClosed) return
     this.#isBusy = isBusy
-    if (isBusy) this.context.active.begin()
-    else this.context.active.end()
+    if (isBusy) this.context.activeCalls.begin()
+    else this.context.activeCalls.end()
   }
 
   metadata(name: string): string | undefined {
@@ -133,11 +133,11 @@ export abstract class ServerCall implements RpcCall, Upload {
 
   /** The signal is aborted when the call has ended in any way, so that handlers can clean up. */
   get signal(): AbortSignal {
-    if (this.#abort === undefined) {
-      this.#abort = new AbortController()
-      if (this.#isAborted) this.#abort.abort()
+    if (this.#abortController === undefined) {
+      this.#abortController = new AbortController()
+      if (this.#isAborted) this.#abortController.abort()
     }
-    return this.#abort.signal
+    return this.#abortController.signal
   }
 
   /** Whether the outcome is final. Later messages are dropped. */
@@ -151,8 +151,8 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /** True if the connection has too many unread responses. */
-  protected get isOverLimit(): boolean {
-    return this.context.unread.isOverLimit(this.peer)
+  protected get isOverUnreadLimit(): boolean {
+    return this.context.unreadResponses.isOverLimit(this.peer)
   }
 
   evict(error: RpcStatusError): void {
@@ -160,10 +160,10 @@ export abstract class ServerCall implements RpcCall, Upload {
   }
 
   /** Delivers the complete messages, and reserves request memory for the bytes that remain buffered. */
-  protected read(): void {
+  protected processBufferedData(): void {
     this.runOrFail(() => {
       this.onData()
-      this.#setBuffered(this.reader.bufferedBytes)
+      this.#setBufferedBytes(this.reader.bufferedBytes)
     })
   }
 
@@ -171,8 +171,8 @@ export abstract class ServerCall implements RpcCall, Upload {
   protected nextRequest(): Uint8Array | undefined {
     const bytes = this.reader.next()
     if (bytes === undefined) return undefined
-    this.#setBuffered(0)
-    this.#growRequest(bytes.length)
+    this.#setBufferedBytes(0)
+    this.#reserveRequestBytes(bytes.length)
     return bytes
   }
 
@@ -186,17 +186,17 @@ export abstract class ServerCall implements RpcCall, Upload {
     return sizeBytes
   }
 
-  #growRequest(sizeBytes: number): void {
-    this.context.requests.resize(this, this.#requestBytes, this.#requestBytes + sizeBytes)
+  #reserveRequestBytes(sizeBytes: number): void {
+    this.context.requestMemory.resize(this, this.#requestBytes, this.#requestBytes + sizeBytes)
     this.#requestBytes += sizeBytes
   }
 
-  #setBuffered(sizeBytes: number): void {
+  #setBufferedBytes(sizeBytes: number): void {
     if (sizeBytes === this.#bufferedBytes) return
-    const { requests } = this.context
-    requests.resize(this, this.#bufferedBytes, sizeBytes)
-    if (this.#bufferedBytes === 0) requests.beginUpload(this)
-    else if (sizeBytes === 0) requests.endUpload(this)
+    const { requestMemory } = this.context
+    requestMemory.resize(this, this.#bufferedBytes, sizeBytes)
+    if (this.#bufferedBytes === 0) requestMemory.beginPartialRequest(this)
+    else if (sizeBytes === 0) requestMemory.endPartialRequest(this)
     this.#bufferedBytes = sizeBytes
   }
 
@@ -206,8 +206,8 @@ export abstract class ServerCall implements RpcCall, Upload {
    */
   protected dropRequests(): void {
     this.reader.clear()
-    this.#setBuffered(0)
-    this.context.requests.release(this.takeRequestBytes())
+    this.#setBufferedBytes(0)
+    this.context.requestMemory.release(this.takeRequestBytes())
   }
 
   /**
@@ -220,7 +220,7 @@ export abstract class ServerCall implements RpcCall, Upload {
     try {
       const budget = new FieldBudget()
       const request = this.method.request.decode(bytes, budget)
-      this.#growRequest(budget.usedCount * objectBytes)
+      this.#reserveRequestBytes(budget.usedCount * objectOverheadBytes)
       return request
     } catch (cause) {
       if (cause instanceof RpcStatusError) throw cause
@@ -245,7 +245,7 @@ export abstract class ServerCall implements RpcCall, Upload {
       this.finish(error)
       return
     }
-    this.context.report(this.method.path, error)
+    this.context.reportUnexpectedError(this.method.path, error)
     const detail = error instanceof Error ? error.message : String(error)
     this.finish(new RpcStatusError(rpcStatus.internal, detail, { cause: error }))
   }
@@ -253,7 +253,7 @@ export abstract class ServerCall implements RpcCall, Upload {
   /** Sends a message. `onConsumed` is called when the client has read it. */
   protected send(message: unknown, onConsumed?: () => void): void {
     if (!this.canSend) return
-    if (this.context.unread.shouldDropResponses(this.peer)) {
+    if (this.context.unreadResponses.shouldDropResponses(this.peer)) {
       this.finish(
         new RpcStatusError(
           rpcStatus.unavailable,
@@ -303,14 +303,14 @@ export abstract class ServerCall implements RpcCall, Upload {
 
   #setOutcome(outcome: CallOutcome): void {
     this.#outcome = outcome
-    this.#deadline?.cancel()
+    this.#deadlineTimer?.cancel()
     this.dropRequests()
   }
 
   /** Counts bytes of a response that is being sent. */
   #addUnreadBytes(byteCount: number): void {
     this.#unreadBytes += byteCount
-    this.context.unread.acquire(this.peer, byteCount)
+    this.context.unreadResponses.acquire(this.peer, byteCount)
   }
 
   /** Records that the client has read all but the last `byteCount` response bytes. */
@@ -318,14 +318,14 @@ export abstract class ServerCall implements RpcCall, Upload {
     const consumedBytes = this.#unreadBytes - byteCount
     if (consumedBytes <= 0) return
     this.#unreadBytes = byteCount
-    this.context.unread.release(this.peer, consumedBytes)
+    this.context.unreadResponses.release(this.peer, consumedBytes)
   }
 
   /** The HTTP/2 stream has closed: the call has ended, or the client has disconnected. */
   #onStreamClosed(): void {
     this.setBusy(false)
     this.#isClosed = true
-    if (this.#outcome === undefined) this.#setOutcome(clientGoneError)
+    if (this.#outcome === undefined) this.#setOutcome(clientDisconnectedError)
     this.#setUnreadBytes(0)
     this.#abortHandler()
     this.handleClose()
@@ -333,7 +333,7 @@ export abstract class ServerCall implements RpcCall, Upload {
 
   #abortHandler(): void {
     this.#isAborted = true
-    this.#abort?.abort()
+    this.#abortController?.abort()
   }
 
   #startDeadline(timeout: string): void {
@@ -342,7 +342,7 @@ export abstract class ServerCall implements RpcCall, Upload {
       this.finish(new RpcStatusError(rpcStatus.internal, `invalid grpc-timeout: ${timeout}`))
       return
     }
-    this.#deadline = this.context.clock.after(timeoutMs, () => {
+    this.#deadlineTimer = this.context.clock.after(timeoutMs, () => {
       this.finish(new RpcStatusError(rpcStatus.deadlineExceeded, `no response within ${timeoutMs} ms`))
       this.#abortHandler()
     })
@@ -358,7 +358,7 @@ export function requestCountError(): RpcStatusError {
 }
 
 /** The outcome of a call whose client has disconnected. It is never sent. */
-const clientGoneError = new RpcStatusError(rpcStatus.cancelled, 'the client disconnected')
+const clientDisconnectedError = new RpcStatusError(rpcStatus.cancelled, 'the client disconnected')
 
 const unitMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 

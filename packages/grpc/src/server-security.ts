@@ -55,7 +55,7 @@ export class ServerSecurity {
   #secureContextOptions: SecureContextOptions = {}
   /** Inode, size and mtime of the files at the last check, whether or not they were valid. */
   #fingerprint = ''
-  #pendingCheck: Promise<void> | undefined
+  #pendingReload: Promise<void> | undefined
 
   private constructor(deps: ServerSecurityDeps, options: ServerSecurityOptions) {
     this.#deps = deps
@@ -88,10 +88,10 @@ export class ServerSecurity {
    * because new connections are rare. Open connections keep the old certificates.
    */
   async secureContextOptions(): Promise<SecureContextOptions> {
-    this.#pendingCheck ??= this.#check().finally(() => {
-      this.#pendingCheck = undefined
+    this.#pendingReload ??= this.#reloadIfChanged().finally(() => {
+      this.#pendingReload = undefined
     })
-    await this.#pendingCheck
+    await this.#pendingReload
     return this.#secureContextOptions
   }
 
@@ -131,7 +131,7 @@ export class ServerSecurity {
     this.#deps.onRejected(peer, reason)
   }
 
-  async #check(): Promise<void> {
+  async #reloadIfChanged(): Promise<void> {
     let fingerprint = 'unreadable'
     try {
       fingerprint = await this.#fileFingerprint()
@@ -144,8 +144,8 @@ export class ServerSecurity {
   }
 
   async #fileFingerprint(): Promise<string> {
-    const states = await Promise.all(this.#paths.map((path) => stat(path, { bigint: true })))
-    return states.map(({ ino, size, mtimeNs }) => `${ino}:${size}:${mtimeNs}`).join(' ')
+    const fileStats = await Promise.all(this.#paths.map((path) => stat(path, { bigint: true })))
+    return fileStats.map(({ ino, size, mtimeNs }) => `${ino}:${size}:${mtimeNs}`).join(' ')
   }
 
   async #read(): Promise<SecureContextOptions> {

@@ -6,35 +6,35 @@ const highWaterMark = 16
 
 /** A call that streams requests, responses or both, as its handler sees it. */
 export class ServerStream extends ServerCall implements RpcStream<unknown, unknown> {
-  readonly #handle: StreamHandler<unknown, unknown>
+  readonly #handler: StreamHandler<unknown, unknown>
   #receive: (message: unknown) => void = () => {}
   #notifyHalfClose = () => {}
   #notifyDrain = () => {}
   #isPaused = false
   /** True when the client has half-closed and the handler has not been notified yet. */
-  #isEndPending = false
+  #isHalfClosePending = false
   #hasRequest = false
   /** Messages that the client has not read yet. */
   #unreadCount = 0
   /** True when `write` has returned false and `onDrain` has not been called since. */
   #isBlocked = false
   /** Cancels the wait for the connection to drop below its limit on unread responses. Set only during that wait. */
-  #stopWaiting: (() => void) | undefined
+  #cancelLimitWait: (() => void) | undefined
 
   constructor(
     call: IncomingCall,
     method: MethodDefinition<unknown, unknown>,
-    handle: StreamHandler<unknown, unknown>,
+    handler: StreamHandler<unknown, unknown>,
     context: ServerContext,
   ) {
     super(call, method, context)
-    this.#handle = handle
+    this.#handler = handler
   }
 
   override begin(): void {
     super.begin()
-    this.context.active.streams.add(this)
-    this.runOrFail(() => this.#handle(this))
+    this.context.activeCalls.streams.add(this)
+    this.runOrFail(() => this.#handler(this))
   }
 
   onMessage(receive: (message: unknown) => void): void {
@@ -43,7 +43,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   retainMessage(): () => void {
     const sizeBytes = this.takeRequestBytes()
-    return () => this.context.requests.release(sizeBytes)
+    return () => this.context.requestMemory.release(sizeBytes)
   }
 
   onHalfClose(notify: () => void): void {
@@ -63,9 +63,9 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     }
     this.send(message, this.#onConsumed)
     this.#unreadCount++
-    if (this.isOverLimit) {
-      this.#stopWaiting ??= this.context.unread.whenBelowLimit(this.peer, () => {
-        this.#stopWaiting = undefined
+    if (this.isOverUnreadLimit) {
+      this.#cancelLimitWait ??= this.context.unreadResponses.whenBelowLimit(this.peer, () => {
+        this.#cancelLimitWait = undefined
         this.#notifyIfDrained()
       })
     } else if (this.#unreadCount < highWaterMark) return true
@@ -87,7 +87,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
     // never calls the handler synchronously.
     queueMicrotask(() => {
       if (this.#isPaused) return
-      this.read()
+      this.processBufferedData()
       if (!this.#isPaused) this.stream.resume()
     })
   }
@@ -109,10 +109,10 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
       if (this.#hasRequest && this.method.kind === 'server-stream') throw requestCountError()
       this.#hasRequest = true
       this.#receive(this.decode(bytes))
-      this.context.requests.release(this.takeRequestBytes())
+      this.context.requestMemory.release(this.takeRequestBytes())
     }
-    if (!this.#isEndPending || this.#isPaused || this.isFinished) return
-    this.#isEndPending = false
+    if (!this.#isHalfClosePending || this.#isPaused || this.isFinished) return
+    this.#isHalfClosePending = false
     if (this.reader.hasPartialMessage)
       throw new RpcStatusError(rpcStatus.internal, 'the request stream ended in the middle of a message')
     if (!this.#hasRequest && this.method.kind === 'server-stream') throw requestCountError()
@@ -120,14 +120,14 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
   }
 
   protected handleHalfClose(): void {
-    this.#isEndPending = true
+    this.#isHalfClosePending = true
     this.onData()
   }
 
   protected handleClose(): void {
-    this.context.active.streams.delete(this)
-    this.#stopWaiting?.()
-    this.#stopWaiting = undefined
+    this.context.activeCalls.streams.delete(this)
+    this.#cancelLimitWait?.()
+    this.#cancelLimitWait = undefined
   }
 
   readonly #onConsumed = (): void => {
@@ -138,7 +138,7 @@ export class ServerStream extends ServerCall implements RpcStream<unknown, unkno
 
   /** Calls the handler's `onDrain` once both this stream and its connection are below their limits. */
   #notifyIfDrained(): void {
-    if (!this.#isBlocked || this.#stopWaiting !== undefined || this.#unreadCount > 0) return
+    if (!this.#isBlocked || this.#cancelLimitWait !== undefined || this.#unreadCount > 0) return
     this.#isBlocked = false
     this.runOrFail(this.#notifyDrain)
   }

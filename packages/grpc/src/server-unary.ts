@@ -4,18 +4,18 @@ import { type IncomingCall, requestCountError, ServerCall, type ServerContext } 
 
 /** A unary call. The handler runs when the request has been fully received and the scheduler admits it. */
 export class ServerUnary extends ServerCall implements WaitingCall {
-  readonly #handle: UnaryHandler<unknown, unknown>
+  readonly #handler: UnaryHandler<unknown, unknown>
   /** Undefined until the request is complete, and after the call has ended. */
   #request: Uint8Array | undefined
 
   constructor(
     call: IncomingCall,
     method: MethodDefinition<unknown, unknown>,
-    handle: UnaryHandler<unknown, unknown>,
+    handler: UnaryHandler<unknown, unknown>,
     context: ServerContext,
   ) {
     super(call, method, context)
-    this.#handle = handle
+    this.#handler = handler
   }
 
   protected onData(): void {
@@ -36,8 +36,8 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     this.runOrFail(() => {
       // Check the limit on unread responses right before the handler runs. Checking when the request headers arrive
       // would be too early: in a burst of calls, all headers arrive before any handler has produced a response.
-      if (this.isOverLimit) throw overLimitError()
-      const response = this.#handle(this.decode(this.#request!), this)
+      if (this.isOverUnreadLimit) throw unreadLimitError()
+      const response = this.#handler(this.decode(this.#request!), this)
       if (isPromise(response)) this.#respondLater(response)
       else this.respond(response)
     })
@@ -58,11 +58,11 @@ export class ServerUnary extends ServerCall implements WaitingCall {
     const sizeBytes = this.takeRequestBytes()
     pending.then(
       (response) => {
-        this.context.requests.release(sizeBytes)
+        this.context.requestMemory.release(sizeBytes)
         this.runOrFail(() => this.respond(response))
       },
       (error) => {
-        this.context.requests.release(sizeBytes)
+        this.context.requestMemory.release(sizeBytes)
         this.failWith(error)
       },
     )
@@ -73,7 +73,7 @@ export class ServerUnary extends ServerCall implements WaitingCall {
  * Uses UNAVAILABLE, which makes clients back off and retry. Clients would not retry RESOURCE_EXHAUSTED, because that
  * status is also used for a message that is too large.
  */
-function overLimitError(): RpcStatusError {
+function unreadLimitError(): RpcStatusError {
   return new RpcStatusError(
     rpcStatus.unavailable,
     'too many unread responses on this connection; the call was not executed',

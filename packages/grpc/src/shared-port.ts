@@ -69,10 +69,10 @@ export async function listenShared(
     // A client can disconnect at any time. Until the protocol handlers are attached, an error without this listener
     // would crash the process.
     socket.on('error', () => socket.destroy())
-    sniff(clock, socket, {
+    detectProtocol(clock, socket, {
       ...handlers,
-      http2(admitted) {
-        if (tlsAcceptor?.authorizeGrpc(admitted) !== false) handlers.http2(admitted)
+      http2(http2Socket) {
+        if (tlsAcceptor?.authorizeGrpc(http2Socket) !== false) handlers.http2(http2Socket)
       },
     })
   }
@@ -128,7 +128,7 @@ function waitForClose(socket: Socket): Promise<void> {
   return new Promise((resolve) => socket.once('close', () => resolve()))
 }
 
-function sniff(clock: Clock, socket: Socket, handlers: SharedPortHandlers): void {
+function detectProtocol(clock: Clock, socket: Socket, handlers: SharedPortHandlers): void {
   const timer = clock.after(firstBytesTimeoutMs, () => socket.destroy())
   socket.once('close', () => timer.cancel())
   let head: Buffer = Buffer.alloc(0)

@@ -20,11 +20,11 @@ export function closeStuckReaders(
   let previousBytesWritten = new Map<string, number>()
   const check = () => {
     const bytesWritten = new Map<string, number>()
-    for (const name of unread.blockingConnections) {
-      const socket = port.connectionOf(name)
+    for (const peer of unread.blockingConnections) {
+      const socket = port.connectionOf(peer)
       if (socket === undefined) continue
-      if (previousBytesWritten.get(name) === socket.bytesWritten) socket.destroy()
-      else bytesWritten.set(name, socket.bytesWritten)
+      if (previousBytesWritten.get(peer) === socket.bytesWritten) socket.destroy()
+      else bytesWritten.set(peer, socket.bytesWritten)
     }
     previousBytesWritten = bytesWritten
     timer = clock.after(checkIntervalMs, check)

@@ -73,11 +73,11 @@ export function createTlsAcceptor(
   })
   return {
     async accept(socket) {
-      const current = await security.secureContextOptions()
+      const latestOptions = await security.secureContextOptions()
       if (socket.destroyed) return
-      if (current !== secureContextOptions) {
-        secureContextOptions = current
-        server.setSecureContext(current)
+      if (latestOptions !== secureContextOptions) {
+        secureContextOptions = latestOptions
+        server.setSecureContext(latestOptions)
       }
       server.emit('connection', socket)
     },

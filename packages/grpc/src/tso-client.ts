@@ -118,7 +118,7 @@ export class TsoClient {
       }
       signal?.addEventListener('abort', abort)
       this.#waiting.push(waiter)
-      this.#schedule()
+      this.#scheduleFlush()
     })
   }
 
@@ -132,7 +132,7 @@ export class TsoClient {
     this.#stream = undefined
   }
 
-  #schedule(): void {
+  #scheduleFlush(): void {
     if (this.#isFlushScheduled || this.#inFlight.length >= maxInFlight) return
     this.#isFlushScheduled = true
     queueMicrotask(() => {
@@ -191,7 +191,7 @@ export class TsoClient {
       this.#onFailure(error, leader)
     } finally {
       this.#isConnecting = false
-      this.#schedule()
+      this.#scheduleFlush()
     }
   }
 
@@ -214,8 +214,8 @@ export class TsoClient {
       return
     }
     const last = composeTimestamp(timestamp.physical, timestamp.logical)
-    let next = last - BigInt(count)
-    if (next < this.#lastTimestamp) {
+    let cursor = last - BigInt(count)
+    if (cursor < this.#lastTimestamp) {
       // A timestamp that goes backward would break transaction ordering, so the callers get an error instead.
       const error = new PdProtocolError(
         `timestamps went backward: received ${count} ending at ${last} after ${this.#lastTimestamp}`,
@@ -228,8 +228,8 @@ export class TsoClient {
     this.#lastError = undefined
     this.#retries = undefined
     for (const waiter of batch.waiters) {
-      next += BigInt(waiter.count)
-      const timestampForWaiter = next
+      cursor += BigInt(waiter.count)
+      const timestampForWaiter = cursor
       settle(waiter, () => waiter.resolve(timestampForWaiter))
     }
     this.#flush()
@@ -248,7 +248,7 @@ export class TsoClient {
     this.#waiting = [...this.#inFlight.flatMap(({ waiters }) => waiters), ...this.#waiting]
     this.#inFlight = []
     if (!isTransient(error) && !isRetryableStreamError(error)) this.#rejectAll(error)
-    this.#schedule()
+    this.#scheduleFlush()
   }
 
   #rejectAll(error: unknown): void {
@@ -262,12 +262,12 @@ export class TsoClient {
   #scheduleCheck(): void {
     this.#checkTimer ??= this.#deps.clock.after(checkIntervalMs, () => {
       this.#checkTimer = undefined
-      this.#expire()
+      this.#checkTimeouts()
       if (this.#waiting.length > 0 || this.#inFlight.length > 0) this.#scheduleCheck()
     })
   }
 
-  #expire(): void {
+  #checkTimeouts(): void {
     const now = this.#deps.clock.now()
     const oldest = this.#inFlight[0]
     if (oldest !== undefined && now - oldest.sentAt >= this.#options.timeoutMs) {

@@ -31,14 +31,14 @@ interface Waiter {
  * sent, and clients that read their responses are unaffected.
  */
 export class UnreadResponses {
-  readonly #total: ByteQuota
+  readonly #totalQuota: ByteQuota
   #unreadBytes = 0
   readonly #maxConnectionBytes: number
   readonly #byConnection = new Map<string, number>()
-  readonly #waiting = new Set<Waiter>()
+  readonly #waiters = new Set<Waiter>()
 
   constructor({ total, maxConnectionBytes }: UnreadResponsesOptions) {
-    this.#total = total
+    this.#totalQuota = total
     this.#maxConnectionBytes = maxConnectionBytes
   }
 
@@ -68,31 +68,31 @@ export class UnreadResponses {
    * of requests that are already in flight can each return megabytes.
    */
   shouldDropResponses(connection: string): boolean {
-    return this.#unreadBytes >= this.#total.limitBytes + dropMarginBytes && this.isOverLimit(connection)
+    return this.#unreadBytes >= this.#totalQuota.limitBytes + dropMarginBytes && this.isOverLimit(connection)
   }
 
   get #isUnderPressure(): boolean {
-    return this.#total.usedBytes * 2 >= this.#total.limitBytes
+    return this.#totalQuota.usedBytes * 2 >= this.#totalQuota.limitBytes
   }
 
   /** Counts a response that was handed to the transport. */
   acquire(connection: string, sizeBytes: number): void {
-    this.#total.acquire(sizeBytes)
+    this.#totalQuota.acquire(sizeBytes)
     this.#unreadBytes += sizeBytes
     this.#byConnection.set(connection, (this.#byConnection.get(connection) ?? 0) + sizeBytes)
   }
 
   /** Releases the bytes of a response that the client has read, or whose call has ended. */
   release(connection: string, sizeBytes: number): void {
-    this.#total.release(sizeBytes)
+    this.#totalQuota.release(sizeBytes)
     this.#unreadBytes -= sizeBytes
-    const rest = (this.#byConnection.get(connection) ?? 0) - sizeBytes
-    if (rest > 0) this.#byConnection.set(connection, rest)
+    const remainingBytes = (this.#byConnection.get(connection) ?? 0) - sizeBytes
+    if (remainingBytes > 0) this.#byConnection.set(connection, remainingBytes)
     else this.#byConnection.delete(connection)
-    for (const waiting of this.#waiting) {
-      if (this.isOverLimit(waiting.connection)) continue
-      this.#waiting.delete(waiting)
-      waiting.notify()
+    for (const waiter of this.#waiters) {
+      if (this.isOverLimit(waiter.connection)) continue
+      this.#waiters.delete(waiter)
+      waiter.notify()
     }
   }
 
@@ -101,8 +101,8 @@ export class UnreadResponses {
    * @returns a function that cancels the wait
    */
   whenBelowLimit(connection: string, notify: () => void): () => void {
-    const waiting: Waiter = { connection, notify }
-    this.#waiting.add(waiting)
-    return () => this.#waiting.delete(waiting)
+    const waiter: Waiter = { connection, notify }
+    this.#waiters.add(waiter)
+    return () => this.#waiters.delete(waiter)
   }
 }

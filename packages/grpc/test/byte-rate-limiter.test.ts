@@ -9,7 +9,7 @@ describe('ByteRateLimiter', () => {
     const takenAt: number[] = []
     const take = async () => {
       for (let part = 0; part < 5; part++) {
-        await rate.take(100)
+        await rate.consume(100)
         takenAt.push(clock.now())
       }
     }
@@ -23,15 +23,15 @@ describe('ByteRateLimiter', () => {
     const clock = simulatedClock()
     const rate = new ByteRateLimiter(clock, 1000)
     await clock.advance(60_000)
-    await rate.take(500)
-    const second = rate.take(500).then(() => clock.now())
+    await rate.consume(500)
+    const second = rate.consume(500).then(() => clock.now())
     expect(await clock.settle(second, 10_000)).toBe(60_500)
   })
 
   it('has no limit at 0', async () => {
     const clock = simulatedClock()
     const rate = new ByteRateLimiter(clock, 0)
-    for (let part = 0; part < 100; part++) await rate.take(1e9)
+    for (let part = 0; part < 100; part++) await rate.consume(1e9)
     expect(clock.now()).toBe(0)
   })
 })

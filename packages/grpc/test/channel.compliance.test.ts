@@ -31,7 +31,7 @@ function channelFixture(makeSecurity: () => Promise<Security | undefined>) {
     return {
       rpc,
       address: `127.0.0.1:${port}`,
-      deadAddress: `127.0.0.1:${await freePort()}`,
+      unreachableAddress: `127.0.0.1:${await freePort()}`,
       stopServer: () => server.close(0),
       async startServer() {
         server = await listen(port)

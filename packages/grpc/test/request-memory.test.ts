@@ -17,7 +17,7 @@ let session: ClientHttp2Session
 /** Each function finishes the handler of one request. */
 let handlers: (() => void)[]
 
-async function start(options: { maxRequestBytes?: number } = {}): Promise<void> {
+async function start(options: { maxRequestMemoryBytes?: number } = {}): Promise<void> {
   handlers = []
   const methods = [
     unary(rawBatchPut, () => new Promise((resolve) => handlers.push(() => resolve(RawBatchPutResponse.create())))),
@@ -85,7 +85,7 @@ describe('requests in flight', () => {
   })
 
   it.each([rawBatchPut, batchRaftMethod])('count until handled, even if cancelled: $path', async (method) => {
-    await start({ maxRequestBytes: MiB(1) })
+    await start({ maxRequestMemoryBytes: MiB(1) })
     const { stream } = send(method, emptyFields(5000))
     await handled(1)
     await new Promise((resolve) => stream.on('close', resolve).destroy())
@@ -98,12 +98,12 @@ describe('requests in flight', () => {
   })
 
   it('count with their decompressed size', async () => {
-    await start({ maxRequestBytes: MiB(1) })
+    await start({ maxRequestMemoryBytes: MiB(1) })
     expect(await send(rawBatchPut, frame(new Uint8Array(MiB(1)))).status).toBe(rpcStatus.unavailable)
   })
 
   it('count while they are incomplete', async () => {
-    await start({ maxRequestBytes: MiB(1) })
+    await start({ maxRequestMemoryBytes: MiB(1) })
     const part = frame(new Uint8Array(MiB(1)), 0).subarray(0, KiB(600))
     send(rawBatchPut, part)
     await eventually(() => expect(server.requestBytes).toBeGreaterThanOrEqual(part.length))
@@ -129,7 +129,7 @@ it('a stalled upload loses its memory to a newer request', async () => {
   const stalled = { evict: () => memory.release(KiB(800)) }
   const newer = { evict: () => expect.unreachable() }
   memory.resize(stalled, 0, KiB(800))
-  memory.beginUpload(stalled)
+  memory.beginPartialRequest(stalled)
   expect(() => memory.resize(newer, 0, KiB(500))).toThrow('retry later')
   await clock.advance(10_000)
   memory.resize(newer, 0, KiB(500))

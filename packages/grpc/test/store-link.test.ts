@@ -2,7 +2,7 @@ import { type Rpc, type RpcCallStream, RpcStatusError, rpcStatus, seededRandom }
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
 import type { Handshake } from '../src/transport/handshake.ts'
-import { StoreLink } from '../src/transport/store-link.ts'
+import { StoreConnection } from '../src/transport/store-connection.ts'
 
 const [minBackoffMs, maxBackoffMs] = [1000, 8000]
 const handshake = { clusterId: 7n, from: 1, to: 2 } as unknown as Handshake
@@ -37,7 +37,7 @@ function openLink() {
     onDropped() {},
     onDown() {},
   }
-  const link = new StoreLink(deps, handshake, {
+  const link = new StoreConnection(deps, handshake, {
     maxQueueCount: 10,
     maxQueueBytes: 1000,
     maxBatchCount: 10,

@@ -29,7 +29,12 @@ function key(index: number): Uint8Array {
   return bytes
 }
 
-const put = (index: number, of: Uint8Array): KeyChange => ({ type: 'put', cf: 'default', key: key(index), value: of })
+const put = (index: number, putValue: Uint8Array): KeyChange => ({
+  type: 'put',
+  cf: 'default',
+  key: key(index),
+  value: putValue,
+})
 
 async function report(name: string, count: number, run: () => unknown): Promise<void> {
   const start = clock.now()
@@ -90,18 +95,18 @@ async function load(engine: KvEngine): Promise<void> {
   )
 }
 
-async function reads(engine: KvEngine, what: string): Promise<void> {
+async function benchReads(engine: KvEngine, label: string): Promise<void> {
   const total = Math.ceil(60_000 * scale)
   const get = (reader: EngineReader) => (index: number) => reader.get('default', key(index))
   for (const callers of [1, 32, 256])
-    await report(`${what}: get, ${callers} callers`, total, () => concurrently(callers, total, get(engine)))
-  const inline = engine.get('default', key(0))
-  if (!(inline instanceof Promise)) {
-    await report(`${what}: get, not awaited`, total, () => {
+    await report(`${label}: get, ${callers} callers`, total, () => concurrently(callers, total, get(engine)))
+  const probeResult = engine.get('default', key(0))
+  if (!(probeResult instanceof Promise)) {
+    await report(`${label}: get, not awaited`, total, () => {
       for (let index = 0; index < total; index++) engine.get('default', key(index))
     })
   }
-  await report(`${what}: getMany of 32, keys`, total, () =>
+  await report(`${label}: getMany of 32, keys`, total, () =>
     concurrently(1, total / 32, (index) =>
       engine.getMany(
         'default',
@@ -109,19 +114,19 @@ async function reads(engine: KvEngine, what: string): Promise<void> {
       ),
     ),
   )
-  await report(`${what}: snapshot, get, release`, total, () =>
+  await report(`${label}: snapshot, get, release`, total, () =>
     concurrently(1, total, async (index) => {
       const snapshot = engine.snapshot()
       await snapshot.get('default', key(index))
       snapshot.release()
     }),
   )
-  await report(`${what}: snapshot, release`, total, () => {
+  await report(`${label}: snapshot, release`, total, () => {
     for (let index = 0; index < total; index++) engine.snapshot().release()
   })
   const seeks = Math.ceil(total / 4)
   for (const callers of [1, 32]) {
-    await report(`${what}: iterate, seek to 1 entry, close, ${callers} callers`, seeks, () =>
+    await report(`${label}: iterate, seek to 1 entry, close, ${callers} callers`, seeks, () =>
       concurrently(callers, seeks, async (index) => {
         const iterator = engine.iterate('default', { expectedCount: 1 })
         await iterator.seek(key(index))
@@ -130,12 +135,12 @@ async function reads(engine: KvEngine, what: string): Promise<void> {
     )
   }
   const reused = engine.iterate('default', { expectedCount: 1 })
-  await report(`${what}: seek to 1 entry, same iterator`, seeks, () =>
+  await report(`${label}: seek to 1 entry, same iterator`, seeks, () =>
     concurrently(1, seeks, (index) => reused.seek(key(index))),
   )
   reused.close()
   const shortScans = Math.ceil(total / 20)
-  await report(`${what}: seek and 20 entries, entries`, shortScans * 20, () =>
+  await report(`${label}: seek and 20 entries, entries`, shortScans * 20, () =>
     concurrently(1, shortScans, async (index) => {
       const iterator = engine.iterate('default', { expectedCount: 20 })
       await iterator.seek(key(index))
@@ -143,13 +148,15 @@ async function reads(engine: KvEngine, what: string): Promise<void> {
       iterator.close()
     }),
   )
-  await report(`${what}: scan forward, entries`, keyCount, () => scan(engine, 'forward', {}))
-  await report(`${what}: scan backward, entries`, keyCount, () => scan(engine, 'backward', {}))
-  await report(`${what}: scan forward, keys only, entries`, keyCount, () => scan(engine, 'forward', { keysOnly: true }))
+  await report(`${label}: scan forward, entries`, keyCount, () => scan(engine, 'forward', {}))
+  await report(`${label}: scan backward, entries`, keyCount, () => scan(engine, 'backward', {}))
+  await report(`${label}: scan forward, keys only, entries`, keyCount, () =>
+    scan(engine, 'forward', { keysOnly: true }),
+  )
 }
 
 /** Measures the latency of individual flow signal polls, because each one blocks the event loop. */
-async function benchPolls(engine: KvEngine, what: string): Promise<void> {
+async function benchPolls(engine: KvEngine, label: string): Promise<void> {
   const pollCount = Math.ceil(1000 * scale)
   const times: number[] = []
   for (let poll = 0; poll < pollCount; poll++) {
@@ -162,10 +169,10 @@ async function benchPolls(engine: KvEngine, what: string): Promise<void> {
   const mean = times.reduce((sum, time) => sum + time, 0) / pollCount
   const [p99, max] = [0.99, 1].map((quantile) => times[Math.floor(quantile * (pollCount - 1))]!)
   const summary = [mean, p99!, max!].map((time) => time.toFixed(0)).join(', ')
-  console.log(`${`poll of the flow signals, ${what}: mean, p99, max`.padEnd(64)}${summary} us`)
+  console.log(`${`poll of the flow signals, ${label}: mean, p99, max`.padEnd(64)}${summary} us`)
 }
 
-async function flowSignals(engine: KvEngine): Promise<void> {
+async function benchFlowSignals(engine: KvEngine): Promise<void> {
   await benchPolls(engine, 'idle')
   let isPolling = true
   const load = async () => {
@@ -204,11 +211,11 @@ console.log(
 )
 try {
   await withEngine('writes', {}, benchWrites)
-  await withEngine('flow signals', { compression: false }, flowSignals)
+  await withEngine('flow signals', { compression: false }, benchFlowSignals)
   await withEngine('reads', {}, load)
-  await withEngine('reads', {}, (engine) => reads(engine, 'inline'))
+  await withEngine('reads', {}, (engine) => benchReads(engine, 'inline'))
   await withEngine('reads', { reads: 'threaded' }, async (engine) => {
-    await reads(engine, 'threaded')
+    await benchReads(engine, 'threaded')
     await report('deleteRange of everything, keys', keyCount, () =>
       engine.deleteRange('default', emptyBytes, emptyBytes, { sync: true }),
     )

@@ -36,8 +36,8 @@ interface BlockHandle {
 
 /** Verifies all blocks of an SST file and returns the first corruption. */
 export function checkTable(checksum: Checksum, file: Uint8Array): FileCorruption | undefined {
-  const [first] = walkTable(checksum, file)
-  return first === undefined ? undefined : { offset: first.offset, detail: first.message, isTail: false }
+  const [firstError] = findTableCorruptions(checksum, file)
+  return firstError === undefined ? undefined : { offset: firstError.offset, detail: firstError.message, isTail: false }
 }
 
 /** The compression type that marks a corrupt block. It is not a valid type, so LevelDB skips the block. */
@@ -49,7 +49,7 @@ const corruptBlockCodec = 0x7f
  * corruption cannot be skipped (for example, in the index block).
  */
 export function markCorruptBlocks(checksum: Checksum, file: Uint8Array): Uint8Array | undefined {
-  const blocks = walkTable(checksum, file).map(({ block }) => block)
+  const blocks = findTableCorruptions(checksum, file).map(({ block }) => block)
   if (blocks.length === 0 || blocks.includes(undefined)) return undefined
   // Not `slice`, which returns a view if the file is a Buffer.
   const marked = new Uint8Array(file)
@@ -57,7 +57,7 @@ export function markCorruptBlocks(checksum: Checksum, file: Uint8Array): Uint8Ar
   return marked
 }
 
-function walkTable(checksum: Checksum, file: Uint8Array): BlockCorruptionError[] {
+function findTableCorruptions(checksum: Checksum, file: Uint8Array): BlockCorruptionError[] {
   if (file.length < footerBytes)
     return [new BlockCorruptionError(0, `file of ${file.length} bytes is too short for an SST footer`)]
   const footerStart = file.length - footerBytes
@@ -76,9 +76,9 @@ function walkTable(checksum: Checksum, file: Uint8Array): BlockCorruptionError[]
     }
   }
   collectErrors(() => {
-    const footer = new Cursor(file.subarray(footerStart, file.length - 8), footerStart)
-    for (const root of [footer.handle(), footer.handle()]) {
-      for (const handle of parseBlockHandles(readBlock(checksum, file, root), root)) {
+    const footer = new BlockCursor(file.subarray(footerStart, file.length - 8), footerStart)
+    for (const indexHandle of [footer.handle(), footer.handle()]) {
+      for (const handle of parseBlockHandles(readBlock(checksum, file, indexHandle), indexHandle)) {
         collectErrors(() => void readBlock(checksum, file, handle, { isData: true }))
       }
     }
@@ -133,7 +133,7 @@ function parseBlockHandles(block: Uint8Array, { offset }: BlockHandle): BlockHan
   const view = new DataView(block.buffer, block.byteOffset, block.byteLength)
   const restartsStart = block.length - 4 - 4 * view.getUint32(block.length - 4, true)
   if (restartsStart < 0) throw new BlockCorruptionError(offset, 'index block has too many restarts')
-  const cursor = new Cursor(block.subarray(0, restartsStart), offset)
+  const cursor = new BlockCursor(block.subarray(0, restartsStart), offset)
   const handles: BlockHandle[] = []
   while (!cursor.isAtEnd) {
     cursor.varint()
@@ -222,7 +222,7 @@ function unmask(masked: number): number {
 }
 
 /** Reads varints and block handles from a block. @throws BlockCorruptionError with the block's offset in the file */
-export class Cursor extends VarintCursor {
+export class BlockCursor extends VarintCursor {
   readonly #offset: number
 
   constructor(bytes: Uint8Array, offset: number) {

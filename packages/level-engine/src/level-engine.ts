@@ -57,7 +57,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   /**
    * The current version of the database, which all new readers share. Created on demand and discarded by every write.
    */
-  #current: LevelVersion | undefined
+  #currentVersion: LevelVersion | undefined
   /** True while LevelDB is writing. */
   #isWriting = false
   #closing: Promise<void> | undefined
@@ -157,9 +157,9 @@ class LevelEngine implements KvEngine, IteratorOwner {
     checkBytes('start', start)
     checkBytes('end', end)
     this.#checkOpen()
-    const [first, last] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
-    if (compareBytes(first, last) >= 0) return 0
-    return this.db.approximateSize(first, last)
+    const [lowerBound, upperBound] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
+    if (compareBytes(lowerBound, upperBound) >= 0) return 0
+    return this.db.approximateSize(lowerBound, upperBound)
   }
 
   close(): Promise<void> {
@@ -169,18 +169,18 @@ class LevelEngine implements KvEngine, IteratorOwner {
 
   /** Returns the current version of the database. The caller must release it. */
   acquireVersion(): LevelVersion {
-    if (this.#current === undefined) {
-      this.#current = new LevelVersion(this.db)
+    if (this.#currentVersion === undefined) {
+      this.#currentVersion = new LevelVersion(this.db)
       // While LevelDB writes, the data may change between two reads, so the version needs a real snapshot immediately.
-      if (this.#isWriting) this.#current.takeSnapshot()
+      if (this.#isWriting) this.#currentVersion.takeSnapshot()
     }
-    this.#current.acquire()
-    return this.#current
+    this.#currentVersion.acquire()
+    return this.#currentVersion
   }
 
   #beforeChange(): void {
     this.#isWriting = true
-    if (this.#current?.pin() === false) this.#dropVersion()
+    if (this.#currentVersion?.pin() === false) this.#dropVersion()
   }
 
   #afterChange(): void {
@@ -189,8 +189,8 @@ class LevelEngine implements KvEngine, IteratorOwner {
   }
 
   #dropVersion(): void {
-    this.#current?.retire()
-    this.#current = undefined
+    this.#currentVersion?.retire()
+    this.#currentVersion = undefined
   }
 
   #checkOpen(): void {
@@ -268,17 +268,17 @@ type ReadContext = Pick<LevelEngine, 'db' | 'path' | 'reads'>
 /**
  * Reads a value. The caller may release `version` immediately, because LevelDB keeps the snapshot of a running read.
  */
-function read(source: ReadContext, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
-  return source.reads === 'inline' ? readInline(source, encoded, version) : readThreaded(source, encoded, version)
+function read(context: ReadContext, encoded: Uint8Array, version?: LevelVersion): MaybePromise<Uint8Array | undefined> {
+  return context.reads === 'inline' ? readInline(context, encoded, version) : readThreaded(context, encoded, version)
 }
 
-function readInline(source: ReadContext, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
+function readInline(context: ReadContext, encoded: Uint8Array, version?: LevelVersion): Uint8Array | undefined {
   const snapshot = version?.snapshot
   try {
     // abstract-level is faster without an options object.
-    return snapshot === undefined ? source.db.getSync(encoded) : source.db.getSync(encoded, readOptions(snapshot))
+    return snapshot === undefined ? context.db.getSync(encoded) : context.db.getSync(encoded, readOptions(snapshot))
   } catch (thrown) {
-    throw fromLevelError(source.path, 'read', thrown)
+    throw fromLevelError(context.path, 'read', thrown)
   }
 }
 
@@ -287,44 +287,44 @@ function readInline(source: ReadContext, encoded: Uint8Array, version?: LevelVer
  * the read sees no later write.
  */
 async function readThreaded(
-  source: ReadContext,
+  context: ReadContext,
   encoded: Uint8Array,
   version?: LevelVersion,
 ): Promise<Uint8Array | undefined> {
   try {
-    return await source.db.get(encoded, readOptions(version?.snapshot))
+    return await context.db.get(encoded, readOptions(version?.snapshot))
   } catch (thrown) {
-    throw fromLevelError(source.path, 'read', thrown)
+    throw fromLevelError(context.path, 'read', thrown)
   }
 }
 
 /** Reads several values. `done` is called when the version is no longer needed. */
 function readMany(
-  source: ReadContext,
+  context: ReadContext,
   version: LevelVersion,
   cf: ColumnFamily,
   keys: readonly Uint8Array[],
   done: () => void,
 ): MaybePromise<(Uint8Array | undefined)[]> {
-  if (source.reads === 'threaded') return readManyThreaded(source, version, cf, keys).finally(done)
+  if (context.reads === 'threaded') return readManyThreaded(context, version, cf, keys).finally(done)
   try {
-    return keys.map((key) => readInline(source, toDiskKey(cf, key), version))
+    return keys.map((key) => readInline(context, toDiskKey(cf, key), version))
   } finally {
     done()
   }
 }
 
 async function readManyThreaded(
-  source: ReadContext,
+  context: ReadContext,
   version: LevelVersion,
   cf: ColumnFamily,
   keys: readonly Uint8Array[],
 ): Promise<(Uint8Array | undefined)[]> {
   const encoded = keys.map((key) => toDiskKey(cf, key))
   try {
-    return await source.db.getMany(encoded, readOptions(version.snapshot))
+    return await context.db.getMany(encoded, readOptions(version.snapshot))
   } catch (thrown) {
-    throw fromLevelError(source.path, 'read', thrown)
+    throw fromLevelError(context.path, 'read', thrown)
   }
 }
 
@@ -341,16 +341,16 @@ function readOptions(snapshot: LevelSnapshot | undefined): ViewOptions {
 }
 
 function createIterator(
-  source: ReadContext,
+  context: ReadContext,
   owner: IteratorOwner,
   version: LevelVersion,
   cf: ColumnFamily,
   options: IterateOptions,
 ): LevelIterator {
   const deps = {
-    db: source.db,
-    path: source.path,
-    reads: source.reads,
+    db: context.db,
+    path: context.path,
+    reads: context.reads,
     version,
     onClose: (closed: LevelIterator) => void owner.iterators.delete(closed),
   }

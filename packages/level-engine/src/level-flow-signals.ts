@@ -21,7 +21,7 @@ export class LevelFlowSignals implements FlowSignals {
   readonly #tables = new LevelTables()
   /** MANIFEST offset up to which `#tables` is current. */
   #offset = 0
-  #backlog: CompactionBacklog = { columnFamilies, waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
+  #backlog: CompactionBacklog = { columnFamilies, immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
   #reading: Promise<void> | undefined
   #isClosed = false
   #rangeDeletionCount = 0
@@ -90,7 +90,7 @@ export class LevelFlowSignals implements FlowSignals {
     const levels = this.#tables.sizes
     this.#backlog = {
       columnFamilies,
-      waitingMemtables: 0,
+      immutableMemtables: 0,
       level0Files: levels[0]!.fileCount,
       pendingCompactionBytes: estimatePendingBytes(levels),
     }

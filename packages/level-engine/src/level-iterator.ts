@@ -24,12 +24,12 @@ type Direction = 'forward' | 'backward'
  * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of about 20
  * entries.
  */
-const firstReadCount = 16
+const defaultFirstReadCount = 16
 
 /**
  * Growth factor of the read size between consecutive reads after a seek, so that long scans quickly reach full speed.
  */
-const readGrowth = 4
+const readGrowthFactor = 4
 
 /**
  * Maximum entries per read. Receiving this many entries from the native binding occupies the event loop for about 2 ms.
@@ -71,8 +71,8 @@ export class LevelIterator implements EngineIterator {
    * The keys at which the two LevelDB iterators were created: the lower bound of the forward iterator and the upper
    * bound of the backward iterator. A seek outside an iterator's bounds must recreate that iterator.
    */
-  #forwardFrom: Uint8Array = emptyBytes
-  #backwardFrom: Uint8Array = emptyBytes
+  #forwardLowerBound: Uint8Array = emptyBytes
+  #backwardUpperBound: Uint8Array = emptyBytes
   /**
    * The entries of the last read, in the order of `#direction`. The LevelDB iterator for this direction is positioned
    * directly after them.
@@ -113,7 +113,7 @@ export class LevelIterator implements EngineIterator {
     checkBytes('key', key)
     this.#checkOpen()
     const target = maxKey(toDiskKey(this.#cf, key), this.#start)
-    return this.#seekWithin(target) || this.#seekForward(target)
+    return this.#seekInBuffer(target) || this.#seekForward(target)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
@@ -173,7 +173,7 @@ export class LevelIterator implements EngineIterator {
    * Seeks within the entries of the last read. MVCC readers often seek only a few entries away. Returns false if the
    * target is outside them.
    */
-  #seekWithin(target: Uint8Array): boolean {
+  #seekInBuffer(target: Uint8Array): boolean {
     const entries = this.#entries
     if (entries.length === 0) return false
     const isForward = this.#direction === 'forward'
@@ -202,26 +202,26 @@ export class LevelIterator implements EngineIterator {
 
   /** Moves to the first entry >= `target`. `target` must not be below the lower bound. */
   #seekForward(target: Uint8Array): MaybePromise<boolean> {
-    this.#restart('forward')
+    this.#resetBuffer('forward')
     if (compareBytes(target, this.#end) >= 0) return false
     const reusable = this.#iteratorIfReusable(this.#forward)
-    if (reusable !== undefined && compareBytes(target, this.#forwardFrom) >= 0) {
+    if (reusable !== undefined && compareBytes(target, this.#forwardLowerBound) >= 0) {
       reusable.seek(target)
       return this.#read(reusable)
     }
     void this.#forward?.close()
     // The range begins at the target, so that the first read, which runs on another thread, also does the seek.
     this.#forward = this.#createNativeIterator({ gte: target, lt: this.#end })
-    this.#forwardFrom = target
+    this.#forwardLowerBound = target
     return this.#read(this.#forward)
   }
 
   /** Moves to the last entry <= `target` if `inclusive`, else to the last entry < `target`. `target` must not be above the upper bound. */
   #seekBackward(target: Uint8Array, inclusive: boolean): MaybePromise<boolean> {
-    this.#restart('backward')
+    this.#resetBuffer('backward')
     if (compareBytes(target, this.#start) < 0) return false
     const reusable = this.#iteratorIfReusable(this.#backward)
-    if (reusable !== undefined && compareBytes(target, this.#backwardFrom) < 0) {
+    if (reusable !== undefined && compareBytes(target, this.#backwardUpperBound) < 0) {
       reusable.seek(target)
       return this.#read(reusable, inclusive ? undefined : target)
     }
@@ -231,7 +231,7 @@ export class LevelIterator implements EngineIterator {
       gte: this.#start,
       ...(inclusive ? { lte: target } : { lt: target }),
     })
-    this.#backwardFrom = target
+    this.#backwardUpperBound = target
     return this.#read(this.#backward)
   }
 
@@ -243,12 +243,12 @@ export class LevelIterator implements EngineIterator {
     return this.#deps.reads === 'inline' ? native : undefined
   }
 
-  #restart(direction: Direction): void {
+  #resetBuffer(direction: Direction): void {
     this.#valid = false
     if (this.#entries.length > 0) {
       // If the caller used only part of the last read, for example because it seeks past old versions of a key, it
       // will probably do so again. Size the next read according to the number of entries used.
-      this.#firstReadCount = Math.min(this.#expectedCount, Math.max(2 * this.#usedCount, firstReadCount))
+      this.#firstReadCount = Math.min(this.#expectedCount, Math.max(2 * this.#usedCount, defaultFirstReadCount))
     }
     this.#entries = []
     this.#index = -1
@@ -274,12 +274,12 @@ export class LevelIterator implements EngineIterator {
    * Reads the next entries and moves to the first one. If the first entry's key equals `excludedKey`, that entry is
    * dropped.
    */
-  async #read(native: NativeIterator, skipped?: Uint8Array): Promise<boolean> {
+  async #read(native: NativeIterator, excludedKey?: Uint8Array): Promise<boolean> {
     this.#valid = false
     this.#readCount = this.#nextReadCount()
     let entries: Entry[]
     try {
-      entries = await native.nextv(this.#readCount + (skipped === undefined ? 0 : 1))
+      entries = await native.nextv(this.#readCount + (excludedKey === undefined ? 0 : 1))
     } catch (thrown) {
       this.#checkOpen()
       throw fromLevelError(this.#deps.path, 'read', thrown)
@@ -288,7 +288,7 @@ export class LevelIterator implements EngineIterator {
     this.#entries = entries
     this.#index = 0
     this.#usedCount = 1
-    if (skipped !== undefined && entries.length > 0 && compareBytes(entries[0]![0], skipped) === 0) {
+    if (excludedKey !== undefined && entries.length > 0 && compareBytes(entries[0]![0], excludedKey) === 0) {
       entries.shift()
       // The read may have returned only the skipped entry, if that entry alone exceeded `maxReadBytes`.
       if (entries.length === 0) return this.#read(native)
@@ -298,11 +298,11 @@ export class LevelIterator implements EngineIterator {
   }
 
   get #expectedCount(): number {
-    return this.#options.expectedCount ?? firstReadCount
+    return this.#options.expectedCount ?? defaultFirstReadCount
   }
 
   #nextReadCount(): number {
-    const count = this.#readCount === 0 ? this.#firstReadCount : this.#readCount * readGrowth
+    const count = this.#readCount === 0 ? this.#firstReadCount : this.#readCount * readGrowthFactor
     return Math.min(Math.max(count, 1), maxReadCount)
   }
 

@@ -11,7 +11,7 @@ export interface LevelSize {
 export const levelCount = 7
 
 /** Number of level-0 files that triggers a compaction. */
-const maxLevel0Files = 4
+const level0CompactionTrigger = 4
 
 /** Target size of a level, for levels 1 and up. The last level has no limit. */
 const maxBytesForLevel = (level: number): number => MiB(10) * 10 ** (level - 1)
@@ -25,9 +25,9 @@ const maxBytesForLevel = (level: number): number => MiB(10) * 10 ** (level - 1)
  */
 export function estimatePendingBytes(levels: readonly LevelSize[]): number {
   const [level0, level1] = levels as [LevelSize, LevelSize]
-  const isLevel0Due = level0.fileCount >= maxLevel0Files
-  let pendingBytes = isLevel0Due ? level0.bytes + level1.bytes : 0
-  let movedBytes = isLevel0Due ? level0.bytes : 0
+  const needsLevel0Compaction = level0.fileCount >= level0CompactionTrigger
+  let pendingBytes = needsLevel0Compaction ? level0.bytes + level1.bytes : 0
+  let movedBytes = needsLevel0Compaction ? level0.bytes : 0
   for (let level = 1; level < levelCount - 1; level++) {
     const bytes = levels[level]!.bytes + movedBytes
     const nextBytes = levels[level + 1]!.bytes

@@ -1,5 +1,5 @@
 import { concatBytes } from '@stratakv/core'
-import { Cursor, logBlockBytes, logHeaderBytes } from './file-check.ts'
+import { BlockCursor, logBlockBytes, logHeaderBytes } from './file-check.ts'
 import { type LevelSize, levelCount } from './level-sizes.ts'
 
 /** Record fragment types. An unfragmented record has the type `full`. */
@@ -39,8 +39,8 @@ export class LevelTables {
     let end = 0
     let fragments: Uint8Array[] = []
     for (let at = 0; ; ) {
-      const left = logBlockBytes - ((offset + at) % logBlockBytes)
-      if (left < logHeaderBytes) at += left
+      const blockRemainingBytes = logBlockBytes - ((offset + at) % logBlockBytes)
+      if (blockRemainingBytes < logHeaderBytes) at += blockRemainingBytes
       if (at + logHeaderBytes > bytes.length) break
       const next = at + logHeaderBytes + bytes[at + 4]! + 256 * bytes[at + 5]!
       if (next > bytes.length) break
@@ -48,14 +48,14 @@ export class LevelTables {
       fragments.push(bytes.subarray(at + logHeaderBytes, next))
       at = next
       if (type !== recordType.full && type !== recordType.last) continue
-      this.#applyRecord(new Cursor(concatBytes(...fragments), offset + end))
+      this.#applyRecord(new BlockCursor(concatBytes(...fragments), offset + end))
       fragments = []
       end = at
     }
     return offset + end
   }
 
-  #applyRecord(record: Cursor): void {
+  #applyRecord(record: BlockCursor): void {
     while (!record.isAtEnd) {
       const tag = record.varint()
       switch (tag) {
@@ -73,10 +73,10 @@ export class LevelTables {
           record.skip(record.varint())
           break
         case fieldTag.deletedTable:
-          this.#setBytes(record.varint(), record.varint(), 0)
+          this.#setFileSize(record.varint(), record.varint(), 0)
           break
         case fieldTag.newTable:
-          this.#setBytes(record.varint(), record.varint(), record.varint())
+          this.#setFileSize(record.varint(), record.varint(), record.varint())
           // Skip the smallest and the largest key.
           record.skip(record.varint())
           record.skip(record.varint())
@@ -88,10 +88,10 @@ export class LevelTables {
   }
 
   /** Adds an SST file of size `bytes` to the level, or removes the file if `bytes` is 0. */
-  #setBytes(level: number, table: number, bytes: number): void {
+  #setFileSize(level: number, fileNumber: number, bytes: number): void {
     const tables = this.#tables[level]!
-    this.#bytes[level]! += bytes - (tables.get(table) ?? 0)
-    if (bytes === 0) tables.delete(table)
-    else tables.set(table, bytes)
+    this.#bytes[level]! += bytes - (tables.get(fileNumber) ?? 0)
+    if (bytes === 0) tables.delete(fileNumber)
+    else tables.set(fileNumber, bytes)
   }
 }

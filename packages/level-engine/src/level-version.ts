@@ -48,16 +48,16 @@ export class LevelVersion {
 
   release(): void {
     this.#refCount--
-    this.#free()
+    this.#closeIfUnused()
   }
 
   /** Must be called when the database has changed. The version must not be acquired afterwards. */
   retire(): void {
     this.#retired = true
-    this.#free()
+    this.#closeIfUnused()
   }
 
-  #free(): void {
+  #closeIfUnused(): void {
     if (this.#refCount > 0 || !this.#retired) return
     // Not awaited: `close` itself waits for in-flight reads, and cannot fail.
     void this.#snapshot?.close()

@@ -97,16 +97,16 @@ async function checkManifest(path: string): Promise<void> {
 }
 
 async function checkFormat(db: LevelDatabase, path: string): Promise<void> {
-  const written = await db.get(formatVersionKey)
-  if (written === undefined) {
+  const storedVersion = await db.get(formatVersionKey)
+  if (storedVersion === undefined) {
     const [entry] = await db.iterator({ limit: 1 }).all()
     if (entry !== undefined)
       throw createCorruptionError(path, 'it is a LevelDB database, but was not created by this engine')
     await db.put(formatVersionKey, Uint8Array.of(formatVersion), { sync: true })
-  } else if (written.length !== 1 || written[0] !== formatVersion) {
+  } else if (storedVersion.length !== 1 || storedVersion[0] !== formatVersion) {
     throw createCorruptionError(
       path,
-      `its format is version ${written.join(' ')}, but this engine supports only ${formatVersion}`,
+      `its format is version ${storedVersion.join(' ')}, but this engine supports only ${formatVersion}`,
     )
   }
 }

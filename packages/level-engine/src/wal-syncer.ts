@@ -16,7 +16,7 @@ import { join } from 'node:path'
  */
 export class WalSyncer {
   readonly #directory: string
-  #newest: FileHandle | undefined
+  #newestWal: FileHandle | undefined
   #sizeBytes = 0
   #switched = false
 
@@ -33,8 +33,8 @@ export class WalSyncer {
 
   /** Must be called after each write to LevelDB, with no other write in flight. */
   onWrite(): void {
-    if (this.#newest === undefined) return
-    const { size } = fstatSync(this.#newest.fd)
+    if (this.#newestWal === undefined) return
+    const { size } = fstatSync(this.#newestWal.fd)
     if (size === this.#sizeBytes) this.#switched = true
     this.#sizeBytes = size
   }
@@ -53,12 +53,12 @@ export class WalSyncer {
    */
   async makeDurable(newestIsSynced: boolean): Promise<void> {
     if (this.#switched) await this.#syncAll()
-    else if (!newestIsSynced) await this.#newest?.datasync()
+    else if (!newestIsSynced) await this.#newestWal?.datasync()
   }
 
   async close(): Promise<void> {
-    await this.#newest?.close()
-    this.#newest = undefined
+    await this.#newestWal?.close()
+    this.#newestWal = undefined
   }
 
   /** Syncs all WAL files, and the directory, because the directory entries of new files may not be durable yet. */
@@ -69,17 +69,17 @@ export class WalSyncer {
       .toSorted((left, right) => Number(left) - Number(right))
     // First sync the WAL that is already open. It may have been unlinked and so be missing from the listing, but it
     // can have unsynced writes.
-    await this.#newest?.datasync()
+    await this.#newestWal?.datasync()
     for (const digits of numbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.
       const handle = await openIfExists(join(this.#directory, `${digits}.log`))
       if (handle === undefined) continue
-      await this.#newest?.close()
-      this.#newest = handle
+      await this.#newestWal?.close()
+      this.#newestWal = handle
       await handle.datasync()
     }
     await syncDirectory(this.#directory)
-    this.#sizeBytes = this.#newest === undefined ? 0 : (await this.#newest.stat()).size
+    this.#sizeBytes = this.#newestWal === undefined ? 0 : (await this.#newestWal.stat()).size
     this.#switched = false
   }
 }

@@ -34,7 +34,7 @@ export interface WriteQueueDeps {
 }
 
 /** Batches that are written to LevelDB together. */
-interface Group {
+interface WriteGroup {
   readonly kind: 'group'
   readonly batch: ReturnType<LevelDatabase['batch']>
   readonly waiters: Waiter[]
@@ -65,13 +65,13 @@ interface Waiter {
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
-  readonly #waiting: (Group | RangeDeletion)[] = []
+  readonly #pending: (WriteGroup | RangeDeletion)[] = []
   /** The last group in `#pending`, if it can accept more batches. */
-  #currentGroup: Group | undefined
+  #currentGroup: WriteGroup | undefined
   #running: Promise<void> | undefined
   /** True if there are writes that have not been synced yet. */
   #unsynced = false
-  #poison: StrataError | undefined
+  #poisonCause: StrataError | undefined
 
   constructor(deps: WriteQueueDeps) {
     this.#deps = deps
@@ -80,7 +80,7 @@ export class WriteQueue {
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
     // All keys are checked first, so that a bad key does not leave half of the batch in the group.
     for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
-    const group = this.#openGroup()
+    const group = this.#getOrCreateGroup()
     for (const change of batch) {
       const key = toDiskKey(change.cf, change.key)
       group.bytes += key.length
@@ -105,7 +105,7 @@ export class WriteQueue {
       sync: options.sync,
       waiters: [],
     }
-    this.#waiting.push(deletion)
+    this.#pending.push(deletion)
     return this.#waitFor(deletion)
   }
 
@@ -114,7 +114,7 @@ export class WriteQueue {
     while (this.#running !== undefined) await this.#running
   }
 
-  #openGroup(): Group {
+  #getOrCreateGroup(): WriteGroup {
     const currentGroup = this.#currentGroup
     if (
       currentGroup !== undefined &&
@@ -122,13 +122,13 @@ export class WriteQueue {
       currentGroup.bytes < maxGroupBytes
     )
       return currentGroup
-    const group: Group = { kind: 'group', batch: this.#deps.db.batch(), waiters: [], bytes: 0, sync: false }
+    const group: WriteGroup = { kind: 'group', batch: this.#deps.db.batch(), waiters: [], bytes: 0, sync: false }
     this.#currentGroup = group
-    this.#waiting.push(group)
+    this.#pending.push(group)
     return group
   }
 
-  #waitFor(item: Group | RangeDeletion): Promise<void> {
+  #waitFor(item: WriteGroup | RangeDeletion): Promise<void> {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
@@ -138,12 +138,12 @@ export class WriteQueue {
   }
 
   async #run(): Promise<void> {
-    for (let item = this.#waiting.shift(); item !== undefined; item = this.#waiting.shift()) {
+    for (let item = this.#pending.shift(); item !== undefined; item = this.#pending.shift()) {
       if (item === this.#currentGroup) this.#currentGroup = undefined
       try {
-        if (this.#poison !== undefined) {
+        if (this.#poisonCause !== undefined) {
           if (item.kind === 'group') await item.batch.close()
-          throw this.#poisonedError(this.#poison)
+          throw this.#poisonedError(this.#poisonCause)
         }
         await (item.kind === 'group' ? this.#writeGroup(item) : this.#runDeletion(item))
         for (const waiter of item.waiters) waiter.resolve()
@@ -154,7 +154,7 @@ export class WriteQueue {
     this.#running = undefined
   }
 
-  async #writeGroup(group: Group): Promise<void> {
+  async #writeGroup(group: WriteGroup): Promise<void> {
     if (group.batch.length === 0) {
       await group.batch.close()
     } else {
@@ -201,7 +201,7 @@ export class WriteQueue {
    */
   #poisonWith(operation: string, thrown: unknown): StrataError {
     const error = fromLevelError(this.#deps.path, operation, thrown)
-    this.#poison = error
+    this.#poisonCause = error
     return error
   }
 

@@ -20,7 +20,7 @@ describe('level engine', () => {
         return {
           signals: engine.flowSignals!,
           deleteRange,
-          async failToDeleteRange() {
+          async deleteRangeWithFault() {
             // Without its directory the engine can delete, but not make that durable.
             await rm(path, { recursive: true })
             await deleteRange()

@@ -50,12 +50,12 @@ export class TreeNode {
 
 /** Index of the first key of a leaf that is >= `key`, or the number of keys. */
 export function lowerBound(keys: readonly Uint8Array[], key: Uint8Array): number {
-  return partition(keys, 0, key, false)
+  return binarySearch(keys, 0, key, false)
 }
 
 /** Index of the child whose subtree contains `key`, or would contain it. */
 export function childIndex(branch: TreeNode, key: Uint8Array): number {
-  return partition(branch.keys, 1, key, true) - 1
+  return binarySearch(branch.keys, 1, key, true) - 1
 }
 
 /**
@@ -66,23 +66,23 @@ export function childIndex(branch: TreeNode, key: Uint8Array): number {
  * interval is shared by all keys between them, so comparisons start after it. That makes lookups of 24-byte keys that
  * differ in the last six bytes a third faster.
  */
-function partition(keys: readonly Uint8Array[], low: number, key: Uint8Array, equalsAreBelow: boolean): number {
+function binarySearch(keys: readonly Uint8Array[], low: number, key: Uint8Array, skipEqual: boolean): number {
   let high = keys.length
-  let sharedBelow = 0
-  let sharedAbove = 0
+  let lowPrefixLength = 0
+  let highPrefixLength = 0
   while (low < high) {
     const middle = (low + high) >>> 1
-    const existing = keys[middle]!
-    const length = Math.min(existing.length, key.length)
-    let at = Math.min(sharedBelow, sharedAbove)
-    while (at < length && existing[at] === key[at]) at++
-    const order = at < length ? existing[at]! - key[at]! : existing.length - key.length
-    if (order < 0 || (order === 0 && equalsAreBelow)) {
+    const middleKey = keys[middle]!
+    const length = Math.min(middleKey.length, key.length)
+    let at = Math.min(lowPrefixLength, highPrefixLength)
+    while (at < length && middleKey[at] === key[at]) at++
+    const order = at < length ? middleKey[at]! - key[at]! : middleKey.length - key.length
+    if (order < 0 || (order === 0 && skipEqual)) {
       low = middle + 1
-      sharedBelow = at
+      lowPrefixLength = at
     } else {
       high = middle
-      sharedAbove = at
+      highPrefixLength = at
     }
   }
   return low
@@ -162,7 +162,7 @@ export class CopyOnWriteTree {
   }
 
   /** Returns `node` if no frozen version can share it, else a copy that may be changed. */
-  #mutable(node: TreeNode): TreeNode {
+  #makeMutable(node: TreeNode): TreeNode {
     if (node.generation === this.#generation) return node
     return new TreeNode(this.#generation, node.bytes, node.keys.slice(), node.values?.slice(), node.children?.slice())
   }
@@ -171,8 +171,8 @@ export class CopyOnWriteTree {
    * Returns the node that replaces `original`. The returned node may exceed `maxNodeSize` by one key; the caller then
    * splits it.
    */
-  #put(shared: TreeNode, key: Uint8Array, value: Uint8Array): TreeNode {
-    const node = this.#mutable(shared)
+  #put(original: TreeNode, key: Uint8Array, value: Uint8Array): TreeNode {
+    const node = this.#makeMutable(original)
     if (node.children === undefined) {
       const values = node.values!
       const index = lowerBound(node.keys, key)
@@ -188,9 +188,9 @@ export class CopyOnWriteTree {
       return node
     }
     const index = childIndex(node, key)
-    const before = node.children[index]!
-    const oldBytes = before.bytes
-    const child = this.#put(before, key, value)
+    const oldChild = node.children[index]!
+    const oldBytes = oldChild.bytes
+    const child = this.#put(oldChild, key, value)
     node.bytes += child.bytes - oldBytes
     node.children[index] = child
     if (child.keys.length > maxNodeSize) {
@@ -216,8 +216,8 @@ export class CopyOnWriteTree {
   }
 
   /** Removes `key`, which must be in the tree. Returns the node that replaces `original`. */
-  #remove(shared: TreeNode, key: Uint8Array): TreeNode {
-    const node = this.#mutable(shared)
+  #remove(original: TreeNode, key: Uint8Array): TreeNode {
+    const node = this.#makeMutable(original)
     if (node.children === undefined) {
       this.#removeFromLeaf(node, lowerBound(node.keys, key), 1)
       return node
@@ -228,8 +228,8 @@ export class CopyOnWriteTree {
     return node
   }
 
-  #removeRange(shared: TreeNode, start: Uint8Array, end: Uint8Array): TreeNode {
-    const node = this.#mutable(shared)
+  #removeRange(original: TreeNode, start: Uint8Array, end: Uint8Array): TreeNode {
+    const node = this.#makeMutable(original)
     if (node.children === undefined) {
       const first = lowerBound(node.keys, start)
       const last = end.length === 0 ? node.keys.length : lowerBound(node.keys, end)
@@ -262,11 +262,11 @@ export class CopyOnWriteTree {
   }
 
   #replaceChild(branch: TreeNode, index: number, change: (child: TreeNode) => TreeNode): void {
-    const before = branch.children![index]!
-    const oldBytes = before.bytes
-    const after = change(before)
-    branch.bytes += after.bytes - oldBytes
-    branch.children![index] = after
+    const oldChild = branch.children![index]!
+    const oldBytes = oldChild.bytes
+    const newChild = change(oldChild)
+    branch.bytes += newChild.bytes - oldBytes
+    branch.children![index] = newChild
   }
 
   /**
@@ -296,7 +296,7 @@ export class CopyOnWriteTree {
   /** Moves everything from child `left + 1` to child `left`. */
   #merge(branch: TreeNode, left: number): void {
     const children = branch.children!
-    const target = this.#mutable(children[left]!)
+    const target = this.#makeMutable(children[left]!)
     const source = children[left + 1]!
     const offset = target.keys.length
     target.keys.push(...source.keys)

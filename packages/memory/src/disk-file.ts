@@ -116,9 +116,9 @@ export class DiskFile {
    * Makes the first `changeSeq` changes durable. In `data` mode (like fdatasync), resizes after the last of those
    * writes stay unsynced.
    */
-  makeDurable(changeSeq: number, what: 'data' | 'all'): void {
+  makeDurable(changeSeq: number, mode: 'data' | 'all'): void {
     let count = changeSeq - (this.#changeCount - this.#pending.length)
-    if (what === 'data') while (count > 0 && this.#pending[count - 1]!.type === 'resize') count--
+    if (mode === 'data') while (count > 0 && this.#pending[count - 1]!.type === 'resize') count--
     if (count > 0) this.#persistFirst(count)
   }
 
@@ -145,11 +145,11 @@ export class DiskFile {
   }
 
   #writeBack(): void {
-    let kept = this.#pendingBytes
+    let remainingBytes = this.#pendingBytes
     let count = 0
-    while (kept > maxPendingBytes / 2) {
+    while (remainingBytes > maxPendingBytes / 2) {
       const change = this.#pending[count++]!
-      if (change.type === 'write') kept -= change.data.length
+      if (change.type === 'write') remainingBytes -= change.data.length
     }
     this.#persistFirst(count)
   }

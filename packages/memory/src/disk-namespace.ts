@@ -104,18 +104,18 @@ export class DiskNamespace {
   makeDurable(directory: DiskDirectory, changeSeq: number): void {
     const needed = new Set([contentsKey(directory)])
     const persisted: NamespaceChange[] = []
-    const rest: NamespaceChange[] = []
+    const stillPending: NamespaceChange[] = []
     for (let index = this.#pending.length - 1; index >= 0; index--) {
       const change = this.#pending[index]!
       if (change.seq < changeSeq && intersects(change.writeSet, needed)) {
         for (const key of change.dependencies) needed.add(key)
         persisted.push(change)
       } else {
-        rest.push(change)
+        stillPending.push(change)
       }
     }
     for (const change of persisted.reverse()) persistChange(change)
-    this.#pending = rest.reverse()
+    this.#pending = stillPending.reverse()
   }
 
   /**

@@ -95,7 +95,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   readonly #deps: MemoryDiskDeps
   readonly #options: MemoryDiskOptions
   readonly #namespace = new DiskNamespace()
-  readonly #locked = new Set<string>()
+  readonly #lockedPaths = new Set<string>()
   readonly #listeners = new Set<(point: SyncPoint) => void>()
   #syncs: SyncCounts = { fileCount: 0, directoryCount: 0 }
 
@@ -145,7 +145,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     await undefined
     const encoder = new TextEncoder()
-    return [...this.#directory(path, 'list').entries]
+    return [...this.#resolveDirectory(path, 'list').entries]
       .map(([name, { kind }]) => ({ bytes: encoder.encode(name), name, kind }))
       .sort((left, right) => compareBytes(left.bytes, right.bytes))
       .map(({ name, kind }) => ({ name, kind }))
@@ -211,7 +211,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     checkArgument('path', path, is.string)
     const changeSeq = this.#namespace.changeSeq
     await undefined
-    const directory = this.#directory(path, 'syncDirectory')
+    const directory = this.#resolveDirectory(path, 'syncDirectory')
     this.#sync('directory', path, () => this.#namespace.makeDurable(directory, changeSeq))
   }
 
@@ -221,14 +221,14 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     const { node } = this.#resolve(path, 'lock')
     if (node?.kind === 'directory') throw new FileIoError(path, 'lock', 'EISDIR')
     const key = splitPath(path).join('/')
-    if (this.#locked.has(key)) throw new FileLockedError(path, 'another user of this memory disk')
-    this.#locked.add(key)
+    if (this.#lockedPaths.has(key)) throw new FileLockedError(path, 'another user of this memory disk')
+    this.#lockedPaths.add(key)
     let released = false
     return {
       release: async () => {
         if (released) return
         released = true
-        this.#locked.delete(key)
+        this.#lockedPaths.delete(key)
       },
     }
   }
@@ -304,7 +304,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
     return node
   }
 
-  #directory(path: string, operation: string): DiskDirectory {
+  #resolveDirectory(path: string, operation: string): DiskDirectory {
     let node: DiskNode = this.#namespace.root
     for (const name of splitPath(path)) {
       if (node.kind === 'file') throw new FileIoError(path, operation, 'ENOTDIR')

@@ -44,13 +44,14 @@ interface Lifetime {
 }
 
 function checkOpen(lifetime: Lifetime): void {
-  for (let at: Lifetime | undefined = lifetime; at !== undefined; at = at.parent) {
-    if (at.isClosed) throw new ClosedError(at.name)
+  for (let current: Lifetime | undefined = lifetime; current !== undefined; current = current.parent) {
+    if (current.isClosed) throw new ClosedError(current.name)
   }
 }
 
 function isOpen(lifetime: Lifetime): boolean {
-  for (let at: Lifetime | undefined = lifetime; at !== undefined; at = at.parent) if (at.isClosed) return false
+  for (let current: Lifetime | undefined = lifetime; current !== undefined; current = current.parent)
+    if (current.isClosed) return false
   return true
 }
 
@@ -135,8 +136,8 @@ class MemoryEngine implements KvEngine {
     checkBytes('end', end)
     checkOpen(this.#lifetime)
     const root = this.#trees[cf].root
-    const before = bytesBefore(root, start)
-    return Math.max(0, (end.length === 0 ? root.bytes : bytesBefore(root, end)) - before)
+    const bytesBeforeStart = bytesBefore(root, start)
+    return Math.max(0, (end.length === 0 ? root.bytes : bytesBefore(root, end)) - bytesBeforeStart)
   }
 
   async close(): Promise<void> {
@@ -215,43 +216,43 @@ class MemoryIterator implements EngineIterator {
   }
 
   get key(): Uint8Array {
-    return this.#validCursor().key
+    return this.#requireValidCursor().key
   }
 
   get value(): Uint8Array {
-    const cursor = this.#validCursor()
+    const cursor = this.#requireValidCursor()
     return this.#keysOnly ? emptyBytes : cursor.value
   }
 
   seek(key: Uint8Array): boolean {
     checkBytes('key', key)
-    const cursor = this.#openCursor()
+    const cursor = this.#requireCursor()
     return this.#updateValid(cursor.seek(compareBytes(key, this.#lower) < 0 ? this.#lower : key))
   }
 
   seekForPrev(key: Uint8Array): boolean {
     checkBytes('key', key)
-    const cursor = this.#openCursor()
-    const bounded = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
-    return this.#updateValid(bounded ? cursor.seekForPrev(this.#upper, false) : cursor.seekForPrev(key, true))
+    const cursor = this.#requireCursor()
+    const isPastUpperBound = this.#upper.length > 0 && compareBytes(key, this.#upper) >= 0
+    return this.#updateValid(isPastUpperBound ? cursor.seekForPrev(this.#upper, false) : cursor.seekForPrev(key, true))
   }
 
   seekToFirst(): boolean {
-    const cursor = this.#openCursor()
+    const cursor = this.#requireCursor()
     return this.#updateValid(this.#lower.length > 0 ? cursor.seek(this.#lower) : cursor.seekToFirst())
   }
 
   seekToLast(): boolean {
-    const cursor = this.#openCursor()
+    const cursor = this.#requireCursor()
     return this.#updateValid(this.#upper.length > 0 ? cursor.seekForPrev(this.#upper, false) : cursor.seekToLast())
   }
 
   next(): boolean {
-    return this.#updateValid(this.#validCursor().next())
+    return this.#updateValid(this.#requireValidCursor().next())
   }
 
   prev(): boolean {
-    return this.#updateValid(this.#validCursor().previous())
+    return this.#updateValid(this.#requireValidCursor().previous())
   }
 
   close(): void {
@@ -260,13 +261,13 @@ class MemoryIterator implements EngineIterator {
     this.#cursor = undefined
   }
 
-  #openCursor(): TreeCursor {
+  #requireCursor(): TreeCursor {
     checkOpen(this.#lifetime)
     return this.#cursor!
   }
 
-  #validCursor(): TreeCursor {
-    const cursor = this.#openCursor()
+  #requireValidCursor(): TreeCursor {
+    const cursor = this.#requireCursor()
     assert(this.#isInBounds, 'iterator must be valid')
     return cursor
   }

@@ -82,13 +82,13 @@ export class MemoryFile implements File {
     this.#file.resize(sizeBytes)
   }
 
-  async sync(what: 'data' | 'all'): Promise<void> {
-    checkArgument('mode', what, syncCheck)
+  async sync(mode: 'data' | 'all'): Promise<void> {
+    checkArgument('mode', mode, syncCheck)
     // Capture the sequence number before the `await`, so that the sync does not cover writes that have not resolved
     // yet.
     const changeSeq = this.#file.changeSeq
     await this.#begin()
-    this.#host.runSync(this.path, () => this.#file.makeDurable(changeSeq, what))
+    this.#host.runSync(this.path, () => this.#file.makeDurable(changeSeq, mode))
   }
 
   async close(): Promise<void> {

@@ -118,13 +118,13 @@ class MemoryRaftLog implements RaftLogEngine {
     if (from < firstIndex) throw new RaftLogCompactedError(regionId, from, firstIndex)
     const endIndex = firstIndex + entries.length
     if (to > endIndex) throw new RaftLogUnavailableError(regionId, endIndex, endIndex - 1)
-    const wanted = entries.slice(from - firstIndex, to - firstIndex)
-    let takenBytes = 0
-    const stop = wanted.findIndex((entry, at) => {
-      takenBytes += entry.length
-      return at > 0 && takenBytes > maxBytes
+    const requested = entries.slice(from - firstIndex, to - firstIndex)
+    let totalBytes = 0
+    const cutoff = requested.findIndex((entry, at) => {
+      totalBytes += entry.length
+      return at > 0 && totalBytes > maxBytes
     })
-    return stop < 0 ? wanted : wanted.slice(0, stop)
+    return cutoff < 0 ? requested : requested.slice(0, cutoff)
   }
 
   firstIndex(regionId: RegionId): LogIndex | undefined {

@@ -21,37 +21,40 @@ export class PagedBytes {
    */
   read(target: Uint8Array, offset: number): number {
     const length = Math.max(0, Math.min(target.length, this.#sizeBytes - offset))
-    let done = 0
-    while (done < length) {
-      const at = offset + done
-      const start = at % pageBytes
-      const count = Math.min(length - done, pageBytes - start)
-      const page = this.#pages.get(Math.floor(at / pageBytes))
-      if (page === undefined) target.fill(0, done, done + count)
-      else target.set(page.subarray(start, start + count), done)
-      done += count
+    let bytesRead = 0
+    while (bytesRead < length) {
+      const position = offset + bytesRead
+      const pageOffset = position % pageBytes
+      const count = Math.min(length - bytesRead, pageBytes - pageOffset)
+      const page = this.#pages.get(Math.floor(position / pageBytes))
+      if (page === undefined) target.fill(0, bytesRead, bytesRead + count)
+      else target.set(page.subarray(pageOffset, pageOffset + count), bytesRead)
+      bytesRead += count
     }
     return length
   }
 
   /** Writes `data` at `offset`, extending the size if needed. */
   write(data: Uint8Array, offset: number): void {
-    let done = 0
-    while (done < data.length) {
-      const at = offset + done
-      const start = at % pageBytes
-      const count = Math.min(data.length - done, pageBytes - start)
-      this.#writablePage(Math.floor(at / pageBytes)).set(data.subarray(done, done + count), start)
-      done += count
+    let bytesWritten = 0
+    while (bytesWritten < data.length) {
+      const position = offset + bytesWritten
+      const pageOffset = position % pageBytes
+      const count = Math.min(data.length - bytesWritten, pageBytes - pageOffset)
+      this.#writablePage(Math.floor(position / pageBytes)).set(
+        data.subarray(bytesWritten, bytesWritten + count),
+        pageOffset,
+      )
+      bytesWritten += count
     }
     if (data.length > 0) this.#sizeBytes = Math.max(this.#sizeBytes, offset + data.length)
   }
 
   resize(sizeBytes: number): void {
     if (sizeBytes < this.#sizeBytes) {
-      const kept = pageCount(sizeBytes)
-      for (const index of [...this.#pages.keys()]) if (index >= kept) this.#drop(index)
-      const lastIndex = kept - 1
+      const keptPageCount = pageCount(sizeBytes)
+      for (const index of [...this.#pages.keys()]) if (index >= keptPageCount) this.#drop(index)
+      const lastIndex = keptPageCount - 1
       if (sizeBytes % pageBytes !== 0 && this.#pages.has(lastIndex)) {
         this.#writablePage(lastIndex).fill(0, sizeBytes % pageBytes)
       }
@@ -96,10 +99,10 @@ export class PagedBytes {
   #writablePage(index: number): Uint8Array {
     const page = this.#pages.get(index)
     if (page !== undefined && !this.#shared.has(index)) return page
-    const own = page === undefined ? new Uint8Array(pageBytes) : page.slice()
-    this.#pages.set(index, own)
+    const privatePage = page === undefined ? new Uint8Array(pageBytes) : page.slice()
+    this.#pages.set(index, privatePage)
     this.#shared.delete(index)
-    return own
+    return privatePage
   }
 
   #drop(index: number): void {

@@ -40,7 +40,7 @@ export function scriptedFlowSignals(options: ScriptedFlowSignalsOptions = {}): S
   assert(isComplete, 'each column family must be in exactly one tree')
   let backlogs: readonly CompactionBacklog[] = trees.map((tree) => ({
     columnFamilies: tree,
-    waitingMemtables: 0,
+    immutableMemtables: 0,
     level0Files: 0,
     pendingCompactionBytes: 0,
   }))

@@ -12,7 +12,7 @@ export class TreeCursor {
    * followed at each of these nodes.
    */
   readonly #branches: TreeNode[] = []
-  readonly #slots: number[] = []
+  readonly #childIndexes: number[] = []
   #leaf: TreeNode
   /** Index of the current entry in the leaf. If it is out of range, the cursor is invalid. */
   #index = -1
@@ -54,13 +54,13 @@ export class TreeCursor {
   }
 
   seekToFirst(): boolean {
-    this.#restart()
+    this.#clearPath()
     this.#descendFirst(this.#root)
     return this.valid
   }
 
   seekToLast(): boolean {
-    this.#restart()
+    this.#clearPath()
     this.#descendLast(this.#root)
     return this.valid
   }
@@ -77,18 +77,18 @@ export class TreeCursor {
     return this.#index >= 0 || this.#toPreviousLeaf()
   }
 
-  #restart(): void {
+  #clearPath(): void {
     this.#branches.length = 0
-    this.#slots.length = 0
+    this.#childIndexes.length = 0
   }
 
   #descend(key: Uint8Array): void {
-    this.#restart()
+    this.#clearPath()
     let node = this.#root
     while (node.children !== undefined) {
       const slot = childIndex(node, key)
       this.#branches.push(node)
-      this.#slots.push(slot)
+      this.#childIndexes.push(slot)
       node = node.children[slot]!
     }
     this.#leaf = node
@@ -98,7 +98,7 @@ export class TreeCursor {
     let node = from
     while (node.children !== undefined) {
       this.#branches.push(node)
-      this.#slots.push(0)
+      this.#childIndexes.push(0)
       node = node.children[0]!
     }
     this.#leaf = node
@@ -110,7 +110,7 @@ export class TreeCursor {
     while (node.children !== undefined) {
       const slot = node.children.length - 1
       this.#branches.push(node)
-      this.#slots.push(slot)
+      this.#childIndexes.push(slot)
       node = node.children[slot]!
     }
     this.#leaf = node
@@ -119,7 +119,7 @@ export class TreeCursor {
 
   #toNextLeaf(): boolean {
     for (let depth = this.#branches.length - 1; depth >= 0; depth--) {
-      const slot = this.#slots[depth]! + 1
+      const slot = this.#childIndexes[depth]! + 1
       const children = this.#branches[depth]!.children!
       if (slot < children.length) {
         this.#climbTo(depth, slot)
@@ -133,7 +133,7 @@ export class TreeCursor {
 
   #toPreviousLeaf(): boolean {
     for (let depth = this.#branches.length - 1; depth >= 0; depth--) {
-      const slot = this.#slots[depth]! - 1
+      const slot = this.#childIndexes[depth]! - 1
       if (slot >= 0) {
         const children = this.#branches[depth]!.children!
         this.#climbTo(depth, slot)
@@ -147,7 +147,7 @@ export class TreeCursor {
 
   #climbTo(depth: number, slot: number): void {
     this.#branches.length = depth + 1
-    this.#slots.length = depth + 1
-    this.#slots[depth] = slot
+    this.#childIndexes.length = depth + 1
+    this.#childIndexes[depth] = slot
   }
 }

@@ -26,9 +26,9 @@ for (const [name, script] of Object.entries(scripts)) {
             },
             load: {
               write: () =>
-                signals.setBacklog('write', { waitingMemtables: 1, level0Files: 9, pendingCompactionBytes: 1000 }),
+                signals.setBacklog('write', { immutableMemtables: 1, level0Files: 9, pendingCompactionBytes: 1000 }),
               idle: () =>
-                signals.setBacklog('write', { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }),
+                signals.setBacklog('write', { immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }),
             },
             close: () => signals.close(),
           }
@@ -41,10 +41,10 @@ for (const [name, script] of Object.entries(scripts)) {
 it('changes only the given fields', () => {
   const signals = scriptedFlowSignals({ trees: [['raft'], ['default', 'lock', 'write']] })
   signals.setBacklog('lock', { level0Files: 7 })
-  signals.setBacklog('write', { waitingMemtables: 2 })
+  signals.setBacklog('write', { immutableMemtables: 2 })
   expect(signals.backlogs()).toMatchObject([
-    { columnFamilies: ['raft'], waitingMemtables: 0, level0Files: 0 },
-    { columnFamilies: ['default', 'lock', 'write'], waitingMemtables: 2, level0Files: 7, pendingCompactionBytes: 0 },
+    { columnFamilies: ['raft'], immutableMemtables: 0, level0Files: 0 },
+    { columnFamilies: ['default', 'lock', 'write'], immutableMemtables: 2, level0Files: 7, pendingCompactionBytes: 0 },
   ])
 })
 

@@ -28,12 +28,12 @@ const scale = args.quick === true ? 0.02 : 1
 const clock = systemClock()
 const keyCount = Math.ceil(100_000 * scale)
 const versionCount = 3
-const physical = 430_000_000_000_000_000n
+const baseTs = 430_000_000_000_000_000n
 const value = new Uint8Array(64).fill(7)
 const keys = Array.from({ length: keyCount }, (_, index) =>
   encodeKey(new TextEncoder().encode(`user${String(index).padStart(16, '0')}`)),
 )
-const newest: ReadView = { readTs: physical + 1000n, isolation: 'si' }
+const latestView: ReadView = { readTs: baseTs + 1000n, isolation: 'si' }
 
 /** Reports the best of three runs, to reduce noise from other processes. */
 async function report(name: string, count: number, run: () => unknown): Promise<void> {
@@ -50,7 +50,7 @@ const engine = createMemoryEngine()
 for (const key of keys) {
   const batch: KeyChange[] = []
   for (let version = 1; version <= versionCount; version++) {
-    const startTs = physical + BigInt(version * 10)
+    const startTs = baseTs + BigInt(version * 10)
     const record = encodeWrite(createWrite('put', startTs, value))
     batch.push({ type: 'put', cf: 'write', key: appendTs(key, startTs + 1n), value: record })
   }
@@ -60,20 +60,20 @@ console.log(
   `${cpus()[0]?.model}, node ${process.version}, ${keyCount} keys of 20 bytes, ${versionCount} versions of ${value.length} bytes`,
 )
 
-const order = keys.map((_, index) => keys[(index * 7919) % keyCount]!)
+const shuffledKeys = keys.map((_, index) => keys[(index * 7919) % keyCount]!)
 await report('point get', keyCount, () => {
-  for (const key of order) pointGet(engine, key, newest)
+  for (const key of shuffledKeys) pointGet(engine, key, latestView)
 })
 await report('point get of a key that does not exist', keyCount, () => {
-  for (const key of order) pointGet(engine, key.subarray(0, 9), newest)
+  for (const key of shuffledKeys) pointGet(engine, key.subarray(0, 9), latestView)
 })
 await report('batch get of 20, keys', keyCount, () => {
-  for (let at = 0; at + 20 <= keyCount; at += 20) batchGet(engine, order.slice(at, at + 20), newest)
+  for (let at = 0; at + 20 <= keyCount; at += 20) batchGet(engine, shuffledKeys.slice(at, at + 20), latestView)
 })
 for (const direction of ['ascending', 'descending'] as const) {
   for (const keysOnly of [false, true]) {
     await report(`scan ${direction}${keysOnly ? ', keys only' : ''}, entries`, keyCount, () => {
-      const scanner = openScanner(engine, { ...newest, order: direction, keysOnly })
+      const scanner = openScanner(engine, { ...latestView, order: direction, keysOnly })
       scanner.scan({ limit: keyCount })
       scanner.close()
     })
@@ -83,13 +83,13 @@ for (const direction of ['ascending', 'descending'] as const) {
 const lock = createLock({
   kind: 'put',
   primary: new Uint8Array(20),
-  startTs: physical,
+  startTs: baseTs,
   ttlMs: 3000,
   shortValue: value,
   txnSize: 1,
 })
 const lockBytes = encodeLock(lock)
-const write = createWrite('put', physical, value)
+const write = createWrite('put', baseTs, value)
 const writeBytes = encodeWrite(write)
 const recordCount = Math.ceil(500_000 * scale)
 const repeat = (body: () => unknown) => () => {
@@ -118,11 +118,11 @@ await report(
 await report(
   'append a timestamp',
   recordCount,
-  repeat(() => appendTs(keys[0]!, physical)),
+  repeat(() => appendTs(keys[0]!, baseTs)),
 )
 
-let startTs = physical + 2000n
-const timestamps = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
+let startTs = baseTs + 2000n
+const concurrencyControl = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
 const properties = {
   primary: new Uint8Array(20),
   lockTtlMs: 3000,
@@ -135,12 +135,12 @@ const properties = {
 const txnCount = Math.ceil(30_000 * scale)
 await report('prewrite and commit of one key', txnCount, async () => {
   for (let count = 0; count < txnCount; count++) {
-    const key = order[count % keyCount]!
+    const key = shuffledKeys[count % keyCount]!
     startTs += 10n
     const mutation = { kind: 'put', key, value, assertion: 'none', isPessimisticLock: false } as const
     const prewrite = new MvccTxn(startTs)
     await withReader(engine, undefined, (reader) =>
-      prewriteKey(reader, prewrite, { ...properties, startTs }, timestamps, mutation, undefined),
+      prewriteKey(reader, prewrite, { ...properties, startTs }, concurrencyControl, mutation, undefined),
     )
     await engine.write(prewrite.changes, { sync: false })
     const commit = new MvccTxn(startTs)

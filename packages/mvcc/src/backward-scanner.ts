@@ -3,7 +3,7 @@ import { isAtOrBelow, isVersionOf, keyOf } from './key.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
-import type { ValueHolder } from './value.ts'
+import type { ValueLocator } from './value.ts'
 import { findVisiblePut, seekVersion, skipNewerVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite, isFenced } from './write-record.ts'
 
@@ -28,8 +28,8 @@ export class BackwardScanner extends Scanner {
   }
 
   protected override *start(): Steps<void> {
-    yield* wait(this.writes.seekToLast())
-    if (this.locks !== undefined) yield* wait(this.locks.seekToLast())
+    yield* wait(this.writeCursor.seekToLast())
+    if (this.lockCursor !== undefined) yield* wait(this.lockCursor.seekToLast())
   }
 
   protected override advanceWriteCursor(): MaybePromise<unknown> {
@@ -43,32 +43,32 @@ export class BackwardScanner extends Scanner {
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
       // After a seek, the cursor may be past the oldest version of `key`. Stepping back from there would visit every
       // version of `key`, so seek instead.
-      if (!this.writes.valid || !isVersionOf(this.writes.key, key)) break
-      const moved = this.writes.prev()
+      if (!this.writeCursor.valid || !isVersionOf(this.writeCursor.key, key)) break
+      const moved = this.writeCursor.prev()
       if (isPromise(moved)) yield* awaitPromise(moved)
     }
     if (this.isCursorBefore(key)) return
     // An encoded key sorts before all of its own versions and after all versions of smaller keys.
-    const found = this.writes.seekForPrev(key)
+    const found = this.writeCursor.seekForPrev(key)
     if (isPromise(found)) yield* awaitPromise(found)
   }
 
   private isCursorBefore(key: Uint8Array): boolean {
-    return this.writes.valid && compareBytes(this.writes.key, key) < 0
+    return this.writeCursor.valid && compareBytes(this.writeCursor.key, key) < 0
   }
 
   protected override currentKey(): Uint8Array | undefined {
-    return this.writes.valid ? keyOf(this.writes.key) : undefined
+    return this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
   }
 
   protected override compare(left: Uint8Array, right: Uint8Array): number {
     return compareBytes(right, left)
   }
 
-  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined> {
+  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
     this.keyToSkip = key
-    const writes = this.writes
-    let newest: ValueHolder | undefined
+    const writes = this.writeCursor
+    let newest: ValueLocator | undefined
     for (let step = 0; step < stepsBeforeSeekBackward; step++) {
       if (!writes.valid || !isVersionOf(writes.key, key)) return newest
       if (!isAtOrBelow(writes.key, this.readTsSuffix)) {
@@ -86,15 +86,15 @@ export class BackwardScanner extends Scanner {
     return yield* this.seekVisibleVersion(key)
   }
 
-  private *seekVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined> {
+  private *seekVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
     const checksNewest = this.options.isolation === 'rc-check-ts'
-    const found = seekVersion(this.writes, key, checksNewest ? maxTimestamp : this.options.readTs)
+    const found = seekVersion(this.writeCursor, key, checksNewest ? maxTimestamp : this.options.readTs)
     if (isPromise(found)) yield* awaitPromise(found)
     if (checksNewest) {
-      checkNoNewerVersion(this.writes, key, this.options)
-      yield* skipNewerVersions(this.writes, key, this.readTsSuffix)
+      checkNoNewerVersion(this.writeCursor, key, this.options)
+      yield* skipNewerVersions(this.writeCursor, key, this.readTsSuffix)
     }
-    return yield* findVisiblePut(this.writes, key, this.options.readTs)
+    return yield* findVisiblePut(this.writeCursor, key, this.options.readTs)
   }
 
   protected override skip(key: Uint8Array): void {
@@ -102,6 +102,6 @@ export class BackwardScanner extends Scanner {
   }
 
   protected override nextLock(): MaybePromise<boolean> {
-    return this.locks!.prev()
+    return this.lockCursor!.prev()
   }
 }

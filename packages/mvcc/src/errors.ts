@@ -239,7 +239,7 @@ export class DeadlockError extends MvccError {
   /** The key that the transaction tried to lock. */
   readonly key: Uint8Array
   /** Hash of a key that this transaction has locked and that another transaction in the cycle is waiting for. */
-  readonly heldKeyHash: bigint
+  readonly deadlockKeyHash: bigint
   /**
    * The wait chain. The first edge is the wait of the transaction that holds the lock on `key`; the last edge is this
    * transaction waiting for that lock.
@@ -250,19 +250,19 @@ export class DeadlockError extends MvccError {
     startTs: Timestamp,
     lockTs: Timestamp,
     key: Uint8Array,
-    heldKeyHash: bigint,
+    deadlockKeyHash: bigint,
     chain: readonly WaitForEdge[],
   ) {
     const edges = chain.map(
       ({ startTs, waitsForTs, key }) => `${startTs} waits for ${waitsForTs} on ${formatBytes(key)}`,
     )
     super(
-      `Deadlock { start_ts: TimeStamp(${startTs}), lock_ts: TimeStamp(${lockTs}), lock_key: ${formatBytes(key)}, deadlock_key_hash: ${heldKeyHash}, wait_chain: [${edges.join(', ')}] }`,
+      `Deadlock { start_ts: TimeStamp(${startTs}), lock_ts: TimeStamp(${lockTs}), lock_key: ${formatBytes(key)}, deadlock_key_hash: ${deadlockKeyHash}, wait_chain: [${edges.join(', ')}] }`,
     )
     this.startTs = startTs
     this.lockTs = lockTs
     this.key = key
-    this.heldKeyHash = heldKeyHash
+    this.deadlockKeyHash = deadlockKeyHash
     this.chain = chain
   }
 }

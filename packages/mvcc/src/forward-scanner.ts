@@ -3,7 +3,7 @@ import { isAtOrBelow, isVersionOf, keyOf } from './key.ts'
 import { checkNoNewerVersion } from './point-get.ts'
 import { Scanner, type ScanOptions } from './scanner.ts'
 import { runSteps, type Steps, wait } from './steps.ts'
-import type { ValueHolder } from './value.ts'
+import type { ValueLocator } from './value.ts'
 import {
   findVisiblePut,
   peekUnfencedPut,
@@ -23,34 +23,37 @@ export class ForwardScanner extends Scanner {
   }
 
   protected override *start(): Steps<void> {
-    yield* wait(this.writes.seekToFirst())
-    if (this.locks !== undefined) yield* wait(this.locks.seekToFirst())
+    yield* wait(this.writeCursor.seekToFirst())
+    if (this.lockCursor !== undefined) yield* wait(this.lockCursor.seekToFirst())
   }
 
   protected override advanceWriteCursor(): MaybePromise<unknown> {
     const key = this.keyToSkip
-    if (key === undefined || !this.writes.valid || !isVersionOf(this.writes.key, key)) return undefined
+    if (key === undefined || !this.writeCursor.valid || !isVersionOf(this.writeCursor.key, key)) return undefined
     this.keyToSkip = undefined
     // For most keys a single `next` reaches the following key, so the slower generator runs only if there are more
     // versions.
-    return chain(this.writes.next(), (valid) =>
-      valid && isVersionOf(this.writes.key, key) ? runSteps(skipRemainingVersions(this.writes, key)) : undefined,
+    return chain(this.writeCursor.next(), (valid) =>
+      valid && isVersionOf(this.writeCursor.key, key)
+        ? runSteps(skipRemainingVersions(this.writeCursor, key))
+        : undefined,
     )
   }
 
   protected override currentKey(): Uint8Array | undefined {
-    return this.writes.valid ? keyOf(this.writes.key) : undefined
+    return this.writeCursor.valid ? keyOf(this.writeCursor.key) : undefined
   }
 
   protected override compare(left: Uint8Array, right: Uint8Array): number {
     return compareBytes(left, right)
   }
 
-  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined> {
+  protected override *findVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined> {
     this.keyToSkip = key
-    if (this.options.isolation === 'rc-check-ts') checkNoNewerVersion(this.writes, key, this.options)
-    if (!isAtOrBelow(this.writes.key, this.readTsSuffix)) yield* skipNewerVersions(this.writes, key, this.readTsSuffix)
-    return peekUnfencedPut(this.writes, key) ?? (yield* findVisiblePut(this.writes, key, this.options.readTs))
+    if (this.options.isolation === 'rc-check-ts') checkNoNewerVersion(this.writeCursor, key, this.options)
+    if (!isAtOrBelow(this.writeCursor.key, this.readTsSuffix))
+      yield* skipNewerVersions(this.writeCursor, key, this.readTsSuffix)
+    return peekUnfencedPut(this.writeCursor, key) ?? (yield* findVisiblePut(this.writeCursor, key, this.options.readTs))
   }
 
   protected override skip(key: Uint8Array): void {
@@ -58,6 +61,6 @@ export class ForwardScanner extends Scanner {
   }
 
   protected override nextLock(): MaybePromise<boolean> {
-    return this.locks!.next()
+    return this.lockCursor!.next()
   }
 }

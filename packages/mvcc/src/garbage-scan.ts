@@ -13,7 +13,7 @@ import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 import { skipNewerVersions, skipRemainingVersions, timestampSuffix } from './version-cursor.ts'
 import { decodeWrite } from './write-record.ts'
 
-export interface GarbageScan {
+export interface GarbageScanOptions {
   /** Encoded key, inclusive; empty is unbounded. */
   readonly start: Uint8Array
   /** Encoded key, exclusive; empty is unbounded. */
@@ -22,14 +22,14 @@ export interface GarbageScan {
   /** Maximum number of keys to scan, with or without garbage. Limits how long the scan blocks the event loop. */
   readonly maxKeyCount: number
   /** The kind of versioned records to scan. Default: transactional write records. */
-  readonly versions?: VersionsToScan
+  readonly versions?: VersionedRecordFormat
 }
 
 /**
  * Describes versioned records: their column family, and how to recognize a live value. Their keys have the format of
  * {@link appendTs}.
  */
-export interface VersionsToScan {
+export interface VersionedRecordFormat {
   readonly cf: ColumnFamily
   /**
    * True if the record holds a value that reads can return. GC must keep such a record if it is the key's newest
@@ -38,7 +38,7 @@ export interface VersionsToScan {
   isLive(record: Uint8Array): boolean
 }
 
-const writeRecords: VersionsToScan = { cf: 'write', isLive: (record) => decodeWrite(record).kind === 'put' }
+const writeRecords: VersionedRecordFormat = { cf: 'write', isLive: (record) => decodeWrite(record).kind === 'put' }
 
 export interface GarbagePage {
   /** Encoded keys that have obsolete versions for `gcKey` to remove, in key order. */
@@ -47,13 +47,13 @@ export interface GarbagePage {
   readonly next: Uint8Array | undefined
 }
 
-const versionsToScanCheck = is.implementing('VersionedRecordFormat', 'isLive')
-const garbageScanCheck = is.having<GarbageScan>({
+const versionedRecordFormatCheck = is.implementing('VersionedRecordFormat', 'isLive')
+const garbageScanOptionsCheck = is.having<GarbageScanOptions>({
   start: is.bytes,
   end: is.bytes,
   safePoint: is.bigint,
   maxKeyCount: is.anyNumber,
-  versions: is.optional(versionsToScanCheck),
+  versions: is.optional(versionedRecordFormatCheck),
 })
 
 /**
@@ -61,13 +61,13 @@ const garbageScanCheck = is.having<GarbageScan>({
  * safe point matter: a key has garbage if the newest of them is not a put, or if there is more than one.
  * @throws MvccCorruptionError
  */
-export function scanGarbage(source: EngineReader, scan: GarbageScan): MaybePromise<GarbagePage> {
+export function scanGarbage(source: EngineReader, scan: GarbageScanOptions): MaybePromise<GarbagePage> {
   checkArgument('source', source, is.engineReader)
-  checkArgument('scan', scan, garbageScanCheck)
+  checkArgument('scan', scan, garbageScanOptionsCheck)
   return runSteps(garbageScanSteps(source, scan))
 }
 
-function* garbageScanSteps(source: EngineReader, scan: GarbageScan): Steps<GarbagePage> {
+function* garbageScanSteps(source: EngineReader, scan: GarbageScanOptions): Steps<GarbagePage> {
   const { start, end, safePoint, maxKeyCount, versions = writeRecords } = scan
   const keys: Uint8Array[] = []
   if (end.length > 0 && compareBytes(start, end) >= 0) return { keys, next: undefined }

@@ -24,7 +24,6 @@ export {
   type AssertionLevel,
   assertionLevelCheck,
   type CommitKind,
-  type CommitTimestamps,
   type KeyMutation,
   type MutationKind,
   maxTimestampOf,
@@ -32,6 +31,7 @@ export {
   type PrewriteMode,
   type PrewriteProperties,
   prewriteKey,
+  type TxnConcurrencyControl,
 } from './actions/prewrite.ts'
 export {
   type CleanupOutcome,
@@ -74,7 +74,7 @@ export {
   TxnNotFoundError,
   WriteConflictError,
 } from './errors.ts'
-export { type GarbagePage, type GarbageScan, scanGarbage, type VersionsToScan } from './garbage-scan.ts'
+export { type GarbagePage, type GarbageScanOptions, scanGarbage, type VersionedRecordFormat } from './garbage-scan.ts'
 export {
   checkLockConflict,
   checkMemoryLockConflict,
@@ -108,7 +108,7 @@ export {
   lockFromMemory,
   maxShortValueBytes,
 } from './lock-record.ts'
-export { type LockedKey, type LockScan, type LockScanPage, lockScanSteps, scanLocks } from './lock-scan.ts'
+export { type LockedKey, type LockScanOptions, type LockScanPage, lockScanSteps, scanLocks } from './lock-scan.ts'
 export { MvccTxn } from './mvcc-txn.ts'
 export { batchGet, pointGet, type ReadOutcome } from './point-get.ts'
 export { type CommitRecord, MvccReader, type OverlappedWrite, withReader } from './reader.ts'
@@ -122,7 +122,7 @@ export { openScanner } from './scan.ts'
 export type { ScanEntry, ScanLimits, Scanner, ScanOptions } from './scanner.ts'
 export { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 export { isExpired } from './time-to-live.ts'
-export type { ValueHolder } from './value.ts'
+export type { ValueLocator } from './value.ts'
 export {
   createRollback,
   createWrite,

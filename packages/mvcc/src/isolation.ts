@@ -66,8 +66,8 @@ export function checkMemoryLockConflict(key: Uint8Array, lock: Lock, view: ReadV
   checkBytes('key', key)
   checkArgument('lock', lock, lockCheck)
   checkArgument('view', view, readViewCheck)
-  const skipsPrimary = view.isolation === 'si' && view.readTs === maxTimestamp
-  return checkLockConflict(key, lock, skipsPrimary ? { ...view, readTs: maxTimestamp - 1n } : view)
+  const wouldIgnorePrimaryLock = view.isolation === 'si' && view.readTs === maxTimestamp
+  return checkLockConflict(key, lock, wouldIgnorePrimaryLock ? { ...view, readTs: maxTimestamp - 1n } : view)
 }
 
 function blocksSnapshot(key: Uint8Array, lock: Lock, readTs: Timestamp): boolean {

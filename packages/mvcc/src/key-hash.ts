@@ -14,9 +14,9 @@ export function hashKey(key: Uint8Array, length: number = key.length): number {
     hash = mix(hash, key[at]! | (key[at + 1]! << 8) | (key[at + 2]! << 16) | (key[at + 3]! << 24))
   }
   if (alignedLength < length) {
-    let rest = 0
-    for (let at = length - 1; at >= alignedLength; at--) rest = (rest << 8) | key[at]!
-    hash = mix(hash, rest)
+    let tail = 0
+    for (let at = length - 1; at >= alignedLength; at--) tail = (tail << 8) | key[at]!
+    hash = mix(hash, tail)
   }
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)

@@ -76,10 +76,10 @@ function* visitVersions(
 export function findKeyByStartTs(source: EngineReader, startTs: Timestamp): MaybePromise<Uint8Array | undefined> {
   checkArgument('source', source, is.engineReader)
   checkArgument('startTs', startTs, is.bigint)
-  return runSteps(findSteps(source, startTs))
+  return runSteps(findKeyByStartTsSteps(source, startTs))
 }
 
-function* findSteps(source: EngineReader, startTs: Timestamp): Steps<Uint8Array | undefined> {
+function* findKeyByStartTsSteps(source: EngineReader, startTs: Timestamp): Steps<Uint8Array | undefined> {
   const cursor = source.iterate('write')
   try {
     yield* wait(cursor.seekToFirst())

@@ -12,7 +12,7 @@ import {
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
 
-export interface LockScan {
+export interface LockScanOptions {
   /** Encoded key, inclusive; empty is unbounded. */
   readonly start: Uint8Array
   /** Encoded key, exclusive; empty is unbounded. */
@@ -40,7 +40,7 @@ export interface LockScanPage {
   readonly hasMore: boolean
 }
 
-const lockScanCheck = is.having<LockScan>({
+const lockScanOptionsCheck = is.having<LockScanOptions>({
   start: is.bytes,
   end: is.bytes,
   maxTs: is.bigint,
@@ -55,17 +55,25 @@ const memoryLocksCheck = is.implementing('MemoryLocks', 'get', 'scan')
  * had been acquired after the scan.
  * @throws MvccCorruptionError, and errors from `memoryLocks`
  */
-export function scanLocks(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): MaybePromise<LockScanPage> {
+export function scanLocks(
+  source: EngineReader,
+  scan: LockScanOptions,
+  memoryLocks?: MemoryLocks,
+): MaybePromise<LockScanPage> {
   checkArgument('source', source, is.engineReader)
-  checkArgument('scan', scan, lockScanCheck)
+  checkArgument('scan', scan, lockScanOptionsCheck)
   if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   return runSteps(lockScanSteps(source, scan, memoryLocks))
 }
 
 /** Generator form of {@link scanLocks}, for use with `yield*`. */
-export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks?: MemoryLocks): Steps<LockScanPage> {
+export function* lockScanSteps(
+  source: EngineReader,
+  scan: LockScanOptions,
+  memoryLocks?: MemoryLocks,
+): Steps<LockScanPage> {
   checkArgument('source', source, is.engineReader)
-  checkArgument('scan', scan, lockScanCheck)
+  checkArgument('scan', scan, lockScanOptionsCheck)
   if (memoryLocks !== undefined) checkArgument('memoryLocks', memoryLocks, memoryLocksCheck)
   if (scan.end.length > 0 && compareBytes(scan.start, scan.end) >= 0) return { locks: [], hasMore: false }
   const inMemory = memoryLocks === undefined ? [].values() : locksInMemory(memoryLocks, scan)
@@ -97,7 +105,7 @@ export function* lockScanSteps(source: EngineReader, scan: LockScan, memoryLocks
 /** Number of in-memory locks that are copied at a time. */
 const memoryPageSize = 256
 
-function* locksInMemory(memoryLocks: MemoryLocks, { start, end }: LockScan): Generator<LockedKey, undefined> {
+function* locksInMemory(memoryLocks: MemoryLocks, { start, end }: LockScanOptions): Generator<LockedKey, undefined> {
   let from = start
   for (;;) {
     const page = memoryLocks.scan(from, end, memoryPageSize)

@@ -107,7 +107,7 @@ export class MvccTxn {
    * Falls back from one-phase commit: the deferred locks become ordinary locks, which the client commits in a second
    * phase.
    */
-  putDeferred(): void {
+  putDeferredLocks(): void {
     for (const { key, lock } of this.deferred) this.putLock(key, { ...lock, useAsyncCommit: false, secondaries: [] })
     this.deferred = []
   }

@@ -61,7 +61,7 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
     lowerBound: key,
     upperBound: versionsEnd(key),
     expectedCount: 1,
-    versionBytes: timestampBytes,
+    prefixSeekSuffixBytes: timestampBytes,
   })
   let result: MaybePromise<Uint8Array | undefined>
   try {
@@ -76,7 +76,7 @@ function readNewest(source: EngineReader, key: Uint8Array, view: ReadView): Mayb
 }
 
 /** The timestamp to seek to: the read timestamp, except for `rc-check-ts`, which must also see newer versions. */
-function startTimestamp(view: ReadView): bigint {
+function seekTimestamp(view: ReadView): bigint {
   return view.isolation === 'rc-check-ts' ? maxTimestamp : view.readTs
 }
 
@@ -86,7 +86,7 @@ function* readWithCursor(
   key: Uint8Array,
   view: ReadView,
 ): Steps<Uint8Array | undefined> {
-  const found = seekVersion(cursor, key, startTimestamp(view))
+  const found = seekVersion(cursor, key, seekTimestamp(view))
   if (isPromise(found)) yield* awaitPromise(found)
   if (view.isolation === 'rc-check-ts') {
     checkNoNewerVersion(cursor, key, view)
@@ -126,21 +126,25 @@ export function batchGet(
   checkArgument('keys', keys, is.byteArrays)
   checkArgument('view', view, readViewCheck)
   if (keys.length === 0) return []
-  return runSteps(batchSteps(source, keys, view))
+  return runSteps(batchGetSteps(source, keys, view))
 }
 
-function* batchSteps(source: EngineReader, keys: readonly Uint8Array[], view: ReadView): Steps<readonly ReadOutcome[]> {
+function* batchGetSteps(
+  source: EngineReader,
+  keys: readonly Uint8Array[],
+  view: ReadView,
+): Steps<readonly ReadOutcome[]> {
   const locks = checksLocks(view.isolation) ? yield* wait(source.getMany('lock', keys)) : []
-  const order = [...keys.keys()].sort((left, right) => compareBytes(keys[left]!, keys[right]!))
+  const sortedIndexes = [...keys.keys()].sort((left, right) => compareBytes(keys[left]!, keys[right]!))
   const outcomes = new Array<ReadOutcome>(keys.length).fill(undefined)
   const cursor = source.iterate('write', {
-    lowerBound: keys[order[0]!]!,
-    upperBound: versionsEnd(keys[order.at(-1)!]!),
+    lowerBound: keys[sortedIndexes[0]!]!,
+    upperBound: versionsEnd(keys[sortedIndexes.at(-1)!]!),
     expectedCount: keys.length,
-    versionBytes: timestampBytes,
+    prefixSeekSuffixBytes: timestampBytes,
   })
   try {
-    for (const index of order) {
+    for (const index of sortedIndexes) {
       const key = keys[index]!
       const record = locks[index]
       try {

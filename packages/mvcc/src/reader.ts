@@ -14,7 +14,7 @@ import {
 import { timestampBytes } from './key.ts'
 import { decodeLock, type Lock, lockFromMemory } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps } from './steps.ts'
-import { loadValue, type ValueHolder, valueHolderCheck } from './value.ts'
+import { loadValue, type ValueLocator, valueLocatorCheck } from './value.ts'
 import { findDataWrite, seekVersion, versionAt } from './version-cursor.ts'
 import { isFenced, type VersionedWrite, versionedWriteCheck, type Write } from './write-record.ts'
 
@@ -123,9 +123,9 @@ export class MvccReader {
   }
 
   /** The value of a put record or a put lock. @throws DefaultNotFoundError */
-  loadValue(key: Uint8Array, record: ValueHolder): MaybePromise<Uint8Array> {
+  loadValue(key: Uint8Array, record: ValueLocator): MaybePromise<Uint8Array> {
     checkBytes('key', key)
-    checkArgument('record', record, valueHolderCheck)
+    checkArgument('record', record, valueLocatorCheck)
     return loadValue(this.source, key, record)
   }
 
@@ -178,7 +178,7 @@ export class MvccReader {
   }
 
   private writeCursor(): EngineIterator {
-    this.cursor ??= this.source.iterate('write', { expectedCount: 1, versionBytes: timestampBytes })
+    this.cursor ??= this.source.iterate('write', { expectedCount: 1, prefixSeekSuffixBytes: timestampBytes })
     return this.cursor
   }
 }

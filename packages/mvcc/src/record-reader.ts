@@ -1,5 +1,5 @@
 import { MvccCorruptionError, type RecordKind } from './corruption-error.ts'
-import { join, readUint64 } from './uint64.ts'
+import { joinUint64, readUint64 } from './uint64.ts'
 
 /**
  * Reads the fields of one stored record in order. A read past the end throws MvccCorruptionError. Byte strings are
@@ -7,12 +7,12 @@ import { join, readUint64 } from './uint64.ts'
  */
 export class RecordReader {
   private readonly source: Uint8Array
-  private readonly record: RecordKind
+  private readonly recordKind: RecordKind
   private offset = 0
 
-  constructor(source: Uint8Array, record: RecordKind) {
+  constructor(source: Uint8Array, recordKind: RecordKind) {
     this.source = source
-    this.record = record
+    this.recordKind = recordKind
   }
 
   get isAtEnd(): boolean {
@@ -20,7 +20,7 @@ export class RecordReader {
   }
 
   corrupted(detail: string): MvccCorruptionError {
-    return new MvccCorruptionError(this.record, this.source, detail)
+    return new MvccCorruptionError(this.recordKind, this.source, detail)
   }
 
   byte(): number {
@@ -58,7 +58,7 @@ export class RecordReader {
       else if (index === 8) high = bits
       else if (byte > 1) throw this.corrupted('varint exceeds 64 bits')
       else high |= bits << 7
-      if (byte < 0x80) return join((middle >>> 4) | (high << 24), low | (middle << 28))
+      if (byte < 0x80) return joinUint64((middle >>> 4) | (high << 24), low | (middle << 28))
     }
     throw this.corrupted('varint exceeds 64 bits')
   }
@@ -68,12 +68,12 @@ export class RecordReader {
    * count that large is effectively unlimited.
    */
   varintNumber(): number {
-    return clamp(this.varint())
+    return clampToSafeInteger(this.varint())
   }
 
   /** Like `varintNumber`, but reads a fixed-width, 8-byte integer. */
   uint64Number(): number {
-    return clamp(this.uint64())
+    return clampToSafeInteger(this.uint64())
   }
 
   compactBytes(): Uint8Array {
@@ -83,6 +83,6 @@ export class RecordReader {
   }
 }
 
-function clamp(value: bigint): number {
+function clampToSafeInteger(value: bigint): number {
   return value > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(value)
 }

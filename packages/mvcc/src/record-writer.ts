@@ -1,10 +1,10 @@
 import { assert, putVarint, varintBytes } from '@stratakv/core'
-import { type Halves, split, writeUint64 } from './uint64.ts'
+import { splitUint64, type Uint64Halves, writeUint64 } from './uint64.ts'
 
 /** Length of `value` as a varint. */
 export function varint64Bytes(value: bigint): number {
-  const halves: Halves = { high: 0, low: 0 }
-  split(value, halves)
+  const halves: Uint64Halves = { high: 0, low: 0 }
+  splitUint64(value, halves)
   const bits = halves.high === 0 ? 32 - Math.clz32(halves.low) : 64 - Math.clz32(halves.high)
   return Math.max(1, Math.ceil(bits / 7))
 }
@@ -45,8 +45,8 @@ export class RecordWriter {
 
   /** Writes an LEB128 varint. */
   varint(value: bigint): void {
-    const halves: Halves = { high: 0, low: 0 }
-    split(value, halves)
+    const halves: Uint64Halves = { high: 0, low: 0 }
+    splitUint64(value, halves)
     let { high, low } = halves
     while (high !== 0 || low > 0x7f) {
       this.byte((low & 0x7f) | 0x80)

@@ -4,7 +4,7 @@ import { checkLockConflict, isolationLevelCheck, type ReadView } from './isolati
 import { decodeKey } from './key.ts'
 import { decodeLock } from './lock-record.ts'
 import { awaitPromise, runSteps, type Steps, wait } from './steps.ts'
-import { loadValue, type ValueHolder } from './value.ts'
+import { loadValue, type ValueLocator } from './value.ts'
 
 export interface ScanOptions extends ReadView {
   /** Encoded key, inclusive; empty or omitted is unbounded. */
@@ -32,7 +32,7 @@ export interface ScanLimits {
   readonly limit: number
 }
 
-const noValue = new Uint8Array(0)
+const emptyValue = new Uint8Array(0)
 
 /**
  * Iterates over the lock and write column families in lockstep. The subclass for each direction defines the key order
@@ -41,9 +41,9 @@ const noValue = new Uint8Array(0)
 export abstract class Scanner {
   protected readonly source: EngineReader
   protected readonly options: ScanOptions
-  protected readonly writes: EngineIterator
+  protected readonly writeCursor: EngineIterator
   /** `undefined` at isolation level `rc` (read committed), which ignores locks. */
-  protected readonly locks: EngineIterator | undefined
+  protected readonly lockCursor: EngineIterator | undefined
   private state: 'new' | 'open' | 'closed' = 'new'
 
   constructor(source: EngineReader, options: ScanOptions) {
@@ -54,9 +54,9 @@ export abstract class Scanner {
       ...(options.upperBound === undefined ? {} : { upperBound: options.upperBound }),
     }
     const hint = options.expectedCount === undefined ? {} : { expectedCount: options.expectedCount }
-    this.writes = source.iterate('write', { ...bounds, ...hint })
+    this.writeCursor = source.iterate('write', { ...bounds, ...hint })
     // Locks are sparse, so readahead would fetch locks far beyond the keys that the scan reads.
-    this.locks = options.isolation === 'rc' ? undefined : source.iterate('lock', { ...bounds, expectedCount: 1 })
+    this.lockCursor = options.isolation === 'rc' ? undefined : source.iterate('lock', { ...bounds, expectedCount: 1 })
   }
 
   /**
@@ -79,8 +79,8 @@ export abstract class Scanner {
   /** Idempotent. */
   close(): void {
     this.state = 'closed'
-    this.writes.close()
-    this.locks?.close()
+    this.writeCursor.close()
+    this.lockCursor?.close()
   }
 
   private *scanSteps({ limit }: ScanLimits): Steps<ScanEntry[]> {
@@ -103,7 +103,7 @@ export abstract class Scanner {
       const advanced = this.advanceWriteCursor()
       if (isPromise(advanced)) yield* awaitPromise(advanced)
       const writeKey = this.currentKey()
-      const lockKey = this.locks?.valid ? this.locks.key : undefined
+      const lockKey = this.lockCursor?.valid ? this.lockCursor.key : undefined
       if (writeKey === undefined && lockKey === undefined) return undefined
       // Negative: the key has versions and no lock. Zero: both. Positive: a lock and no versions.
       const order = lockKey === undefined ? -1 : writeKey === undefined ? 1 : this.compare(writeKey, lockKey)
@@ -114,8 +114,8 @@ export abstract class Scanner {
   }
 
   private *readLocked(key: Uint8Array, hasVersions: boolean): Steps<ScanEntry | undefined> {
-    const locks = this.locks!
-    const lock = decodeLock(locks.value)
+    const lockCursor = this.lockCursor!
+    const lock = decodeLock(lockCursor.value)
     const moved = this.nextLock()
     if (isPromise(moved)) yield* awaitPromise(moved)
     const conflict = checkLockConflict(key, lock, this.options)
@@ -123,7 +123,7 @@ export abstract class Scanner {
     if (hasVersions) this.skip(key)
     if (conflict === 'read-through') {
       if (lock.kind === 'delete') return undefined
-      const value = this.options.keysOnly ? noValue : yield* wait(loadValue(this.source, key, lock))
+      const value = this.options.keysOnly ? emptyValue : yield* wait(loadValue(this.source, key, lock))
       return { key: decodeKey(key), value }
     }
     if (!(conflict instanceof KeyIsLockedError)) throw conflict
@@ -133,7 +133,7 @@ export abstract class Scanner {
   private *readUnlocked(key: Uint8Array): Steps<ScanEntry | undefined> {
     const write = yield* this.findVisibleVersion(key)
     if (write === undefined) return undefined
-    if (this.options.keysOnly) return { key: decodeKey(key), value: noValue }
+    if (this.options.keysOnly) return { key: decodeKey(key), value: emptyValue }
     const value = loadValue(this.source, key, write)
     return { key: decodeKey(key), value: isPromise(value) ? yield* awaitPromise(value) : value }
   }
@@ -153,7 +153,7 @@ export abstract class Scanner {
    * Finds the visible put of `key`. The write cursor must be at the first version of the key in scan order. Also marks
    * the key as done, like `skip`.
    */
-  protected abstract findVisibleVersion(key: Uint8Array): Steps<ValueHolder | undefined>
+  protected abstract findVisibleVersion(key: Uint8Array): Steps<ValueLocator | undefined>
   /** Marks `key` as done, so that `advanceWriteCursor` moves past it. */
   protected abstract skip(key: Uint8Array): void
   protected abstract nextLock(): MaybePromise<boolean>

@@ -5,20 +5,20 @@
 const scratch = new DataView(new ArrayBuffer(8))
 
 /** A 64-bit value as two integers in [0, 2^32). */
-export interface Halves {
+export interface Uint64Halves {
   high: number
   low: number
 }
 
 /** Stores the two halves of `value`, modulo 2^64, in `into`. */
-export function split(value: bigint, into: Halves): void {
+export function splitUint64(value: bigint, into: Uint64Halves): void {
   scratch.setBigUint64(0, value)
   into.high = scratch.getUint32(0)
   into.low = scratch.getUint32(4)
 }
 
 /** Joins two halves into one value. Only the low 32 bits of each are used. */
-export function join(high: number, low: number): bigint {
+export function joinUint64(high: number, low: number): bigint {
   scratch.setUint32(0, high)
   scratch.setUint32(4, low)
   return scratch.getBigUint64(0)

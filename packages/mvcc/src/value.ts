@@ -3,7 +3,7 @@ import { DefaultNotFoundError } from './errors.ts'
 import { appendTs, decodeKey } from './key.ts'
 
 /** The fields of a write record or a lock that locate its value. */
-export interface ValueHolder {
+export interface ValueLocator {
   readonly startTs: Timestamp
   readonly shortValue: Uint8Array | undefined
 }
@@ -14,7 +14,7 @@ export interface ValueHolder {
  * @param key the encoded key
  * @throws DefaultNotFoundError
  */
-export function loadValue(source: EngineReader, key: Uint8Array, record: ValueHolder): MaybePromise<Uint8Array> {
+export function loadValue(source: EngineReader, key: Uint8Array, record: ValueLocator): MaybePromise<Uint8Array> {
   if (record.shortValue !== undefined) return record.shortValue
   return chain(source.get('default', appendTs(key, record.startTs)), (value) => {
     if (value === undefined) throw new DefaultNotFoundError(decodeKey(key), record.startTs)
@@ -22,4 +22,4 @@ export function loadValue(source: EngineReader, key: Uint8Array, record: ValueHo
   })
 }
 
-export const valueHolderCheck = is.having<ValueHolder>({ startTs: is.bigint, shortValue: is.optional(is.bytes) })
+export const valueLocatorCheck = is.having<ValueLocator>({ startTs: is.bigint, shortValue: is.optional(is.bytes) })

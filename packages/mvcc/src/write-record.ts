@@ -50,18 +50,20 @@ export function createWrite(kind: WriteKind, startTs: Timestamp, shortValue?: Ui
   return { kind, startTs, shortValue, hasOverlappedRollback: false, gcFence: undefined }
 }
 
-const protectedMark = 0x70
+const protectedRollbackShortValue = 0x70
 
 /** Creates a rollback record. A later rollback of the same key may remove it, unless it is protected. */
 export function createRollback(startTs: Timestamp, isProtected: boolean): Write {
   checkArgument('startTs', startTs, is.bigint)
   checkArgument('isProtected', isProtected, is.boolean)
-  return createWrite('rollback', startTs, isProtected ? new Uint8Array([protectedMark]) : undefined)
+  return createWrite('rollback', startTs, isProtected ? new Uint8Array([protectedRollbackShortValue]) : undefined)
 }
 
 export function isProtectedRollback(write: Write): boolean {
   checkArgument('write', write, is.anyObject)
-  return write.kind === 'rollback' && write.shortValue?.length === 1 && write.shortValue[0] === protectedMark
+  return (
+    write.kind === 'rollback' && write.shortValue?.length === 1 && write.shortValue[0] === protectedRollbackShortValue
+  )
 }
 
 /** Marks `write` as also representing a rollback at its commit timestamp: see {@link Write.hasOverlappedRollback}. */

@@ -358,7 +358,7 @@ describe('a calculated commit timestamp', () => {
         }
         expect(txn.isEmpty).toBe(true)
         if (ending === 'commit') txn.commitDeferred(7n)
-        else txn.putDeferred()
+        else txn.putDeferredLocks()
       })
       if (ending === 'commit') {
         expect(await store.history('a')).toEqual(['P@7<5'])

@@ -42,7 +42,7 @@ function randomChange(random: SeededRandom): KeyChange {
   }
 }
 
-/** The record at the cursor, if it is a version of `key`. That is all that the caller of a cursor with `versionBytes` may look at. */
+/** The record at the cursor, if it is a version of `key`. That is all that the caller of a cursor with `prefixSeekSuffixBytes` may look at. */
 function versionAt(cursor: EngineIterator, key: Uint8Array): string {
   if (!cursor.valid || !isVersionOf(cursor.key, key)) return 'none'
   return `${toHex(cursor.key)} ${toHex(cursor.value)}`
@@ -59,7 +59,7 @@ async function compareCursors(random: SeededRandom, cached: EngineSnapshot, plai
     { upperBound: versionOf(random, key) },
   ])
   const [left, right] = [
-    cached.iterate(cf, { ...bounds, expectedCount: 1, versionBytes: timestampBytes }),
+    cached.iterate(cf, { ...bounds, expectedCount: 1, prefixSeekSuffixBytes: timestampBytes }),
     plain.iterate(cf, bounds),
   ]
   for (let seeks = 1 + randomBelow(random, 3); seeks > 0; seeks--) {
@@ -105,7 +105,7 @@ async function compareScans(random: SeededRandom, cached: EngineSnapshot, plain:
     ...bounds,
     keysOnly: true,
     expectedCount: 10,
-    newestVersionBytes: timestampBytes,
+    newestOnlySuffixBytes: timestampBytes,
   })
   const right = plain.iterate('default', bounds)
   for (const isDescending of [randomBelow(random, 2) === 0, randomBelow(random, 2) === 0]) {

@@ -52,7 +52,7 @@ describe('newest records', () => {
     for (let shift = 0; shift < 8; shift++) {
       for (let at = shift; at + 8 <= copies.length; at += 8) copies.set(value, at)
       for (let added = 0; added < KiB(64); added += copies.length) ring.add(new Uint8Array(3), copies)
-      expect(ring.holds(position, key)).toBe(false)
+      expect(ring.contains(position, key)).toBe(false)
     }
   })
 
@@ -61,7 +61,7 @@ describe('newest records', () => {
     const key = encodeKey(Uint8Array.of(1))
     const known = (timestamp: bigint) => {
       const versioned = appendTs(key, timestamp)
-      records.change({ type: 'put', cf: 'default', key: versioned, value: valueFor(1) }, 1)
+      records.applyChange({ type: 'put', cf: 'default', key: versioned, value: valueFor(1) }, 1)
       const found = records.find(records.slotOf(versioned), versioned)
       return typeof found === 'string' ? found : found.key
     }
@@ -82,9 +82,9 @@ describe('newest records', () => {
     const key = encodeKey(Uint8Array.of(1))
     const slot = records.slotOf(key)
     records.insert(slot, key, undefined)
-    records.change({ type: 'put', cf: 'lock', key, value: valueFor(1) }, 1)
+    records.applyChange({ type: 'put', cf: 'lock', key, value: valueFor(1) }, 1)
     expect(records.find(slot, key)).toEqual({ key, value: valueFor(1) })
-    records.change({ type: 'put', cf: 'lock', key, value: new Uint8Array(KiB(5)) }, 2)
+    records.applyChange({ type: 'put', cf: 'lock', key, value: new Uint8Array(KiB(5)) }, 2)
     expect(records.find(slot, key)).toBe('unknown')
     records.insert(slot, key, undefined)
     expect(records.find(slot, key)).toBe('none')

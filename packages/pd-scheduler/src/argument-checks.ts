@@ -53,7 +53,7 @@ export const isRegion = is.having<Region>({
 })
 
 const optionalNumber = is.optional(isNumber)
-const traffic = {
+const trafficChecks = {
   bytesWritten: isFiniteNumber,
   keysWritten: isFiniteNumber,
   bytesRead: isFiniteNumber,
@@ -61,7 +61,7 @@ const traffic = {
 }
 
 export const isRegionHeartbeat = is.having<RegionHeartbeat>({
-  ...traffic,
+  ...trafficChecks,
   region: isRegion,
   leader: isPeer,
   term: isId,
@@ -74,7 +74,7 @@ export const isRegionHeartbeat = is.having<RegionHeartbeat>({
 })
 
 export const isStoreStats = is.having<StoreStats>({
-  ...traffic,
+  ...trafficChecks,
   storeId: isId,
   capacityBytes: isFiniteNumber,
   availableBytes: isFiniteNumber,
@@ -111,7 +111,7 @@ const isEtcdOperations = is.arrayOf(
     delete: { range: isEtcdRange },
   }),
 )
-const numeric = { value: isFiniteNumber }
+const numericTarget = { value: isFiniteNumber }
 
 export const isEtcdTransaction = isExactObject({
   comparisons: is.arrayOf(
@@ -119,9 +119,9 @@ export const isEtcdTransaction = isExactObject({
       key: is.bytes,
       result: is.oneOf('equal', 'greater', 'less', 'not-equal'),
       target: isTaggedUnion('field', {
-        version: numeric,
-        createRevision: numeric,
-        modRevision: numeric,
+        version: numericTarget,
+        createRevision: numericTarget,
+        modRevision: numericTarget,
         value: { value: is.bytes },
       }),
     }),

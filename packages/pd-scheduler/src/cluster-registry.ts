@@ -47,7 +47,7 @@ export interface ClusterRegistryDeps {
   /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
   readonly regions: RegionsInfo
   /** Returns the current placement config. */
-  readonly placement: () => PlacementConfig
+  readonly placementConfig: () => PlacementConfig
 }
 
 /**
@@ -120,13 +120,14 @@ export class ClusterRegistry {
     const meta = this.stores.validatePut(store, this.#version)
     this.#checkLabels(meta)
     const lowest = this.stores.lowestVersion(meta)
-    const raised = lowest !== undefined && (this.#version === undefined || compareVersions(lowest, this.#version) > 0)
+    const isVersionRaised =
+      lowest !== undefined && (this.#version === undefined || compareVersions(lowest, this.#version) > 0)
     await this.#deps.metadata.commit([
       { key: metadataKeys.store(meta.id), value: encodeStore(meta) },
-      ...toVersionChanges(raised ? lowest : undefined),
+      ...toVersionChanges(isVersionRaised ? lowest : undefined),
     ])
     this.stores.put(meta)
-    if (raised) this.#version = lowest
+    if (isVersionRaised) this.#version = lowest
   }
 
   async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
@@ -137,7 +138,7 @@ export class ClusterRegistry {
     const upCount = this.stores
       .all({ includeTombstones: false })
       .filter((store) => store.meta.state === 'up' && canHoldVoters(store.meta)).length
-    const { maxReplicas } = this.#deps.placement()
+    const { maxReplicas } = this.#deps.placementConfig()
     if (meta.state === 'up' && canHoldVoters(meta) && !options.force && upCount - 1 < maxReplicas) {
       throw new InvalidStoreError(
         id,
@@ -160,7 +161,7 @@ export class ClusterRegistry {
     this.checkBootstrapped()
     const { meta, isDestroyed } = this.liveStore(id)
     if (isDestroyed) throw new StoreDestroyedError(id)
-    if (meta.state === 'offline') await this.#save({ ...meta, state: 'up' })
+    if (meta.state === 'offline') await this.#saveStore({ ...meta, state: 'up' })
   }
 
   /**
@@ -182,7 +183,7 @@ export class ClusterRegistry {
     }
     const changed = { ...meta, labels: mergeLabels(options.replace ? [] : meta.labels, labels) }
     this.#checkLabels(changed)
-    await this.#save(changed)
+    await this.#saveStore(changed)
   }
 
   /** Sets the cluster version. Downgrades are allowed. */
@@ -212,11 +213,11 @@ export class ClusterRegistry {
     return this.stores
       .all({ includeTombstones: false })
       .map(({ meta }) => meta)
-      .filter((meta) => meta.state === 'offline' && this.#deps.regions.load(meta.id).regionCount === 0)
+      .filter((meta) => meta.state === 'offline' && this.#deps.regions.storeLoad(meta.id).regionCount === 0)
   }
 
   async tombstoneEmptyStores(): Promise<void> {
-    for (const meta of this.emptyOfflineStores()) await this.#save({ ...meta, state: 'tombstone' })
+    for (const meta of this.emptyOfflineStores()) await this.#saveStore({ ...meta, state: 'tombstone' })
   }
 
   /** Deletes the records of tombstone stores. */
@@ -235,7 +236,7 @@ export class ClusterRegistry {
 
   /** Rejects labels that do not match `location-labels`, if `strictly-match-label` is on. @throws InvalidStoreError */
   #checkLabels({ id, labels }: StoreMeta): void {
-    const { strictlyMatchLabel, locationLabels } = this.#deps.placement()
+    const { strictlyMatchLabel, locationLabels } = this.#deps.placementConfig()
     if (!strictlyMatchLabel) return
     const missing = locationLabels.find((key) => labelValue(labels, key) === '')
     if (missing !== undefined) {
@@ -246,7 +247,7 @@ export class ClusterRegistry {
     throw new InvalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
   }
 
-  async #save(meta: StoreMeta): Promise<void> {
+  async #saveStore(meta: StoreMeta): Promise<void> {
     await this.#deps.metadata.commit([{ key: metadataKeys.store(meta.id), value: encodeStore(meta) }])
     this.stores.put(meta)
   }

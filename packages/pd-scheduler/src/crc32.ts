@@ -4,9 +4,9 @@
  * `Checksum` provider.
  */
 export function crc32(bytes: Uint8Array): number {
-  let register = 0xffff_ffff
-  for (const byte of bytes) register = (register >>> 8) ^ table[(register ^ byte) & 0xff]!
-  return (register ^ 0xffff_ffff) >>> 0
+  let crc = 0xffff_ffff
+  for (const byte of bytes) crc = (crc >>> 8) ^ table[(crc ^ byte) & 0xff]!
+  return (crc ^ 0xffff_ffff) >>> 0
 }
 
 const table = Uint32Array.from({ length: 256 }, (_, byte) => {

@@ -82,11 +82,11 @@ export class MetadataPoisonedError extends StrataError {
 export class PdBusyError extends StrataError {
   readonly code = 'PD_BUSY'
   /** Describes the queued requests, such as `timestamp requests`. */
-  readonly what: string
+  readonly requestKind: string
   readonly limit: number
-  constructor(what: string, limit: number) {
-    super(`too many ${what} are waiting (limit ${limit})`)
-    this.what = what
+  constructor(requestKind: string, limit: number) {
+    super(`too many ${requestKind} are waiting (limit ${limit})`)
+    this.requestKind = requestKind
     this.limit = limit
   }
 }
@@ -94,12 +94,12 @@ export class PdBusyError extends StrataError {
 /** The requested count is out of range. */
 export class InvalidCountError extends StrataError {
   readonly code = 'PD_INVALID_COUNT'
-  readonly what: string
+  readonly resource: string
   readonly count: number
   readonly maxCount: number
-  constructor(what: string, count: number, maxCount: number) {
-    super(`${what} count must be an integer from 1 to ${maxCount}, got ${count}`)
-    this.what = what
+  constructor(resource: string, count: number, maxCount: number) {
+    super(`${resource} count must be an integer from 1 to ${maxCount}, got ${count}`)
+    this.resource = resource
     this.count = count
     this.maxCount = maxCount
   }
@@ -258,12 +258,12 @@ export class InvalidSafePointError extends StrataError {
 /** A count or size limit was exceeded. The whole request was rejected. */
 export class PdLimitError extends StrataError {
   readonly code = 'PD_LIMIT'
-  readonly what: string
+  readonly limitName: string
   readonly limit: number
   readonly requested: number
-  constructor(what: string, limit: number, requested: number) {
-    super(`${what}: ${requested} exceeds the limit of ${limit}`)
-    this.what = what
+  constructor(limitName: string, limit: number, requested: number) {
+    super(`${limitName}: ${requested} exceeds the limit of ${limit}`)
+    this.limitName = limitName
     this.limit = limit
     this.requested = requested
   }

@@ -139,11 +139,11 @@ export class EtcdKv {
     transaction: EtcdTransaction,
   ): Promise<{ succeeded: boolean; responses: readonly EtcdResponse[]; revision: number }> {
     checkArgument('transaction', transaction, isEtcdTransaction)
-    return this.#queue.run(() => this.commitInQueue(transaction))
+    return this.#queue.run(() => this.transactInQueue(transaction))
   }
 
   /** Like {@link EtcdKv.transact}, for callers that are already running as a task of the serial queue. @internal */
-  async commitInQueue(
+  async transactInQueue(
     transaction: EtcdTransaction,
     extraChanges: readonly MetadataChange[] = [],
   ): Promise<{ succeeded: boolean; responses: readonly EtcdResponse[]; revision: number }> {
@@ -204,9 +204,9 @@ export class EtcdKv {
   /** The entries in the range, in key order, as they will be when `staged` is applied. */
   #entriesInRange({ key, rangeEnd }: EtcdRange, staged: ReadonlyMap<string, EtcdKeyValue | undefined>): EtcdKeyValue[] {
     if (key.length === 0) throw new InvalidEtcdRequestError('key is not provided')
-    const current = (hex: string) => (staged.has(hex) ? staged.get(hex) : this.#entries.get(hex))
+    const getEntry = (hex: string) => (staged.has(hex) ? staged.get(hex) : this.#entries.get(hex))
     if (rangeEnd.length === 0) {
-      const entry = current(toHex(key))
+      const entry = getEntry(toHex(key))
       return entry === undefined ? [] : [entry]
     }
     const unbounded = rangeEnd.length === 1 && rangeEnd[0] === 0
@@ -217,7 +217,7 @@ export class EtcdKv {
       staged.size === 0 ? this.#sortedKeys : [...new Set([...this.#sortedKeys, ...staged.keys()])].sort()
     return candidates
       .filter((hex) => hex >= start && (unbounded || hex < end))
-      .map(current)
+      .map(getEntry)
       .filter((entry) => entry !== undefined)
   }
 

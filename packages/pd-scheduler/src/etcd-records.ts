@@ -4,7 +4,7 @@ import type { EtcdKv, EtcdOperation } from './etcd-kv.ts'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
-const noBytes = new Uint8Array(0)
+const emptyBytes = new Uint8Array(0)
 
 /**
  * {@link ClusterRecords} backed by an in-process PD. These are the same records that `PdClient.records` reads through
@@ -32,7 +32,7 @@ export function etcdRecords(etcd: EtcdKv): ClusterRecords {
       const key = encoder.encode(name)
       const change: EtcdOperation =
         text === undefined
-          ? { kind: 'delete', range: { key, rangeEnd: noBytes } }
+          ? { kind: 'delete', range: { key, rangeEnd: emptyBytes } }
           : { kind: 'put', key, value: encoder.encode(text) }
       const { succeeded } = await etcd.transact({
         comparisons: [{ key, result: 'equal', target: { field: 'modRevision', value: revision } }],

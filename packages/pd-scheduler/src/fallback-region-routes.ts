@@ -36,11 +36,11 @@ export class FallbackRegionRoutes implements RegionRoutes {
    * Updates the uncovered ranges after a heartbeat for `region`. `replaced` lists the regions that it replaced,
    * including its own previous version if its range changed.
    */
-  onRegionsReplaced(region: Region, old: readonly RegionState[]): void {
-    if (old.length === 0 && this.#uncovered.count === 0) return
-    const touched = this.#uncovered.scan(region.startKey, region.endKey, 0)
-    for (const part of touched) this.#uncovered.remove(part)
-    for (const state of [...touched, ...old]) {
+  onRegionsReplaced(region: Region, replaced: readonly RegionState[]): void {
+    if (replaced.length === 0 && this.#uncovered.count === 0) return
+    const overlapping = this.#uncovered.scan(region.startKey, region.endKey, 0)
+    for (const part of overlapping) this.#uncovered.remove(part)
+    for (const state of [...overlapping, ...replaced]) {
       for (const gap of gapsWithin(this.#reported, state.region)) {
         this.#uncovered.replace({ ...state, region: { ...state.region, ...gap } })
       }
@@ -48,7 +48,7 @@ export class FallbackRegionRoutes implements RegionRoutes {
   }
 
   byId(id: RegionId): RegionState | undefined {
-    return this.#byId.get(id) ?? this.#uncovered.scan(noKey, noKey, 0).find(({ region }) => region.id === id)
+    return this.#byId.get(id) ?? this.#uncovered.scan(emptyKey, emptyKey, 0).find(({ region }) => region.id === id)
   }
 
   byKey(key: Uint8Array): RegionState | undefined {
@@ -69,7 +69,7 @@ export class FallbackRegionRoutes implements RegionRoutes {
   }
 }
 
-const noKey = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 /** The parts of a range that no entry of the tree covers. */
 function gapsWithin(tree: RegionTree<HasRegion>, { startKey, endKey }: RegionRange): RegionRange[] {

@@ -51,7 +51,7 @@ export interface GcState {
   readonly barriers: readonly GcBarrier[]
 }
 
-export interface TxnSafePointAdvance {
+export interface AdvanceTxnSafePointResult {
   readonly oldTxnSafePoint: Timestamp
   readonly newTxnSafePoint: Timestamp
   /** Describes the barrier that kept the safe point below the target. Empty if no barrier blocked it. */
@@ -67,7 +67,7 @@ const externalGcKey = encodeText(externalGcRecord)
 /** How far a safe point may be ahead of PD's clock. Applications may derive a safe point from their own clock. */
 const maxClockSkewMs = 3000
 /** Maximum number of service safe points and barriers combined. */
-const maxServices = 4096
+const maxServiceSafePoints = 4096
 /** Maximum length of a service or barrier id, in UTF-16 code units. */
 const maxServiceIdLength = 1024
 
@@ -91,14 +91,14 @@ export interface GcSafePointsDeps {
  */
 export class GcSafePoints {
   readonly #deps: GcSafePointsDeps
-  readonly #services = new Map<string, ServiceSafePointRecord>()
+  readonly #serviceSafePoints = new Map<string, ServiceSafePointRecord>()
   #gcSafePoint: Timestamp
 
   constructor(deps: GcSafePointsDeps) {
     this.#deps = deps
     this.#gcSafePoint = deps.values.decimal(metadataKeys.gcSafePoint) ?? 0n
-    for (const service of deps.values.decodeAll(metadataKeys.serviceSafePointPrefix, decodeService)) {
-      this.#services.set(service.serviceId, service)
+    for (const service of deps.values.decodeAll(metadataKeys.serviceSafePointPrefix, decodeServiceSafePoint)) {
+      this.#serviceSafePoints.set(service.serviceId, service)
     }
   }
 
@@ -147,9 +147,9 @@ export class GcSafePoints {
   }
 
   /** Returns the unexpired service safe points, sorted by service id. */
-  services(): readonly ServiceSafePointRecord[] {
+  serviceSafePoints(): readonly ServiceSafePointRecord[] {
     const now = this.#unixSeconds()
-    return [...this.#services.values()]
+    return [...this.#serviceSafePoints.values()]
       .filter(({ expiresAt }) => expiresAt > now)
       .sort((left, right) => (left.serviceId < right.serviceId ? -1 : 1))
   }
@@ -160,7 +160,7 @@ export class GcSafePoints {
    * @returns the minimum service safe point after the call, and its remaining TTL
    * @throws InvalidServiceError, PdLimitError
    */
-  async updateService(
+  async updateServiceSafePoint(
     serviceId: string,
     safePoint: Timestamp,
     ttlSeconds: bigint,
@@ -188,7 +188,7 @@ export class GcSafePoints {
         }
         staged.set(serviceId, { serviceId, safePoint, expiresAt })
       }
-      await this.#saveServices(staged)
+      await this.#saveServiceSafePoints(staged)
       const lowest = minServiceSafePoint(staged)!
       return { lowest, ttlSeconds: remainingTtlSeconds(lowest.expiresAt, now) }
     })
@@ -211,7 +211,7 @@ export class GcSafePoints {
    * Advances the transaction safe point to `target`, or as far as the barriers allow.
    * @throws InvalidSafePointError if `target` is below the current value
    */
-  async advanceTxnSafePoint(target: Timestamp): Promise<TxnSafePointAdvance> {
+  async advanceTxnSafePoint(target: Timestamp): Promise<AdvanceTxnSafePointResult> {
     checkArgument('target', target, is.uint64)
     this.#checkNotInFuture(target)
     return this.#deps.queue.run(async () => {
@@ -230,7 +230,7 @@ export class GcSafePoints {
       if (newTxnSafePoint < oldTxnSafePoint) newTxnSafePoint = oldTxnSafePoint
       if (newTxnSafePoint > oldTxnSafePoint) {
         const put = { kind: 'put', key: savedSafePointKey, value: encodeDecimal(newTxnSafePoint) } as const
-        await this.#deps.etcd.commitInQueue({ comparisons: [], success: [put], failure: [] })
+        await this.#deps.etcd.transactInQueue({ comparisons: [], success: [put], failure: [] })
       }
       return { oldTxnSafePoint, newTxnSafePoint, blocker }
     })
@@ -279,7 +279,7 @@ export class GcSafePoints {
       const staged = this.#copyUnexpired(now)
       const expiresAt = ttlSeconds >= neverExpires - now ? neverExpires : now + ttlSeconds
       staged.set(id, { serviceId: id, safePoint: timestamp, expiresAt })
-      await this.#saveServices(staged)
+      await this.#saveServiceSafePoints(staged)
       return { id, timestamp, ttlSeconds: remainingTtlSeconds(expiresAt, now) }
     })
   }
@@ -292,14 +292,14 @@ export class GcSafePoints {
       const barrier = this.#barriers().find((known) => known.id === id)
       const staged = this.#copyUnexpired(this.#unixSeconds())
       staged.delete(id)
-      await this.#saveServices(staged)
+      await this.#saveServiceSafePoints(staged)
       return barrier
     })
   }
 
   #barriers(): GcBarrier[] {
     const now = this.#unixSeconds()
-    return this.services()
+    return this.serviceSafePoints()
       .filter(({ serviceId }) => serviceId !== gcWorkerServiceId)
       .map(({ serviceId, safePoint, expiresAt }) => ({
         id: serviceId,
@@ -313,7 +313,7 @@ export class GcSafePoints {
     const change = isExternal
       ? ({ kind: 'put', key: externalGcKey, value: encodeText('true') } as const)
       : ({ kind: 'delete', range: { key: externalGcKey, rangeEnd: emptyBytes } } as const)
-    await this.#deps.etcd.commitInQueue({ comparisons: [], success: [change], failure: [] })
+    await this.#deps.etcd.transactInQueue({ comparisons: [], success: [change], failure: [] })
   }
 
   async #saveGcSafePoint(safePoint: Timestamp): Promise<void> {
@@ -322,27 +322,27 @@ export class GcSafePoints {
   }
 
   #copyUnexpired(now: bigint): Map<string, ServiceSafePointRecord> {
-    return new Map([...this.#services].filter(([, { expiresAt }]) => expiresAt > now))
+    return new Map([...this.#serviceSafePoints].filter(([, { expiresAt }]) => expiresAt > now))
   }
 
   /** Replaces all service safe points with those in `staged`. */
-  async #saveServices(staged: ReadonlyMap<string, ServiceSafePointRecord>): Promise<void> {
-    if (staged.size > maxServices && staged.size > this.#services.size) {
-      throw new PdLimitError('service safe points', maxServices, staged.size)
+  async #saveServiceSafePoints(staged: ReadonlyMap<string, ServiceSafePointRecord>): Promise<void> {
+    if (staged.size > maxServiceSafePoints && staged.size > this.#serviceSafePoints.size) {
+      throw new PdLimitError('service safe points', maxServiceSafePoints, staged.size)
     }
     const changes: MetadataChange[] = []
-    for (const id of this.#services.keys()) {
+    for (const id of this.#serviceSafePoints.keys()) {
       if (!staged.has(id)) changes.push({ key: metadataKeys.serviceSafePoint(id), value: undefined })
     }
     for (const [id, service] of staged) {
-      if (this.#services.get(id) !== service) {
-        changes.push({ key: metadataKeys.serviceSafePoint(id), value: encodeService(service) })
+      if (this.#serviceSafePoints.get(id) !== service) {
+        changes.push({ key: metadataKeys.serviceSafePoint(id), value: encodeServiceSafePoint(service) })
       }
     }
     if (changes.length === 0) return
     await this.#deps.metadata.commit(changes)
-    this.#services.clear()
-    for (const [id, service] of staged) this.#services.set(id, service)
+    this.#serviceSafePoints.clear()
+    for (const [id, service] of staged) this.#serviceSafePoints.set(id, service)
   }
 
   #unixSeconds(): bigint {
@@ -384,17 +384,20 @@ function remainingTtlSeconds(expiresAt: bigint, now: bigint): bigint {
   return expiresAt === neverExpires ? neverExpires : expiresAt - now
 }
 
-interface ServiceJson {
+interface ServiceSafePointJson {
   readonly safePoint: string
   readonly expiresAt: string
 }
 
-function encodeService(service: ServiceSafePointRecord): Uint8Array {
-  const json: ServiceJson = { safePoint: service.safePoint.toString(), expiresAt: service.expiresAt.toString() }
+function encodeServiceSafePoint(service: ServiceSafePointRecord): Uint8Array {
+  const json: ServiceSafePointJson = {
+    safePoint: service.safePoint.toString(),
+    expiresAt: service.expiresAt.toString(),
+  }
   return encodeJson(json)
 }
 
 /** @throws TypeError */
-export function decodeService(json: ServiceJson, serviceId: string): ServiceSafePointRecord {
+export function decodeServiceSafePoint(json: ServiceSafePointJson, serviceId: string): ServiceSafePointRecord {
   return { serviceId, safePoint: parseDecimal(json.safePoint), expiresAt: parseDecimal(json.expiresAt) }
 }

@@ -53,11 +53,11 @@ export class IdAllocator {
     const last = first + count - 1
     assert(Number.isSafeInteger(last + idAllocStep), 'the id space is not exhausted')
     this.#next = last + 1
-    while (last > this.#savedEnd) await (this.#saving ?? this.#extend())
+    while (last > this.#savedEnd) await (this.#saving ?? this.#extendWindow())
     return first
   }
 
-  #extend(): Promise<void> {
+  #extendWindow(): Promise<void> {
     // Extend by enough whole windows to cover all waiting callers.
     const end = this.#savedEnd + Math.ceil((this.#next - 1 - this.#savedEnd) / idAllocStep) * idAllocStep
     this.#saving = this.#saveEnd(end).then(

@@ -51,6 +51,7 @@ export type {
 export { etcdRecords } from './etcd-records.ts'
 export type { RegionRoutes } from './fallback-region-routes.ts'
 export {
+  type AdvanceTxnSafePointResult,
   type GcBarrier,
   type GcSafePoints,
   type GcState,
@@ -58,7 +59,6 @@ export {
   neverExpires,
   type ServiceSafePointRecord,
   savedSafePointKey,
-  type TxnSafePointAdvance,
 } from './gc-safe-points.ts'
 export type { Heatmap, HeatmapQuery } from './key-visualizer/heatmap.ts'
 export type { HeatmapRange } from './key-visualizer/heatmap-rows.ts'
@@ -73,7 +73,7 @@ export {
   KeyspaceStateError,
 } from './keyspace-errors.ts'
 export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.ts'
-export { type KeyspaceConfigChange, type Keyspaces, type NewKeyspace, nullKeyspaceId } from './keyspaces.ts'
+export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, nullKeyspaceId } from './keyspaces.ts'
 export {
   GroupDirectoryError,
   JoinListError,
@@ -137,4 +137,4 @@ export type { ReplicationProgress } from './schedule/replication.ts'
 export type { SchedulerActivity, SchedulerStatus } from './schedule/scheduler-controller.ts'
 export type { SchedulerSet } from './schedule/scheduler-set.ts'
 export type { StoreLimitType } from './schedule/store-limit.ts'
-export type { StoreRecord, StoreReport, StoreSettings, StoreStateName, StoreWeights } from './stores.ts'
+export type { StoreHeartbeatStats, StoreRecord, StoreSettings, StoreStateName, StoreWeights } from './stores.ts'

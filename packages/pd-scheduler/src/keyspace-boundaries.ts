@@ -5,7 +5,7 @@ import type { RegionLabelRule } from './schedule/placement/region-label.ts'
 export const maxKeyspaceId = 0xff_ffff
 
 /** First byte of raw and of transactional keys in API V2. */
-const modes = { raw: 0x72, txn: 0x78 } as const
+const modePrefixes = { raw: 0x72, txn: 0x78 } as const
 /** Marker byte of a memcomparable group that has four key bytes and four padding bytes. */
 const groupMarker = 0xfb
 
@@ -20,7 +20,7 @@ export function keyspaceLabelRule(id: number): RegionLabelRule {
     id: keyspaceLabelRuleId(id),
     index: 0,
     labels: [label],
-    ranges: [keyspaceRange(modes.raw, id), keyspaceRange(modes.txn, id)],
+    ranges: [keyspaceRange(modePrefixes.raw, id), keyspaceRange(modePrefixes.txn, id)],
   }
 }
 

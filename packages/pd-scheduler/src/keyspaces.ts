@@ -52,7 +52,7 @@ export interface KeyspacesDeps {
   readonly clock: Clock
   readonly values: PersistedValues
   readonly queue: SerialQueue
-  readonly labels: RegionLabeler
+  readonly labeler: RegionLabeler
   /** Unix ms. Used as the creation time of `DEFAULT`. */
   clusterCreatedAtMs(): number
   /** Called after keyspace boundaries were added: regions from `startKey` onward may have to be split. */
@@ -60,7 +60,7 @@ export interface KeyspacesDeps {
 }
 
 /** Arguments of `create`. */
-export interface NewKeyspace {
+export interface CreateKeyspaceRequest {
   readonly name: string
   /** Default: the lowest free id. */
   readonly id?: number
@@ -96,7 +96,7 @@ export class Keyspaces {
   /** Returns all keyspaces, sorted by id. */
   all(): readonly Keyspace[] {
     this.#sorted ??= [this.#defaultKeyspace(), ...this.#byId.values()]
-      .filter((keyspace, at) => at === 0 || keyspace.id !== defaultId)
+      .filter((keyspace, index) => index === 0 || keyspace.id !== defaultId)
       .sort((left, right) => left.id - right.id)
     return this.#sorted
   }
@@ -123,7 +123,7 @@ export class Keyspaces {
   }
 
   /** @throws InvalidKeyspaceError, KeyspaceExistsError, PdLimitError */
-  async create(keyspace: NewKeyspace): Promise<Keyspace> {
+  async create(keyspace: CreateKeyspaceRequest): Promise<Keyspace> {
     checkArgument(
       'keyspace',
       keyspace,
@@ -159,7 +159,7 @@ export class Keyspaces {
     checkArgument('state', state, is.oneOf(...Object.keys(nextStates)))
     return this.#deps.queue.run(async () => {
       if (id === defaultId) throw new DefaultKeyspaceError()
-      const old = this.#require(id)
+      const old = this.#getOrThrow(id)
       if (old.state === state) return old
       if (!nextStates[old.state].includes(state)) throw new KeyspaceStateError(old.name, old.state, `become ${state}`)
       const changed: Keyspace = { ...old, state, stateChangedAt: this.#unixSeconds() }
@@ -181,7 +181,7 @@ export class Keyspaces {
     checkArgument('changes', changes, isConfigChange)
     checkArgument('expected', expected, isConfigChange)
     return this.#deps.queue.run(async () => {
-      const old = this.#require(id)
+      const old = this.#getOrThrow(id)
       if (old.state !== 'enabled' && old.state !== 'disabled')
         throw new KeyspaceStateError(old.name, old.state, 'change its config')
       const config = new Map(Object.entries(old.config))
@@ -212,9 +212,9 @@ export class Keyspaces {
   async #save(keyspace: Keyspace): Promise<void> {
     const { id, name, state } = keyspace
     const isNew = this.byId(id) === undefined
-    const record = [{ key: metadataKeys.keyspace(id), value: encodeJson(keyspace) }]
-    const removed = state === 'tombstone' ? [keyspaceLabelRuleId(id)] : []
-    await this.#addBoundaries(isNew ? [defaultId, id] : [], removed, record)
+    const recordChanges = [{ key: metadataKeys.keyspace(id), value: encodeJson(keyspace) }]
+    const removedRuleIds = state === 'tombstone' ? [keyspaceLabelRuleId(id)] : []
+    await this.#addBoundaries(isNew ? [defaultId, id] : [], removedRuleIds, recordChanges)
     this.#byId.set(id, keyspace)
     this.#idByName.set(name, id)
     this.#sorted = undefined
@@ -233,17 +233,17 @@ export class Keyspaces {
    */
   async #addBoundaries(
     ids: readonly number[],
-    removed: readonly string[],
+    removedRuleIds: readonly string[],
     extraChanges: readonly MetadataChange[],
   ): Promise<void> {
     const rules = ids.filter((id) => !this.#hasBoundaries(id)).map(keyspaceLabelRule)
-    await this.#deps.labels.changeInQueue(rules, removed, extraChanges)
+    await this.#deps.labeler.changeInQueue(rules, removedRuleIds, extraChanges)
     const first = rules[0]?.ranges[0]
     if (first !== undefined) this.#deps.onBoundariesAdded(first.startKey)
   }
 
   #hasBoundaries(id: number): boolean {
-    return this.#deps.labels.get(keyspaceLabelRuleId(id)) !== undefined
+    return this.#deps.labeler.get(keyspaceLabelRuleId(id)) !== undefined
   }
 
   /** `DEFAULT` has a record only if its config has been changed. */
@@ -254,7 +254,7 @@ export class Keyspaces {
     return { id: defaultId, name: defaultName, state: 'enabled', createdAt, stateChangedAt: createdAt, config: {} }
   }
 
-  #require(id: number): Keyspace {
+  #getOrThrow(id: number): Keyspace {
     const found = this.byId(id)
     if (found === undefined) throw new KeyspaceNotFoundError(id)
     return found

@@ -50,21 +50,21 @@ export function encodeRecord(sequence: bigint, changes: readonly MetadataChange[
   for (const change of changes) maxBytes += changeBytes(change)
   const record = new Uint8Array(maxBytes)
   const view = new DataView(record.buffer)
-  let at = recordHeaderBytes
+  let offset = recordHeaderBytes
   for (const { key, value } of changes) {
-    record[at] = value === undefined ? opDelete : opPut
-    const { written } = encoder.encodeInto(key, record.subarray(at + 3))
-    view.setUint16(at + 1, written, true)
-    at += 3 + written
+    record[offset] = value === undefined ? opDelete : opPut
+    const { written } = encoder.encodeInto(key, record.subarray(offset + 3))
+    view.setUint16(offset + 1, written, true)
+    offset += 3 + written
     if (value !== undefined) {
-      view.setUint32(at, value.length, true)
-      record.set(value, at + 4)
-      at += 4 + value.length
+      view.setUint32(offset, value.length, true)
+      record.set(value, offset + 4)
+      offset += 4 + value.length
     }
   }
-  view.setUint32(4, at - recordHeaderBytes, true)
+  view.setUint32(4, offset - recordHeaderBytes, true)
   view.setBigUint64(8, sequence, true)
-  const encoded = record.subarray(0, at)
+  const encoded = record.subarray(0, offset)
   view.setUint32(0, crc32(encoded.subarray(4)), true)
   return encoded
 }
@@ -90,38 +90,39 @@ export function recoverMetadata(path: string, file: Uint8Array): RecoveredMetada
   const snapshotBytes = decodeHeader(path, file)
   const state = new Map<string, Uint8Array>()
   const snapshotEnd = headerBytes + snapshotBytes
-  let at = headerBytes
+  let offset = headerBytes
   let sequence = 0n
-  while (at < file.length) {
-    const end = recordEnd(file, at, sequence + 1n)
+  while (offset < file.length) {
+    const end = recordEnd(file, offset, sequence + 1n)
     if (end === undefined) {
-      if (at < snapshotEnd) throw new MetadataCorruptionError(path, at, 'checksum mismatch in a snapshot record')
-      const next = findNextValidRecord(file, at + 1, sequence)
+      if (offset < snapshotEnd)
+        throw new MetadataCorruptionError(path, offset, 'checksum mismatch in a snapshot record')
+      const next = findNextValidRecord(file, offset + 1, sequence)
       if (next !== undefined) {
         throw new MetadataCorruptionError(
           path,
-          at,
+          offset,
           `checksum mismatch in a record that is followed by a valid record at byte ${next}`,
         )
       }
-      if (file.length - at > maxRecordBytes) {
+      if (file.length - offset > maxRecordBytes) {
         throw new MetadataCorruptionError(
           path,
-          at,
-          `${file.length - at} unreadable bytes exceed the size of one torn record`,
+          offset,
+          `${file.length - offset} unreadable bytes exceed the size of one torn record`,
         )
       }
       break
     }
-    readChanges(path, file, at + recordHeaderBytes, end, (key, value) => {
+    readChanges(path, file, offset + recordHeaderBytes, end, (key, value) => {
       if (value === undefined) state.delete(key)
       else state.set(key, value)
     })
     sequence += 1n
-    at = end
+    offset = end
   }
-  if (at < snapshotEnd) throw new MetadataCorruptionError(path, at, 'the snapshot is truncated')
-  return { state, sequence, validBytes: at, snapshotBytes }
+  if (offset < snapshotEnd) throw new MetadataCorruptionError(path, offset, 'the snapshot is truncated')
+  return { state, sequence, validBytes: offset, snapshotBytes }
 }
 
 /**
@@ -141,8 +142,8 @@ export function decodeRecord(source: string, record: Uint8Array): MetadataChange
 function decodeHeader(path: string, file: Uint8Array): number {
   if (file.length < headerBytes)
     throw new MetadataCorruptionError(path, 0, `the file has ${file.length} bytes, less than its header`)
-  for (let at = 0; at < magic.length; at++) {
-    if (file[at] !== magic[at]) throw new MetadataCorruptionError(path, at, 'bad magic number')
+  for (let offset = 0; offset < magic.length; offset++) {
+    if (file[offset] !== magic[offset]) throw new MetadataCorruptionError(path, offset, 'bad magic number')
   }
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
   if (view.getUint32(24, true) !== crc32(file.subarray(0, 24))) {
@@ -157,13 +158,13 @@ function decodeHeader(path: string, file: Uint8Array): number {
  * Returns the end offset of the record at `offset`, or `undefined` if the record is invalid or its sequence number is
  * not `sequence`.
  */
-function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | undefined {
-  if (file.length - at < recordHeaderBytes) return undefined
-  const view = new DataView(file.buffer, file.byteOffset + at, recordHeaderBytes)
+function recordEnd(file: Uint8Array, offset: number, sequence: bigint): number | undefined {
+  if (file.length - offset < recordHeaderBytes) return undefined
+  const view = new DataView(file.buffer, file.byteOffset + offset, recordHeaderBytes)
   if (view.getBigUint64(8, true) !== sequence) return undefined
-  const end = at + recordHeaderBytes + view.getUint32(4, true)
-  if (end > file.length || end - at > maxRecordBytes) return undefined
-  return view.getUint32(0, true) === crc32(file.subarray(at + 4, end)) ? end : undefined
+  const end = offset + recordHeaderBytes + view.getUint32(4, true)
+  if (end > file.length || end - offset > maxRecordBytes) return undefined
+  return view.getUint32(0, true) === crc32(file.subarray(offset + 4, end)) ? end : undefined
 }
 
 /**
@@ -172,10 +173,15 @@ function recordEnd(file: Uint8Array, at: number, sequence: bigint): number | und
  */
 function findNextValidRecord(file: Uint8Array, from: number, sequence: bigint): number | undefined {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
-  const maxPlausible = sequence + 1n + BigInt(Math.ceil((file.length - from) / recordHeaderBytes))
-  for (let at = from; at + recordHeaderBytes <= file.length; at++) {
-    const found = view.getBigUint64(at + 8, true)
-    if (found > sequence && found <= maxPlausible && recordEnd(file, at, found) !== undefined) return at
+  const maxPlausibleSequence = sequence + 1n + BigInt(Math.ceil((file.length - from) / recordHeaderBytes))
+  for (let offset = from; offset + recordHeaderBytes <= file.length; offset++) {
+    const candidateSequence = view.getBigUint64(offset + 8, true)
+    if (
+      candidateSequence > sequence &&
+      candidateSequence <= maxPlausibleSequence &&
+      recordEnd(file, offset, candidateSequence) !== undefined
+    )
+      return offset
   }
   return undefined
 }
@@ -188,23 +194,23 @@ function readChanges(
   onChange: (key: string, value: Uint8Array | undefined) => void,
 ): void {
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength)
-  let at = start
-  while (at < end) {
-    const op = file[at]
-    const keyStart = at + 3
-    const keyEnd = keyStart <= end ? keyStart + view.getUint16(at + 1, true) : Number.POSITIVE_INFINITY
-    if (keyEnd > end) throw new MetadataCorruptionError(path, at, 'a change runs past the end of its record')
+  let offset = start
+  while (offset < end) {
+    const op = file[offset]
+    const keyStart = offset + 3
+    const keyEnd = keyStart <= end ? keyStart + view.getUint16(offset + 1, true) : Number.POSITIVE_INFINITY
+    if (keyEnd > end) throw new MetadataCorruptionError(path, offset, 'a change runs past the end of its record')
     const key = decodeKey(path, file, keyStart, keyEnd)
     if (op === opDelete) {
       onChange(key, undefined)
-      at = keyEnd
+      offset = keyEnd
     } else if (op === opPut) {
       const valueEnd = keyEnd + 4 <= end ? keyEnd + 4 + view.getUint32(keyEnd, true) : Number.POSITIVE_INFINITY
-      if (valueEnd > end) throw new MetadataCorruptionError(path, at, 'a value runs past the end of its record')
+      if (valueEnd > end) throw new MetadataCorruptionError(path, offset, 'a value runs past the end of its record')
       onChange(key, file.subarray(keyEnd + 4, valueEnd))
-      at = valueEnd
+      offset = valueEnd
     } else {
-      throw new MetadataCorruptionError(path, at, `unknown change type ${op}`)
+      throw new MetadataCorruptionError(path, offset, `unknown change type ${op}`)
     }
   }
 }

@@ -41,8 +41,8 @@ export async function readPlacementDriverRecords(
   const file = await fs.open(path, 'read')
   let bytes: Uint8Array
   try {
-    const target = new Uint8Array(await file.sizeBytes())
-    bytes = target.subarray(0, await file.readAt(target, 0))
+    const buffer = new Uint8Array(await file.sizeBytes())
+    bytes = buffer.subarray(0, await file.readAt(buffer, 0))
   } finally {
     await file.close()
   }

@@ -56,7 +56,7 @@ export class MetadataStore implements Metadata {
   #snapshotBytes: number
   #sizeBytes: number
   readonly #pendingCommits: PendingCommit[] = []
-  #writer: Promise<void> | undefined
+  #writeTask: Promise<void> | undefined
   #poisonError: MetadataPoisonedError | undefined
   #closed = false
 
@@ -82,9 +82,9 @@ export class MetadataStore implements Metadata {
     const file = await fs.open(path, 'write')
     try {
       const bytes = new Uint8Array(await file.sizeBytes())
-      const read = await file.readAt(bytes, 0)
-      const recovered = recoverMetadata(path, bytes.subarray(0, read))
-      if (recovered.validBytes < read) await file.truncate(recovered.validBytes)
+      const bytesRead = await file.readAt(bytes, 0)
+      const recovered = recoverMetadata(path, bytes.subarray(0, bytesRead))
+      if (recovered.validBytes < bytesRead) await file.truncate(recovered.validBytes)
       // After a process crash, the data just read may be only in the page cache. PD is about to serve that data, so
       // sync the file to make it survive a later power failure.
       await file.sync('all')
@@ -125,7 +125,7 @@ export class MetadataStore implements Metadata {
       const limit = maxRecordBytes - recordHeaderBytes
       if (sizeBytes > limit) throw new PdLimitError('bytes in one metadata commit', limit, sizeBytes)
       this.#pendingCommits.push({ changes, sizeBytes, resolve, reject })
-      this.#writer ??= this.#runWriteLoop()
+      this.#writeTask ??= this.#runWriteLoop()
     })
   }
 
@@ -145,9 +145,9 @@ export class MetadataStore implements Metadata {
   async replace(state: ReadonlyMap<string, Uint8Array>): Promise<void> {
     if (this.#closed) throw new ClosedError('metadata store')
     if (this.#poisonError !== undefined) throw this.#poisonError
-    assert(this.#writer === undefined, 'no commit is in flight')
-    this.#writer = this.#replace(new Map(state))
-    await this.#writer
+    assert(this.#writeTask === undefined, 'no commit is in flight')
+    this.#writeTask = this.#replace(new Map(state))
+    await this.#writeTask
     if (this.#poisonError !== undefined) throw this.#poisonError
   }
 
@@ -155,7 +155,7 @@ export class MetadataStore implements Metadata {
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
-    await this.#writer
+    await this.#writeTask
     await this.#file.close()
   }
 
@@ -183,7 +183,7 @@ export class MetadataStore implements Metadata {
     } catch (cause) {
       this.#fail(cause, group)
     } finally {
-      this.#writer = undefined
+      this.#writeTask = undefined
     }
   }
 
@@ -194,7 +194,7 @@ export class MetadataStore implements Metadata {
     } catch (cause) {
       this.#fail(cause, [])
     } finally {
-      this.#writer = this.#pendingCommits.length === 0 ? undefined : this.#runWriteLoop()
+      this.#writeTask = this.#pendingCommits.length === 0 ? undefined : this.#runWriteLoop()
     }
   }
 

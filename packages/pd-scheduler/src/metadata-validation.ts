@@ -1,6 +1,6 @@
 import { InvalidMetadataError, PdLimitError } from './errors.ts'
 import { decodeEntry } from './etcd-kv.ts'
-import { decodeService } from './gc-safe-points.ts'
+import { decodeServiceSafePoint } from './gc-safe-points.ts'
 import { HeatmapBoundaries } from './key-visualizer/heatmap-boundaries.ts'
 import { HeatmapColumn } from './key-visualizer/heatmap-column.ts'
 import { boundariesKey, columnPrefix } from './key-visualizer/heatmap-storage.ts'
@@ -26,7 +26,7 @@ type Decoder = (value: Uint8Array, keySuffix: string) => unknown
 
 const utf8 = new TextDecoder()
 const decimal: Decoder = (value) => parseDecimal(utf8.decode(value))
-const count: Decoder = (value) => {
+const safeInteger: Decoder = (value) => {
   if (!isNonNegativeInteger(Number(decimal(value, '')))) throw new TypeError('it exceeds 2^53 - 1')
 }
 /** Accepts any value. Used for records that are not validated when they are loaded. */
@@ -42,21 +42,21 @@ function json(decode: (json: never, keySuffix: string) => unknown): Decoder {
  */
 const decoders = Object.entries<Decoder>({
   [metadataKeys.regionPrefix]: json(decodeRegion),
-  [metadataKeys.idWindowEnd]: count,
-  [metadataKeys.tsoWindowEnd]: count,
-  [metadataKeys.bootstrapTime]: count,
+  [metadataKeys.idWindowEnd]: safeInteger,
+  [metadataKeys.tsoWindowEnd]: safeInteger,
+  [metadataKeys.bootstrapTime]: safeInteger,
   [metadataKeys.clusterVersion]: opaque,
   [metadataKeys.storePrefix]: json(decodeStore),
   [metadataKeys.storeSettingsPrefix]: json(decodeStoreSettings),
   [metadataKeys.gcSafePoint]: decimal,
-  [metadataKeys.serviceSafePointPrefix]: json(decodeService),
+  [metadataKeys.serviceSafePointPrefix]: json(decodeServiceSafePoint),
   [metadataKeys.placementRulePrefix]: json(decodeRule),
   [metadataKeys.ruleGroupPrefix]: json(readGroup),
   [metadataKeys.regionLabelPrefix]: json((rule) => readRegionLabelRule(rule, 0)),
   [metadataKeys.keyspacePrefix]: json(decodeKeyspace),
   [metadataKeys.config]: json(Object.keys),
   [metadataKeys.schedulerPrefix]: opaque,
-  [metadataKeys.etcdRevision]: count,
+  [metadataKeys.etcdRevision]: safeInteger,
   [metadataKeys.etcdPrefix]: json(decodeEntry),
   [boundariesKey]: (value) => HeatmapBoundaries.decode(value),
   [columnPrefix]: (value) => new HeatmapColumn(value),

@@ -1,7 +1,7 @@
 import { is, type Shape } from '@stratakv/core'
 import { isExactObject, isFileSystem, isStrings } from './argument-checks.ts'
 import type { PlacementDriverDeps, PlacementDriverOptions } from './placement-driver.ts'
-import { hasPlacementOptionNames } from './schedule/placement-config.ts'
+import { hasOnlyKnownOptions } from './schedule/placement-config.ts'
 
 export const placementDriverDepsShape: Shape<PlacementDriverDeps> = {
   fs: isFileSystem,
@@ -15,6 +15,6 @@ export const placementDriverOptionsShape: Shape<PlacementDriverOptions> = {
   clientUrls: isStrings,
   name: is.optional(is.nonEmptyString),
   rewriteAfterBytes: is.optional(is.number(0)),
-  placement: is.optional(hasPlacementOptionNames),
+  placement: is.optional(hasOnlyKnownOptions),
   keyVisualizer: is.optional(isExactObject({ columnMs: is.integer(1) })),
 }

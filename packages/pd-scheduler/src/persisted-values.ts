@@ -161,11 +161,11 @@ export function decodeStore(json: StoreMeta): StoreMeta {
 
 /** @throws TypeError */
 export function decodeStoreSettings(json: StoreSettings, id: string): { id: number; settings: StoreSettings } {
-  const isRate = (value: unknown) => typeof value === 'number' && value >= 0
+  const isNonNegativeNumber = (value: unknown) => typeof value === 'number' && value >= 0
   const isValid =
-    isRate(json.weights?.leader) &&
-    isRate(json.weights.region) &&
-    Object.values(json.limits ?? {}).every(isRate) &&
+    isNonNegativeNumber(json.weights?.leader) &&
+    isNonNegativeNumber(json.weights.region) &&
+    Object.values(json.limits ?? {}).every(isNonNegativeNumber) &&
     typeof json.isDestroyed === 'boolean'
   if (!isValid) throw new TypeError('not a valid store settings record')
   return { id: Number(id), settings: json }

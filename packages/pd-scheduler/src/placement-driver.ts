@@ -77,8 +77,8 @@ import type { StoreLimitType } from './schedule/store-limit.ts'
 import { compareVersions, formatVersion, parseVersion } from './semantic-version.ts'
 import { SerialQueue } from './serial-queue.ts'
 import {
+  type StoreHeartbeatStats,
   type StoreRecord,
-  type StoreReport,
   type StoreStateName,
   type StoreWeights,
   storeLimit,
@@ -120,7 +120,7 @@ export interface PlacementDriverOptions {
 /** Maximum number of new regions in one AskBatchSplit request. */
 const maxSplitCount = 10_000
 /** Maximum number of queued metadata changes (bootstrap, stores, safe points, etcd writes). */
-const maxWaitingChanges = 10_000
+const maxPendingChanges = 10_000
 /** The first version that supports joint consensus. */
 const minJointConsensusVersion = { major: 5, minor: 0, patch: 0, preRelease: '' }
 export const defaultRewriteAfterBytes = 4 * 1024 * 1024
@@ -160,7 +160,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   readonly #regions = new RegionsInfo()
   readonly #resolvedTs = new ClusterResolvedTs()
   readonly #regionSaver: RegionSaver
-  readonly #queue = new SerialQueue('PD metadata changes', maxWaitingChanges)
+  readonly #queue = new SerialQueue('PD metadata changes', maxPendingChanges)
   readonly #heartbeatCounter: Counter
   #clientUrls: readonly string[]
   #closing: Promise<void> | undefined
@@ -211,7 +211,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       values,
       clock,
       regions: this.#regions,
-      placement: () => this.placement,
+      placementConfig: () => this.placement,
     })
     this.rules = new RuleManager({
       clock,
@@ -247,7 +247,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       clock,
       values,
       queue: this.#queue,
-      labels: this.regionLabels,
+      labeler: this.regionLabels,
       clusterCreatedAtMs: () => this.bootstrapTimeMs ?? this.startedAtMs,
       onBoundariesAdded: (startKey) => this.coordinator.patrol.seek(startKey),
     })
@@ -460,7 +460,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   }
 
   /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
-  async reportStore(report: StoreReport): Promise<void> {
+  async reportStore(report: StoreHeartbeatStats): Promise<void> {
     checkArgument('report', report, isStoreStats)
     this.#checkOpen()
     this.checkBootstrapped()
@@ -484,7 +484,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   /** The cluster's minimum resolved timestamp; 0 if unknown. */
   get resolvedTs(): Timestamp {
     const ids = this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id)
-    return this.#resolvedTs.minResolvedTs(ids.filter((id) => this.regions.load(id).leaderCount > 0))
+    return this.#resolvedTs.minResolvedTs(ids.filter((id) => this.regions.storeLoad(id).leaderCount > 0))
   }
 
   async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
@@ -512,13 +512,13 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     try {
       validateRegionHeartbeat(report)
       this.#cluster.liveStore(report.leader.storeId)
-      const accepted = this.#regions.report(report)
-      if (accepted.needsPersist) this.#regionSaver.save(report.region)
-      for (const { region } of accepted.removed) this.#regionSaver.remove(region.id)
-      this.coordinator.onRegionHeartbeat(accepted)
-      this.keyVisualizer.record(report.region, accepted.state, accepted.state.flowSeconds)
+      const result = this.#regions.report(report)
+      if (result.needsPersist) this.#regionSaver.save(report.region)
+      for (const { region } of result.removed) this.#regionSaver.remove(region.id)
+      this.coordinator.onRegionHeartbeat(result)
+      this.keyVisualizer.record(report.region, result.state, result.state.flowSeconds)
       this.#heartbeatCounter.add(1, storeId, 'report', 'ok')
-      return accepted
+      return result
     } catch (error) {
       this.#heartbeatCounter.add(1, storeId, 'report', error instanceof StaleRegionError ? 'stale' : 'err')
       throw error
@@ -600,10 +600,10 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
       )
     }
     const idsPerRegion = 1 + region.peers.length
-    const first = await this.#ids.allocate(count * idsPerRegion)
+    const firstId = await this.#ids.allocate(count * idsPerRegion)
     const splitIds = Array.from({ length: count }, (_, index): SplitIds => {
-      const regionId = first + index * idsPerRegion
-      return { regionId, peerIds: region.peers.map((_, peer) => regionId + 1 + peer) }
+      const regionId = firstId + index * idsPerRegion
+      return { regionId, peerIds: region.peers.map((_, peerIndex) => regionId + 1 + peerIndex) }
     })
     this.coordinator.onSplitRequested([region.id, ...splitIds.map(({ regionId }) => regionId)])
     return splitIds
@@ -661,7 +661,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
   async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
     checkArgument('ttlSeconds', ttlSeconds, isFiniteNumber)
     this.#checkOpen()
-    const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateService(
+    const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateServiceSafePoint(
       serviceId,
       safePoint,
       ttlSeconds === Number.POSITIVE_INFINITY ? neverExpires : BigInt(Math.ceil(ttlSeconds)),

@@ -25,8 +25,8 @@ export class RegionTree<T extends HasRegion> {
 
   /** The entry whose range holds `key`. */
   find(key: Uint8Array): T | undefined {
-    const entry = this.#at(this.#floor(key))
-    return entry !== undefined && containsKey(entry.region, key) ? entry : undefined
+    const entry = this.#entryAt(this.#floor(key))
+    return entry !== undefined && isKeyBeforeEnd(entry.region, key) ? entry : undefined
   }
 
   /** The entry before the one that holds `key`, if there is no gap between the two. Matches PD's GetPrevRegion. */
@@ -38,16 +38,16 @@ export class RegionTree<T extends HasRegion> {
   /** The entry whose range ends exactly at `boundary`. */
   findEndingAt(boundary: Uint8Array): T | undefined {
     const position = this.#floor(boundary)
-    const entry = this.#at(position)
+    const entry = this.#entryAt(position)
     if (position === undefined || entry === undefined || boundary.length === 0) return undefined
     const { leaf, index } = position
     const startsAtBoundary = compareBytes(entry.region.startKey, boundary) === 0
-    const before = !startsAtBoundary
+    const previous = !startsAtBoundary
       ? entry
       : index > 0
         ? this.#leaves[leaf]![index - 1]
         : this.#leaves[leaf - 1]?.at(-1)
-    return before !== undefined && compareBytes(before.region.endKey, boundary) === 0 ? before : undefined
+    return previous !== undefined && compareBytes(previous.region.endKey, boundary) === 0 ? previous : undefined
   }
 
   /**
@@ -70,8 +70,8 @@ export class RegionTree<T extends HasRegion> {
   *iterate(start: Uint8Array): Generator<T, void, undefined> {
     const position = this.#floor(start) ?? { leaf: 0, index: 0 }
     let { index } = position
-    const first = this.#at(position)
-    if (first !== undefined && compareBytes(first.region.startKey, start) < 0 && !containsKey(first.region, start))
+    const first = this.#entryAt(position)
+    if (first !== undefined && compareBytes(first.region.startKey, start) < 0 && !isKeyBeforeEnd(first.region, start))
       index++
     for (let leaf = position.leaf; leaf < this.#leaves.length; leaf++) {
       const entries = this.#leaves[leaf]!
@@ -93,7 +93,7 @@ export class RegionTree<T extends HasRegion> {
   /** Removes the entry with the same start key as `entry`. @returns false when there is none */
   remove(entry: T): boolean {
     const position = this.#floor(entry.region.startKey)
-    const found = this.#at(position)
+    const found = this.#entryAt(position)
     if (position === undefined || found === undefined) return false
     if (compareBytes(found.region.startKey, entry.region.startKey) !== 0) return false
     const leaf = this.#leaves[position.leaf]!
@@ -109,32 +109,32 @@ export class RegionTree<T extends HasRegion> {
     if (position === undefined) {
       if (this.#leaves.length === 0) this.#leaves.push([])
       this.#leaves[0]!.unshift(entry)
-      this.#split(0)
+      this.#splitLeafIfFull(0)
     } else {
       this.#leaves[position.leaf]!.splice(position.index + 1, 0, entry)
-      this.#split(position.leaf)
+      this.#splitLeafIfFull(position.leaf)
     }
   }
 
-  #split(at: number): void {
-    const leaf = this.#leaves[at]!
+  #splitLeafIfFull(leafIndex: number): void {
+    const leaf = this.#leaves[leafIndex]!
     if (leaf.length <= maxLeafEntries) return
     // Regions often arrive in key order, for example after a restart, so the last leaf is split unevenly to keep the
     // left half nearly full.
-    const keep = at === this.#leaves.length - 1 ? maxLeafEntries - 1 : maxLeafEntries >> 1
-    this.#leaves.splice(at + 1, 0, leaf.splice(keep))
+    const splitIndex = leafIndex === this.#leaves.length - 1 ? maxLeafEntries - 1 : maxLeafEntries >> 1
+    this.#leaves.splice(leafIndex + 1, 0, leaf.splice(splitIndex))
   }
 
-  #at(position: Position | undefined): T | undefined {
+  #entryAt(position: Position | undefined): T | undefined {
     return position === undefined ? undefined : this.#leaves[position.leaf]?.[position.index]
   }
 
   /** Position of the last entry whose start key is at or before `key`. */
   #floor(key: Uint8Array): Position | undefined {
-    const leaf = lastAtOrBefore(this.#leaves.length, (at) => this.#leaves[at]![0]!.region.startKey, key)
+    const leaf = lastAtOrBefore(this.#leaves.length, (leafIndex) => this.#leaves[leafIndex]![0]!.region.startKey, key)
     if (leaf < 0) return undefined
     const entries = this.#leaves[leaf]!
-    return { leaf, index: lastAtOrBefore(entries.length, (at) => entries[at]!.region.startKey, key) }
+    return { leaf, index: lastAtOrBefore(entries.length, (index) => entries[index]!.region.startKey, key) }
   }
 }
 
@@ -143,7 +143,7 @@ interface Position {
   readonly index: number
 }
 
-function lastAtOrBefore(count: number, keyAt: (at: number) => Uint8Array, key: Uint8Array): number {
+function lastAtOrBefore(count: number, keyAt: (index: number) => Uint8Array, key: Uint8Array): number {
   let low = 0
   let high = count
   while (low < high) {
@@ -154,6 +154,6 @@ function lastAtOrBefore(count: number, keyAt: (at: number) => Uint8Array, key: U
   return low - 1
 }
 
-function containsKey(region: Region, key: Uint8Array): boolean {
+function isKeyBeforeEnd(region: Region, key: Uint8Array): boolean {
   return region.endKey.length === 0 || compareBytes(key, region.endKey) < 0
 }

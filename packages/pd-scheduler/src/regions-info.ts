@@ -44,8 +44,8 @@ export interface RegionLookup {
   /** Regions that overlap `[start, end)`. An empty `end` is unbounded, and a `limit` of 0 means no limit. */
   scan(start: Uint8Array, end: Uint8Array, limit: number): RegionState[]
   /** All regions that have a peer on the store, in key order. Scans every region. */
-  onStore(id: StoreId): RegionState[]
-  load(id: StoreId): StoreLoad
+  regionsOnStore(id: StoreId): RegionState[]
+  storeLoad(id: StoreId): StoreLoad
   /** Regions whose leader is on the store. */
   leadersOn(id: StoreId): RegionList
   /** Regions that have a non-leader peer on the store. */
@@ -86,20 +86,20 @@ export class RegionsInfo implements RegionLookup {
     return this.#tree.scan(start, end, limit)
   }
 
-  onStore(id: StoreId): RegionState[] {
-    return this.scan(noKey, noKey, 0).filter(({ region }) => region.peers.some(({ storeId }) => storeId === id))
+  regionsOnStore(id: StoreId): RegionState[] {
+    return this.scan(emptyKey, emptyKey, 0).filter(({ region }) => region.peers.some(({ storeId }) => storeId === id))
   }
 
-  load(id: StoreId): StoreLoad {
-    return this.#loads.get(id) ?? noLoad
+  storeLoad(id: StoreId): StoreLoad {
+    return this.#loads.get(id) ?? emptyLoad
   }
 
   leadersOn(id: StoreId): RegionList {
-    return this.#leaders.get(id) ?? noRegions
+    return this.#leaders.get(id) ?? emptyRegionSet
   }
 
   followersOn(id: StoreId): RegionList {
-    return this.#followers.get(id) ?? noRegions
+    return this.#followers.get(id) ?? emptyRegionSet
   }
 
   /**
@@ -173,8 +173,8 @@ export class RegionsInfo implements RegionLookup {
     // Unsafe recovery creates regions whose epoch restarts at version 1 and conf_ver 1, so skip the staleness checks
     // for that epoch. The bootstrap region has the same epoch but must still be checked; it is recognized by covering
     // the whole key space.
-    const wholeRange = region.startKey.length === 0 && region.endKey.length === 0
-    if (region.epoch.version === 1 && region.epoch.confVer === 1 && !wholeRange) return
+    const isWholeKeySpace = region.startKey.length === 0 && region.endKey.length === 0
+    if (region.epoch.version === 1 && region.epoch.confVer === 1 && !isWholeKeySpace) return
     const staleError = (newer: RegionState, reason: string) =>
       new StaleRegionError(region.id, region.epoch, newer.region.id, newer.region.epoch, reason)
     for (const other of this.#tree.scan(region.startKey, region.endKey, 0)) {
@@ -230,7 +230,7 @@ export class RegionsInfo implements RegionLookup {
   #mutableLoad(id: StoreId): Mutable<StoreLoad> {
     let load = this.#loads.get(id)
     if (load === undefined) {
-      load = { ...noLoad }
+      load = { ...emptyLoad }
       this.#loads.set(id, load)
     }
     return load
@@ -239,9 +239,9 @@ export class RegionsInfo implements RegionLookup {
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 
-const noKey = new Uint8Array(0)
-const noRegions = new RegionSet()
-const noLoad: StoreLoad = { regionCount: 0, regionSizeMiB: 0, leaderCount: 0, leaderSizeMiB: 0, pendingPeerCount: 0 }
+const emptyKey = new Uint8Array(0)
+const emptyRegionSet = new RegionSet()
+const emptyLoad: StoreLoad = { regionCount: 0, regionSizeMiB: 0, leaderCount: 0, leaderSizeMiB: 0, pendingPeerCount: 0 }
 const initialRegionState: Omit<RegionState, 'region'> = {
   leader: undefined,
   term: 0,

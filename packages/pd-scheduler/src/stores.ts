@@ -4,7 +4,7 @@ import type { StoreLimitType } from './schedule/store-limit.ts'
 import { compareVersions, isCompatibleVersion, parseVersion, type SemanticVersion } from './semantic-version.ts'
 
 /** The stats in a store heartbeat. */
-export type StoreReport = StoreStats
+export type StoreHeartbeatStats = StoreStats
 
 /** A store's relative share of leaders and replicas: 2 means twice as many. Both default to 1. */
 export interface StoreWeights {
@@ -31,7 +31,7 @@ export const defaultStoreSettings: StoreSettings = { weights: defaultStoreWeight
 export interface StoreRecord extends StoreSettings {
   readonly meta: StoreMeta
   /** The stats from the latest heartbeat; `undefined` if the store has sent no heartbeat since PD started. */
-  readonly report: StoreReport | undefined
+  readonly stats: StoreHeartbeatStats | undefined
   /** Time of the latest heartbeat, Unix ms; 0 if there was none. Not persisted. */
   readonly lastHeartbeatMs: number
 }
@@ -61,7 +61,7 @@ export class StoresInfo {
   put(meta: StoreMeta): void {
     const existing = this.#records.get(meta.id)
     this.#records.set(meta.id, {
-      ...(existing ?? { ...defaultStoreSettings, report: undefined, lastHeartbeatMs: 0 }),
+      ...(existing ?? { ...defaultStoreSettings, stats: undefined, lastHeartbeatMs: 0 }),
       meta,
     })
   }
@@ -77,10 +77,10 @@ export class StoresInfo {
   }
 
   /** @returns false when the store is unknown */
-  report(report: StoreReport, unixMs: number): boolean {
-    const existing = this.#records.get(report.storeId)
+  report(stats: StoreHeartbeatStats, unixMs: number): boolean {
+    const existing = this.#records.get(stats.storeId)
     if (existing === undefined) return false
-    this.#records.set(report.storeId, { ...existing, report, lastHeartbeatMs: unixMs })
+    this.#records.set(stats.storeId, { ...existing, stats, lastHeartbeatMs: unixMs })
     return true
   }
 
@@ -104,9 +104,9 @@ export class StoresInfo {
     }
     for (const { meta, isDestroyed } of this.#records.values()) {
       if (isDestroyed || meta.state === 'tombstone') continue
-      const shared = addressesOf(incoming).find((address) => addressesOf(meta).includes(address))
-      if (meta.id !== incoming.id && shared !== undefined)
-        throw new DuplicateStoreAddressError(incoming.id, meta.id, shared)
+      const duplicateAddress = addressesOf(incoming).find((address) => addressesOf(meta).includes(address))
+      if (meta.id !== incoming.id && duplicateAddress !== undefined)
+        throw new DuplicateStoreAddressError(incoming.id, meta.id, duplicateAddress)
     }
     return {
       ...incoming,
@@ -187,8 +187,8 @@ export function isLabelValue(text: unknown): text is string {
 export function mergeLabels(existing: readonly StoreLabel[], incoming: readonly StoreLabel[]): StoreLabel[] {
   const merged = [...existing]
   for (const label of incoming) {
-    const at = merged.findIndex(({ key }) => key.toLowerCase() === label.key.toLowerCase())
-    if (at >= 0) merged[at] = label
+    const index = merged.findIndex(({ key }) => key.toLowerCase() === label.key.toLowerCase())
+    if (index >= 0) merged[index] = label
     else merged.push(label)
   }
   return merged.filter(({ value }) => value !== '')

@@ -10,7 +10,7 @@ export interface TsoOptions {
    * The next window is persisted in the background when this much of the current window is left. Must exceed the
    * worst-case fsync latency.
    */
-  readonly renewAtMs: number
+  readonly renewThresholdMs: number
   /**
    * Minimum interval between two forced increments of the physical part. It is incremented by 1 ms when the logical
    * part is exhausted and the clock has not advanced. The interval limits how fast timestamps drift ahead of a clock
@@ -20,7 +20,7 @@ export interface TsoOptions {
 }
 
 /** As in PD: 3 s windows (`tso-save-interval`) and a step every 50 ms (`tso-update-physical-interval`). */
-export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewAtMs: 1000, forcedStepMs: 50 }
+export const defaultTsoOptions: TsoOptions = { windowMs: 3000, renewThresholdMs: 1000, forcedStepMs: 50 }
 
 /**
  * Maximum extra length of a window. Windows are extended if persisting the previous window took longer than `windowMs`.
@@ -60,7 +60,7 @@ export class TsoAllocator {
 
   /** @param savedWindowEndMs the end of the last window that was saved; 0 when none was */
   constructor(options: TsoOptions, savedWindowEndMs: number, unixMs: number, now: Instant) {
-    assert(options.renewAtMs < options.windowMs, 'renewAtMs must be less than windowMs')
+    assert(options.renewThresholdMs < options.windowMs, 'renewThresholdMs must be less than windowMs')
     this.#options = options
     this.#windowEndMs = savedWindowEndMs
     // Start above the persisted end even if the clock has stepped backward: any part of that window may have been
@@ -108,7 +108,7 @@ export class TsoAllocator {
    */
   nextWindowEndIfDue(): number | undefined {
     const remainingMs = this.#windowEndMs - this.#physicalMs
-    return remainingMs <= this.#options.renewAtMs ? this.#physicalMs + this.#options.windowMs : undefined
+    return remainingMs <= this.#options.renewThresholdMs ? this.#physicalMs + this.#options.windowMs : undefined
   }
 
   /** Must be called when a window has been persisted. */

@@ -121,7 +121,7 @@ it('rejects arguments of the wrong type and writes nothing', async () => {
   await expectRejections(pd.regionLabels, { change: [[], ['a']], remove: ['a'] })
   await expectRejections(pd.coordinator, {
     checkNow: [[2]],
-    scatterer: [[2], 'a'],
+    scatter: [[2], 'a'],
     split: [2, 'use-keys', [k]],
     relocate: [2, 'a', [1], 1, [2]],
     merge: [2, 3],

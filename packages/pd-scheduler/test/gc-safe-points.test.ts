@@ -16,7 +16,7 @@ it('rejects safe points in the future, which could never be lowered again', asyn
   await expect(pd.gc.updateGcSafePoint(future)).rejects.toThrow(InvalidSafePointError)
   await expect(pd.gc.advanceTxnSafePoint(future)).rejects.toThrow(InvalidSafePointError)
   await expect(pd.gc.advanceGcSafePoint(future)).rejects.toThrow(InvalidSafePointError)
-  await expect(pd.gc.updateService('gc_worker', future, neverExpires)).rejects.toThrow(InvalidSafePointError)
+  await expect(pd.gc.updateServiceSafePoint('gc_worker', future, neverExpires)).rejects.toThrow(InvalidSafePointError)
   expect(pd.gc.isExternal).toBe(false)
   expect(await pd.gc.updateGcSafePoint(now)).toBe(now)
   await pd.close()
@@ -25,23 +25,23 @@ it('rejects safe points in the future, which could never be lowered again', asyn
 describe('service safe points', () => {
   it('start with the gc_worker safe point, at zero and without expiry', async () => {
     const { pd } = await sample()
-    expect(await pd.gc.updateService('backup', 10n, 100n)).toEqual({
+    expect(await pd.gc.updateServiceSafePoint('backup', 10n, 100n)).toEqual({
       lowest: { serviceId: 'gc_worker', safePoint: 0n, expiresAt: neverExpires },
       ttlSeconds: neverExpires,
     })
-    expect(pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['backup', 'gc_worker'])
+    expect(pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['backup', 'gc_worker'])
     await pd.close()
   })
 
   it('return the minimum, and ignore an update below it', async () => {
     const { pd } = await sample()
-    await pd.gc.updateService('gc_worker', 10n, neverExpires)
+    await pd.gc.updateServiceSafePoint('gc_worker', 10n, neverExpires)
     const lowest = async (service: string, safePoint: bigint) =>
-      (await pd.gc.updateService(service, safePoint, 100n)).lowest
+      (await pd.gc.updateServiceSafePoint(service, safePoint, 100n)).lowest
     expect((await lowest('a', 5n)).safePoint).toBe(10n)
-    expect(pd.gc.services().length).toBe(1)
+    expect(pd.gc.serviceSafePoints().length).toBe(1)
     expect((await lowest('a', 20n)).serviceId).toBe('gc_worker')
-    await pd.gc.updateService('gc_worker', 30n, neverExpires)
+    await pd.gc.updateServiceSafePoint('gc_worker', 30n, neverExpires)
     expect((await lowest('b', 25n)).serviceId).toBe('a')
     expect((await lowest('a', 40n)).serviceId).toBe('b')
     await pd.close()
@@ -50,36 +50,36 @@ describe('service safe points', () => {
   it('expire after their TTL, even if it elapsed while PD was down', async () => {
     const fixture = await sample()
     const { clock } = fixture
-    await fixture.pd.gc.updateService('gc_worker', 10n, neverExpires)
-    const { lowest } = await fixture.pd.gc.updateService('a', 10n, 60n)
+    await fixture.pd.gc.updateServiceSafePoint('gc_worker', 10n, neverExpires)
+    const { lowest } = await fixture.pd.gc.updateServiceSafePoint('a', 10n, 60n)
     expect(lowest.serviceId).toBe('a')
-    await fixture.pd.gc.updateService('gc_worker', 20n, neverExpires)
+    await fixture.pd.gc.updateServiceSafePoint('gc_worker', 20n, neverExpires)
     await clock.advance(59_000)
-    expect((await fixture.pd.gc.updateService('b', 30n, 1n)).ttlSeconds <= 1n).toBe(true)
+    expect((await fixture.pd.gc.updateServiceSafePoint('b', 30n, 1n)).ttlSeconds <= 1n).toBe(true)
     await fixture.reopen()
-    expect(fixture.pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['a', 'b', 'gc_worker'])
+    expect(fixture.pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['a', 'b', 'gc_worker'])
     await clock.advance(3_000)
     await fixture.reopen()
-    expect(fixture.pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
-    expect((await fixture.pd.gc.updateService('c', 20n, 1n)).lowest.safePoint).toBe(20n)
+    expect(fixture.pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
+    expect((await fixture.pd.gc.updateServiceSafePoint('c', 20n, 1n)).lowest.safePoint).toBe(20n)
     await fixture.pd.close()
   })
 
   it('are removed by a TTL of zero', async () => {
     const { pd } = await sample()
-    await pd.gc.updateService('a', 10n, 100n)
-    await pd.gc.updateService('a', 10n, 0n)
-    expect(pd.gc.services().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
-    await expect(pd.gc.updateService('gc_worker', 10n, -1n)).rejects.toBeInstanceOf(InvalidServiceError)
-    await expect(pd.gc.updateService('gc_worker', 10n, 60n)).rejects.toBeInstanceOf(InvalidServiceError)
-    await expect(pd.gc.updateService('', 10n, 60n)).rejects.toBeInstanceOf(InvalidServiceError)
+    await pd.gc.updateServiceSafePoint('a', 10n, 100n)
+    await pd.gc.updateServiceSafePoint('a', 10n, 0n)
+    expect(pd.gc.serviceSafePoints().map(({ serviceId }) => serviceId)).toEqual(['gc_worker'])
+    await expect(pd.gc.updateServiceSafePoint('gc_worker', 10n, -1n)).rejects.toBeInstanceOf(InvalidServiceError)
+    await expect(pd.gc.updateServiceSafePoint('gc_worker', 10n, 60n)).rejects.toBeInstanceOf(InvalidServiceError)
+    await expect(pd.gc.updateServiceSafePoint('', 10n, 60n)).rejects.toBeInstanceOf(InvalidServiceError)
     await pd.close()
   })
 
   it('do not overflow with a very large TTL', async () => {
     const { pd } = await sample()
-    await pd.gc.updateService('a', 10n, neverExpires - 5n)
-    expect(pd.gc.services()[0]?.expiresAt).toBe(neverExpires)
+    await pd.gc.updateServiceSafePoint('a', 10n, neverExpires - 5n)
+    expect(pd.gc.serviceSafePoints()[0]?.expiresAt).toBe(neverExpires)
     await pd.close()
   })
 })
@@ -112,8 +112,8 @@ describe('GC states', () => {
   it('share their state with the older API in both directions', async () => {
     const fixture = await sample()
     const { gc } = fixture.pd
-    await gc.updateService('gc_worker', 5n, neverExpires)
-    await gc.updateService('log-backup', 40n, 100n)
+    await gc.updateServiceSafePoint('gc_worker', 5n, neverExpires)
+    await gc.updateServiceSafePoint('log-backup', 40n, 100n)
     expect(gc.state().barriers.map(({ id, timestamp }) => [id, timestamp])).toEqual([['log-backup', 40n]])
     expect((await gc.advanceTxnSafePoint(99n)).newTxnSafePoint).toBe(40n)
     expect(new TextDecoder().decode(fixture.pd.etcd.get(savedSafePointKey))).toBe('40')

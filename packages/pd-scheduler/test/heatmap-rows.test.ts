@@ -19,7 +19,7 @@ function rowsWith(reports: readonly (readonly [start: string, end: string, bytes
 /** The rows with their bytes, as text. */
 function format(rows: HeatmapRows): string {
   const keys = rows.startKeys.map((each) => new TextDecoder().decode(each) || '-')
-  const [bytes] = rows.endColumn()
+  const [bytes] = rows.closeColumn()
   return keys.map((name, at) => `${name}:${bytes![at]}`).join(' ')
 }
 
@@ -69,7 +69,7 @@ describe('heatmap rows', () => {
       names.forEach((name, at) => {
         rows.record(range(name, names[at + 1] ?? ''), written(name === 'p' ? 1000 : 1), 1, 0)
       })
-      rows.endColumn()
+      rows.closeColumn()
       rows.rebalanceRows()
     }
     const keys = rows.startKeys.map((each) => new TextDecoder().decode(each))
@@ -90,7 +90,7 @@ describe('heatmap rows', () => {
         expect(keys.length).toBeLessThanOrEqual(maxRowCount)
         expect(keys[0]).toHaveLength(0)
         for (let at = 1; at < keys.length; at++) expect(compareBytes(keys[at - 1]!, keys[at]!)).toBeLessThan(0)
-        const sum = rows.endColumn()[0]!.reduce((total, each) => total + each, 0)
+        const sum = rows.closeColumn()[0]!.reduce((total, each) => total + each, 0)
         expect(sum).toBeCloseTo(valid.reduce((total, [, , bytes]) => total + bytes, 0))
       }),
     )
@@ -104,7 +104,7 @@ describe('heatmap rows', () => {
       [`${long}y`, '', 4],
     ])
     expect(rows.startKeys.map(({ length }) => length)).toEqual([0, 126])
-    expect(rows.endColumn()[0]!.reduce((total, each) => total + each, 0)).toBe(7)
+    expect(rows.closeColumn()[0]!.reduce((total, each) => total + each, 0)).toBe(7)
   })
 })
 

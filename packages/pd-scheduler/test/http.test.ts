@@ -170,7 +170,7 @@ describe('HTTP routes', () => {
   it('show and remove service safe points', async () => {
     const { pd, send, get, status } = await sample()
     await pd.updateGcSafePoint(2n ** 58n + 1n)
-    await pd.gc.updateService('br', 2n ** 61n + 1n, 60n)
+    await pd.gc.updateServiceSafePoint('br', 2n ** 61n + 1n, 60n)
     const { body } = (await send('/pd/api/v1/gc/safepoint'))!
     expect(body).toContain(`"gc_safe_point": ${2n ** 58n + 1n}\n`)
     expect(body).toContain(`"safe_point": ${2n ** 61n + 1n}\n`)

@@ -99,7 +99,7 @@ describe('Key Visualizer history', () => {
       }
     }
     await minutes(30)
-    clock.stepWall(-20 * minuteMs)
+    clock.stepWallClock(-20 * minuteMs)
     await minutes(30)
     const { columns } = visualizer.history
     for (let at = 1; at < columns.length; at++) {
@@ -113,7 +113,7 @@ describe('Key Visualizer history', () => {
     for (let minute = 0; minute <= 36 * 60; minute++) {
       visualizer.record(range('', 'm'), written(100), 60)
       visualizer.record(range('m', ''), written(minute % 2 === 0 ? 1000 : 3000), 60)
-      clock.stepWall(minuteMs)
+      clock.stepWallClock(minuteMs)
     }
     const { columns } = visualizer.history
     const counts = new Map<number, number>()
@@ -135,7 +135,7 @@ describe('Key Visualizer history', () => {
     const { clock, visualizer } = await sampleVisualizer()
     for (let half = 0; half <= 40 * 48; half++) {
       visualizer.record(range('', ''), written(3000), 30 * 60)
-      clock.stepWall(30 * minuteMs)
+      clock.stepWallClock(30 * minuteMs)
     }
     const { columns } = visualizer.history
     const days = (columns.at(-1)!.endMs - columns[0]!.startMs) / 86_400_000
@@ -156,7 +156,7 @@ describe('Key Visualizer history', () => {
         const index = random.uint32() % count
         visualizer.record({ startKey: name(index), endKey: name(index + 1) }, written(random.uint32() % 10_000), 60)
       }
-      clock.stepWall(minuteMs)
+      clock.stepWallClock(minuteMs)
     }
     const { columns, boundaries } = visualizer.history
     for (const { rowCount } of columns) expect(rowCount).toBeLessThanOrEqual(2048)

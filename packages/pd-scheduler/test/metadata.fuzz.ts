@@ -4,7 +4,7 @@ import type { FuzzTarget } from '@stratakv/testkit'
 import { crc32 } from '../src/crc32.ts'
 import { MetadataCorruptionError, MetadataValueError, MetadataVersionError } from '../src/errors.ts'
 import { decodeEntry, type EtcdKeyValue } from '../src/etcd-kv.ts'
-import { decodeService, type ServiceSafePointRecord } from '../src/gc-safe-points.ts'
+import { decodeServiceSafePoint, type ServiceSafePointRecord } from '../src/gc-safe-points.ts'
 import {
   encodeHeader,
   encodeRecord,
@@ -158,7 +158,7 @@ export const serviceSafePointTarget: FuzzTarget<ServiceSafePointRecord> = {
   name: 'pd-scheduler/service-safe-point',
   expectedErrors: [MetadataValueError],
   seeds: () => ['{"safePoint":"449000000000000000","expiresAt":"9223372036854775807"}'].map(text),
-  decode: (input) => valuesOf(input).decodeAll(metadataKeys.serviceSafePointPrefix, decodeService)[0]!,
+  decode: (input) => valuesOf(input).decodeAll(metadataKeys.serviceSafePointPrefix, decodeServiceSafePoint)[0]!,
   check({ safePoint, expiresAt }) {
     assert(
       typeof safePoint === 'bigint' && safePoint >= 0n && typeof expiresAt === 'bigint',

@@ -132,7 +132,7 @@ describe('a group of members', () => {
     await group.clock.settle(bootstrap(pd), 1000)
     // The log engine periodically requests a purge, and the leader compacts old entries.
     for (let count = 0; count < 60; count++) {
-      await group.clock.settle(pd.gc.updateService(`s${count}`, 1n, 1000n), 1000)
+      await group.clock.settle(pd.gc.updateServiceSafePoint(`s${count}`, 1n, 1000n), 1000)
       await group.clock.advance(400)
     }
     await group.clock.settle(away.start(), 1000)
@@ -141,7 +141,7 @@ describe('a group of members', () => {
     group.machines.find((machine) => machine !== leader && machine !== away)!.crash()
     await group.clock.settle(leader.member!.transferLeader(away.member!.self.id), 5000)
     await group.until(() => away.member!.current !== undefined)
-    expect(away.member!.current!.gc.services()).toHaveLength(61)
+    expect(away.member!.current!.gc.serviceSafePoints()).toHaveLength(61)
     await group.stop()
   })
 })

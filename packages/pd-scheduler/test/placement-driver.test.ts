@@ -113,7 +113,7 @@ describe('embedded PD', () => {
         const timestamp = await clock.settle(pd.timestamps(count), 1000)
         expect(timestamp - BigInt(count - 1) > last).toBe(true)
         last = timestamp
-        clock.stepWall((rng.uint32() % 4000) - 2000)
+        clock.stepWallClock((rng.uint32() % 4000) - 2000)
         await clock.advance(rng.uint32() % 500)
       }
       await pd.close()

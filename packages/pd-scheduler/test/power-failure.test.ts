@@ -61,7 +61,7 @@ async function lifeWithCuts(seed: number): Promise<Cut[]> {
   for (let step = 0; step < 30; step++) {
     const stepMs = random.uint32() % 2500
     await clock.advance(stepMs)
-    if (random.uint32() % 4 === 0) clock.stepWall(-(random.uint32() % 5000))
+    if (random.uint32() % 4 === 0) clock.stepWallClock(-(random.uint32() % 5000))
     await Promise.all([timestamps(1 + (random.uint32() % 200_000)), ids(1 + (random.uint32() % 700))])
     if (step % 5 === 0) {
       await pd.putStore(storeMeta(10 + step))

@@ -37,7 +37,7 @@ describe('region cache', () => {
     expect(reported.count).toBe(1)
     expect(reported.byId(2)?.region).toEqual(known)
     expect(reported.byId(3)).toBe(undefined)
-    expect(reported.load(1).regionCount).toBe(1)
+    expect(reported.storeLoad(1).regionCount).toBe(1)
   })
 
   it('accepts heartbeats with the same or a newer epoch', () => {
@@ -120,14 +120,14 @@ describe('region cache', () => {
     const three = region(2, ['', 'm'], { version: 2, stores: [1, 2, 3] })
     reported.report(report(three, { approximateSizeBytes: 10 * MiB, pendingPeers: [three.peers[2]!] }))
     reported.report(report(region(5, ['m', ''], { version: 2, stores: [1] }), { approximateSizeBytes: 3 * MiB }))
-    expect(reported.load(1)).toEqual({
+    expect(reported.storeLoad(1)).toEqual({
       regionCount: 2,
       regionSizeMiB: 13,
       leaderCount: 2,
       leaderSizeMiB: 13,
       pendingPeerCount: 0,
     })
-    expect(reported.load(3)).toEqual({
+    expect(reported.storeLoad(3)).toEqual({
       regionCount: 1,
       regionSizeMiB: 10,
       leaderCount: 0,
@@ -135,14 +135,14 @@ describe('region cache', () => {
       pendingPeerCount: 1,
     })
     reported.report(report(three, { leader: three.peers[1]!, term: 6, approximateSizeBytes: 20 * MiB }))
-    expect(reported.load(1)).toEqual({
+    expect(reported.storeLoad(1)).toEqual({
       regionCount: 2,
       regionSizeMiB: 23,
       leaderCount: 1,
       leaderSizeMiB: 3,
       pendingPeerCount: 0,
     })
-    expect(reported.load(2)).toEqual({
+    expect(reported.storeLoad(2)).toEqual({
       regionCount: 1,
       regionSizeMiB: 20,
       leaderCount: 1,
@@ -152,7 +152,7 @@ describe('region cache', () => {
     const merged = region(5, wholeRange, { version: 4, stores: [3] })
     expect(reported.report(report(merged)).removed.map((state) => state.region.id)).toEqual([2])
     for (const store of [1, 2]) {
-      expect(reported.load(store)).toEqual({
+      expect(reported.storeLoad(store)).toEqual({
         regionCount: 0,
         regionSizeMiB: 0,
         leaderCount: 0,
@@ -160,8 +160,8 @@ describe('region cache', () => {
         pendingPeerCount: 0,
       })
     }
-    expect(reported.load(3).regionCount).toBe(1)
-    expect(reported.onStore(3).map((state) => state.region.id)).toEqual([5])
+    expect(reported.storeLoad(3).regionCount).toBe(1)
+    expect(reported.regionsOnStore(3).map((state) => state.region.id)).toEqual([5])
   })
 
   it('keeps the newest buckets across heartbeats', () => {

@@ -27,7 +27,7 @@ export function sampleView(storeCount: number, given: Partial<PlacementConfig> =
   const table = new Map<StoreId, StoreView>()
   const busyRegions = new Set<number>()
   const flows = new RegionFlows(() => reported.count)
-  const withLoad = (store: StoreView): StoreView => ({ ...store, load: reported.load(store.id) })
+  const withLoad = (store: StoreView): StoreView => ({ ...store, load: reported.storeLoad(store.id) })
   for (let id = 1; id <= storeCount; id++) table.set(id, sampleStore(id))
   const config = resolvePlacementConfig(given)
   const rule = defaultRule(config)

@@ -64,7 +64,7 @@ describe('store registry', () => {
     const record = (lastHeartbeatMs: number, state: 'up' | 'offline' | 'tombstone' = 'up') => ({
       meta: storeMeta(1, { state }),
       ...defaultStoreSettings,
-      report: undefined,
+      stats: undefined,
       lastHeartbeatMs,
     })
     const since = 1_000_000

@@ -4,40 +4,40 @@ import { sampleStore } from './sample-view.ts'
 
 /** Simulates stores that execute `capacity` concurrent transfers in 20 ms each. Further transfers are queued. */
 function transfer(window: TransferWindow, capacity: number, count: number): void {
-  for (let ended = 0; ended < count; ended++) window.onTransferFinished(20 * Math.max(1, window.count / capacity))
+  for (let ended = 0; ended < count; ended++) window.onTransferFinished(20 * Math.max(1, window.size / capacity))
 }
 
 describe('transfer window', () => {
   it('finds the capacity of the stores within a few hundred transfers, and adapts when it changes', () => {
     const window = new TransferWindow()
     transfer(window, 20, 300)
-    expect(window.count).toBeGreaterThan(20)
-    expect(window.count).toBeLessThanOrEqual(51)
+    expect(window.size).toBeGreaterThan(20)
+    expect(window.size).toBeLessThanOrEqual(51)
     transfer(window, 5, 300)
-    expect(window.count).toBeLessThanOrEqual(13)
+    expect(window.size).toBeLessThanOrEqual(13)
     transfer(window, 1000, 20_000)
-    expect(window.count).toBe(128)
+    expect(window.size).toBe(128)
   })
 
   it('keeps its size when the stores are slower for another reason', () => {
     const window = new TransferWindow()
     transfer(window, 20, 300)
     // Each transfer takes five times as long, however few there are.
-    for (let ended = 0; ended < 1500; ended++) window.onTransferFinished(100 * Math.max(1, window.count / 20))
-    expect(window.count).toBeGreaterThan(20)
-    expect(window.count).toBeLessThanOrEqual(51)
+    for (let ended = 0; ended < 1500; ended++) window.onTransferFinished(100 * Math.max(1, window.size / 20))
+    expect(window.size).toBeGreaterThan(20)
+    expect(window.size).toBeLessThanOrEqual(51)
   })
 
   it('keeps client latency near its baseline, and grows again when latency has dropped', () => {
     const window = new TransferWindow()
     const counts: number[] = []
     // Clients wait for 10 ms, and longer when more than 30 leaders move at a time.
-    const waitMs = (capacity: number) => 10 + Math.max(0, window.count - capacity)
+    const waitMs = (capacity: number) => 10 + Math.max(0, window.size - capacity)
     window.observe(sampleStore(1, { reportedAtMs: 1, proposeWaitMs: 10 }))
     for (let report = 1; report <= 40; report++) {
       transfer(window, 1000, 500)
       window.observe(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs: waitMs(report <= 20 ? 30 : 1000) }))
-      counts.push(window.count)
+      counts.push(window.size)
     }
     expect(Math.max(...counts.slice(5, 20))).toBeLessThanOrEqual(30 + 10 + 16)
     expect(counts.at(-1)).toBe(128)
@@ -56,12 +56,12 @@ describe('transfer window', () => {
       note(report, 500 * 2 ** report)
     }
     expect(window.slowStore).toMatchObject({ storeId: 1, metric: 'loopDelayMs' })
-    expect(window.count).toBe(4)
+    expect(window.size).toBe(4)
     // The store is gone. Others report that they are healthy.
     for (let report = 24; report < 40; report++) window.observe(sampleStore(2, { reportedAtMs: report * 10_000 }))
     expect(window.slowStore).toBe(undefined)
     transfer(window, 1000, 2000)
-    expect(window.count).toBeGreaterThan(50)
+    expect(window.size).toBeGreaterThan(50)
   })
 
   it('is not throttled by latency from before the transfers, or during only a few of them', () => {

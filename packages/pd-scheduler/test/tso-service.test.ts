@@ -94,7 +94,7 @@ describe('timestamp service', () => {
     saves[0]!.succeed()
     await first
     // Each takes a whole millisecond, so each needs a forced step of its own.
-    clock.stepWall(-60_000)
+    clock.stepWallClock(-60_000)
     const greedy = Array.from({ length: 5 }, () => tso.allocate(logicalCount))
     const results = await clock.settle(Promise.all(greedy), 1000)
     expect(new Set(results.map(physicalMs)).size).toBe(5)

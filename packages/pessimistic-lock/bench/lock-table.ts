@@ -18,7 +18,7 @@ function usedBytes(): number {
   return heapUsed + external
 }
 
-function lockAt(index: number): MemoryLockEntry {
+function createLock(index: number): MemoryLockEntry {
   const key = new TextEncoder().encode(`user${String(index).padStart(16, '0')}`)
   const startTs = 430_000_000_000_000_000n + BigInt(index)
   const lock = { primary: key, startTs, ttlMs: 3_000, forUpdateTs: startTs + 5n, minCommitTs: startTs + 6n }
@@ -28,15 +28,15 @@ function lockAt(index: number): MemoryLockEntry {
 const table = createLockTable({ telemetry: noTelemetry() })
 const regions = Array.from(
   { length: regionCount },
-  (_, at): Region => ({
-    id: at + 1,
+  (_, index): Region => ({
+    id: index + 1,
     startKey: emptyBytes,
     endKey: emptyBytes,
     epoch: { confVer: 1, version: 1 },
     peers: [],
   }),
 )
-const keys = Array.from({ length: lockCount }, (_, index) => lockAt(index).key)
+const keys = Array.from({ length: lockCount }, (_, index) => createLock(index).key)
 const before = usedBytes()
 for (const region of regions) table.observer.onBecomeLeader?.(region, 6, true)
 const locksOf = (index: number) => table.forRegion(regions[index % regionCount]!, 6)
@@ -45,22 +45,22 @@ console.log(
   `${cpus()[0]?.model}, node ${process.version}, ${lockCount} locks in ${regionCount} regions, keys of 20 bytes`,
 )
 
-function report(name: string, run: (index: number) => void): void {
+function measure(name: string, run: (index: number) => void): void {
   const start = clock.now()
   for (let index = 0; index < lockCount; index++) run(index)
   const nanoseconds = ((clock.now() - start) * 1e6) / lockCount
   console.log(`${name.padEnd(40)}${Math.round(nanoseconds).toString().padStart(8)} ns`)
 }
 
-report('acquire, including lock creation', (index) => {
-  if (locksOf(index).acquire([lockAt(index)]) !== 'acquired') throw new Error('a lock was rejected')
+measure('acquire, including lock creation', (index) => {
+  if (locksOf(index).acquire([createLock(index)]) !== 'acquired') throw new Error('a lock was rejected')
 })
 const bytes = usedBytes() - before
 console.log(`memory: ${(bytes / 2 ** 20).toFixed(1)} MiB, ${Math.round(bytes / lockCount)} bytes for each lock`)
-report('get', (index) => {
+measure('get', (index) => {
   if (locksOf(index).get(keys[index]!) === undefined) throw new Error('a lock is missing')
 })
-report('remove', (index) => locksOf(index).beginRemoval([keys[index]!])?.finish())
-report('get in a region without locks', (index) => {
+measure('remove', (index) => locksOf(index).beginRemoval([keys[index]!])?.finish())
+measure('get in a region without locks', (index) => {
   if (locksOf(index).get(keys[index]!) !== undefined) throw new Error('a lock was left')
 })

@@ -9,13 +9,18 @@ import {
   type Telemetry,
   type WaitForEdge,
 } from '@stratakv/core'
-import { type DeadlockLink, type DeadlockRequest, type DeadlockServer, deadlockLinkCheck } from './deadlock-link.ts'
+import {
+  type DeadlockClient,
+  type DeadlockRequest,
+  type DeadlockServer,
+  deadlockClientCheck,
+} from './deadlock-client.ts'
 import { LeaderStream } from './leader-stream.ts'
 import { type Deadlock, WaitForGraph } from './wait-for-graph.ts'
 
 export interface DeadlockDetectorDeps {
   readonly clock: Clock
-  readonly link: DeadlockLink
+  readonly client: DeadlockClient
   readonly telemetry: Telemetry
 }
 
@@ -61,7 +66,7 @@ export interface DeadlockDetector extends DeadlockDetection, DeadlockServer {
 
 const deadlockDetectorDepsCheck = is.object<DeadlockDetectorDeps>({
   clock: is.clock,
-  link: deadlockLinkCheck,
+  client: deadlockClientCheck,
   telemetry: is.telemetry,
 })
 const deadlockDetectorOptionsCheck = is.options<DeadlockDetectorOptions>({ edgeTtlMs: is.nonNegative })
@@ -74,7 +79,7 @@ export function createDeadlockDetector(
 ): DeadlockDetector {
   checkArgument('deps', deps, deadlockDetectorDepsCheck)
   checkArgument('options', options, deadlockDetectorOptionsCheck)
-  const { clock, link, telemetry } = deps
+  const { clock, client, telemetry } = deps
   const tasks = telemetry.counter({
     name: 'tikv_lock_manager_task_counter',
     help: 'Tasks of the waiter manager and the deadlock detector.',
@@ -94,7 +99,7 @@ export function createDeadlockDetector(
   /** ID of the first region if this store is its leader; otherwise `undefined`. */
   let firstRegionId: RegionId | undefined
   let onDeadlock = (_deadlock: Deadlock) => {}
-  const stream = new LeaderStream({ link, errors, onDeadlock: (deadlock) => reportDeadlock(deadlock) })
+  const stream = new LeaderStream({ client, errors, onDeadlock: (deadlock) => reportDeadlock(deadlock) })
   leaderGauge.set(0)
 
   function reportDeadlock(deadlock: Deadlock): void {

@@ -5,20 +5,20 @@
  */
 
 export {
+  type DeadlockClient,
+  type DeadlockRequest,
+  type DeadlockServer,
+  type DeadlockStream,
+  type DeadlockStreamListener,
+  inProcessDeadlockClient,
+} from './deadlock-client.ts'
+export {
   createDeadlockDetector,
   type DeadlockDetection,
   type DeadlockDetector,
   type DeadlockDetectorDeps,
   type DeadlockDetectorOptions,
 } from './deadlock-detector.ts'
-export {
-  type DeadlockLink,
-  type DeadlockRequest,
-  type DeadlockServer,
-  type DeadlockStream,
-  type DeadlockStreamListener,
-  inProcessDeadlockLink,
-} from './deadlock-link.ts'
 export { fingerprint64 } from './fingerprint.ts'
 export {
   createLockTable,

@@ -1,5 +1,5 @@
 import type { Counter } from '@stratakv/core'
-import type { DeadlockLink, DeadlockRequest, DeadlockStream } from './deadlock-link.ts'
+import type { DeadlockClient, DeadlockRequest, DeadlockStream } from './deadlock-client.ts'
 import type { Deadlock } from './wait-for-graph.ts'
 
 /** Maximum number of requests queued for a stream. Further ones are dropped. */
@@ -11,7 +11,7 @@ const maxQueueLength = 10_000
 const maxAttempts = 2
 
 export interface LeaderStreamDeps {
-  readonly link: DeadlockLink
+  readonly client: DeadlockClient
   /** Error counter, labeled by reason. */
   readonly errors: Counter
   readonly onDeadlock: (deadlock: Deadlock) => void
@@ -72,12 +72,12 @@ export class LeaderStream {
 
   /** Opens a stream to the leader. Returns false if the queue was reset or dropped in the meantime. */
   async #connect(): Promise<boolean> {
-    const { link, errors, onDeadlock } = this.#deps
+    const { client, errors, onDeadlock } = this.#deps
     const resetCount = this.#resetCount
     errors.add(1, 'reconnect_leader')
     // Declared before the call, because the stream may end, and `onEnd` read this variable, before `connect` resolves.
     let stream: DeadlockStream | undefined
-    stream = await link.connect({
+    stream = await client.connect({
       onDeadlock,
       onEnd: () => {
         if (this.#stream === stream) this.#stream = undefined

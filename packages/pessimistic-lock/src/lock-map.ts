@@ -4,11 +4,11 @@ import { hashKey } from '@stratakv/mvcc'
 /**
  * Overhead counted per lock, in addition to its key and primary key. It is the size of TiKV's pessimistic lock struct.
  */
-const structBytes = 48
+const lockOverheadBytes = 48
 
 /** The size of a lock, as TiKV counts it. */
 function bytesOf({ key, lock }: MemoryLockEntry): number {
-  return key.length + lock.primary.length + structBytes
+  return key.length + lock.primary.length + lockOverheadBytes
 }
 
 /** One lock. Its key and primary share one buffer, because each Uint8Array has 230 bytes of overhead. */
@@ -28,10 +28,10 @@ export class LockEntry {
   readonly #forUpdateTs: Timestamp
   readonly #minCommitTs: Timestamp
 
-  constructor(hash: number, locked: MemoryLockEntry) {
-    const { key, lock } = locked
+  constructor(hash: number, entry: MemoryLockEntry) {
+    const { key, lock } = entry
     this.hash = hash
-    this.bytes = bytesOf(locked)
+    this.bytes = bytesOf(entry)
     this.#keyAndPrimary = new Uint8Array(key.length + lock.primary.length)
     this.#keyAndPrimary.set(key)
     this.#keyAndPrimary.set(lock.primary, key.length)
@@ -62,7 +62,7 @@ export class LockEntry {
   hasKey(key: Uint8Array): boolean {
     if (key.length !== this.#keyLength) return false
     // Compare from the end, because keys in the same region tend to share a prefix.
-    for (let at = key.length - 1; at >= 0; at--) if (key[at] !== this.#keyAndPrimary[at]) return false
+    for (let index = key.length - 1; index >= 0; index--) if (key[index] !== this.#keyAndPrimary[index]) return false
     return true
   }
 }
@@ -116,24 +116,24 @@ export class LockMap {
    */
   growthBytes(locks: readonly MemoryLockEntry[]): number {
     let growthBytes = 0
-    for (const locked of locks) growthBytes += bytesOf(locked) - (this.get(locked.key)?.bytes ?? 0)
+    for (const entry of locks) growthBytes += bytesOf(entry) - (this.get(entry.key)?.bytes ?? 0)
     return growthBytes
   }
 
   /** Inserts or replaces a lock. The buffers are copied. */
-  put(locked: MemoryLockEntry): void {
-    const hash = hashOf(locked.key)
-    const replaced = this.#find(hash, locked.key)
+  put(entry: MemoryLockEntry): void {
+    const hash = hashOf(entry.key)
+    const replaced = this.#find(hash, entry.key)
     if (replaced !== undefined) this.delete(replaced)
-    this.#add(new LockEntry(hash, locked))
+    this.#add(new LockEntry(hash, entry))
   }
 
   delete(entry: LockEntry): void {
     const first = this.#buckets.get(entry.hash)
     if (first !== entry) {
-      let before = first!
-      while (before.next !== entry) before = before.next!
-      before.next = entry.next
+      let previous = first!
+      while (previous.next !== entry) previous = previous.next!
+      previous.next = entry.next
     } else if (entry.next !== undefined) this.#buckets.set(entry.hash, entry.next)
     else this.#buckets.delete(entry.hash)
     entry.next = undefined

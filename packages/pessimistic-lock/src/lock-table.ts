@@ -95,7 +95,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
   checkArgument('options', options, lockTableOptionsCheck)
   const { telemetry } = deps
   const { maxRegionBytes = defaultMaxRegionBytes, maxTotalBytes = 100 * 1024 * 1024 } = options
-  const acquired = telemetry.counter({
+  const acquireCounter = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',
     help: 'In-memory pessimistic lock requests by result: success, or full if the memory limit was reached.',
     labels: ['result'],
@@ -117,11 +117,11 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     const growthBytes = entries.growthBytes(locks)
     if (memory.usedBytes + growthBytes > maxTotalBytes) for (const regionId of unclaimed.keys()) dropUnclaimed(regionId)
     if (entries.bytes + growthBytes > maxRegionBytes || memory.usedBytes + growthBytes > maxTotalBytes) {
-      acquired.add(1, 'full')
+      acquireCounter.add(1, 'full')
       return 'rejected'
     }
-    for (const locked of locks) entries.put(locked)
-    acquired.add(1, 'success')
+    for (const entry of locks) entries.put(entry)
+    acquireCounter.add(1, 'success')
     return 'acquired'
   }
 
@@ -147,9 +147,9 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
         entries.delete(entry)
         continue
       }
-      const moved = unclaimed.get(target.id) ?? new LockMap(memory)
-      unclaimed.set(target.id, moved)
-      entries.moveTo(moved, entry)
+      const targetLocks = unclaimed.get(target.id) ?? new LockMap(memory)
+      unclaimed.set(target.id, targetLocks)
+      entries.moveTo(targetLocks, entry)
     }
   }
 
@@ -170,10 +170,10 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       // store, so the locks are stale.
       dropUnclaimed(region.id)
       if (change.type === 'merge') dropUnclaimed(change.source.id)
-      const changed = leaderRegions.get(region.id)
-      if (changed === undefined) return
-      changed.region = region
-      if (change.type === 'split') moveToSplitRegions(changed, change.created)
+      const leaderRegion = leaderRegions.get(region.id)
+      if (leaderRegion === undefined) return
+      leaderRegion.region = region
+      if (change.type === 'split') moveToSplitRegions(leaderRegion, change.created)
     },
 
     beforeHandover({ id }: Region, write: WriteBeforeHandover) {
@@ -196,8 +196,8 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
     observer,
 
     forRegion(region: Region, term: Term): MemoryLocks {
-      const known = leaderRegions.get(region.id)
-      return known?.term === term ? known.locksFor(region) : staleLocks
+      const leaderRegion = leaderRegions.get(region.id)
+      return leaderRegion?.term === term ? leaderRegion.locksFor(region) : staleLocks
     },
 
     removeRange(start: Uint8Array, end: Uint8Array): void {

@@ -105,7 +105,7 @@ class RegionLocks implements MemoryLocks {
       removed ??= []
       removed.push(entry)
     }
-    return removed && removalOf(removed)
+    return removed && createRemoval(removed)
   }
 
   get #isCurrent(): boolean {
@@ -120,7 +120,7 @@ class RegionLocks implements MemoryLocks {
   }
 }
 
-function removalOf(entries: readonly LockEntry[]): LockRemoval {
+function createRemoval(entries: readonly LockEntry[]): LockRemoval {
   return {
     finish() {
       for (const entry of entries) entry.owner?.delete(entry)

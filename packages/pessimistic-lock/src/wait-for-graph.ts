@@ -3,7 +3,7 @@ import { checkArgument, type Instant, is, type Timestamp, type WaitForEdge, wait
 /** A cycle of waiting transactions. */
 export interface Deadlock {
   /** Hash of a key that the requesting transaction has locked and that its predecessor in the cycle is waiting for. */
-  readonly heldKeyHash: bigint
+  readonly deadlockKeyHash: bigint
   /** The wait chain. It starts with the lock holder and ends with the edge that closed the cycle. */
   readonly chain: readonly WaitForEdge[]
 }
@@ -52,7 +52,9 @@ export class WaitForGraph {
 
   /** All stored edges, including expired ones that have not been removed yet. */
   get edges(): readonly WaitForEdge[] {
-    return [...this.#edgesByWaiter.values()].flatMap((targets) => [...targets.values()].flatMap(({ edges }) => edges))
+    return [...this.#edgesByWaiter.values()].flatMap((groupsByHolder) =>
+      [...groupsByHolder.values()].flatMap(({ edges }) => edges),
+    )
   }
 
   /** Returns the deadlock if the edge would close a cycle. Otherwise adds the edge and returns `undefined`. */
@@ -60,10 +62,10 @@ export class WaitForGraph {
     checkArgument('edge', edge, waitForEdgeCheck)
     checkArgument('now', now, is.anyNumber)
     this.#removeExpired(now)
-    const known = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
-    if (known === undefined || this.#isExpired(known, now)) {
+    const existingGroup = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
+    if (existingGroup === undefined || this.#isExpired(existingGroup, now)) {
       const chain = this.#findPath(edge.waitsForTs, edge.startTs, now)
-      if (chain !== undefined) return { heldKeyHash: chain.at(-1)!.keyHash, chain: [...chain, edge] }
+      if (chain !== undefined) return { deadlockKeyHash: chain.at(-1)!.keyHash, chain: [...chain, edge] }
     }
     this.#add(edge, now)
     return undefined
@@ -74,9 +76,9 @@ export class WaitForGraph {
     checkArgument('waitForEdge', waitForEdge, waitForEdgeCheck)
     const { startTs, waitsForTs, keyHash } = waitForEdge
     const edges = this.#edgesByWaiter.get(startTs)?.get(waitsForTs)?.edges
-    const at = edges?.findIndex((edge) => edge.keyHash === keyHash) ?? -1
-    if (edges === undefined || at < 0) return
-    edges.splice(at, 1)
+    const index = edges?.findIndex((edge) => edge.keyHash === keyHash) ?? -1
+    if (edges === undefined || index < 0) return
+    edges.splice(index, 1)
     this.#edgeCount--
     if (edges.length === 0) this.#delete(startTs, waitsForTs)
   }
@@ -93,30 +95,30 @@ export class WaitForGraph {
   }
 
   #add(edge: WaitForEdge, now: Instant): void {
-    const old = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
+    const existingGroup = this.#edgesByWaiter.get(edge.startTs)?.get(edge.waitsForTs)
     // Drop an expired group first. Otherwise refreshing `registeredAt` would revive its edges for other keys.
-    if (old !== undefined && this.#isExpired(old, now)) this.#delete(edge.startTs, edge.waitsForTs)
-    let targets = this.#edgesByWaiter.get(edge.startTs)
-    let group = targets?.get(edge.waitsForTs)
+    if (existingGroup !== undefined && this.#isExpired(existingGroup, now)) this.#delete(edge.startTs, edge.waitsForTs)
+    let groupsByHolder = this.#edgesByWaiter.get(edge.startTs)
+    let group = groupsByHolder?.get(edge.waitsForTs)
     if (group !== undefined) group.registeredAt = now
     if (group?.edges.some(({ keyHash }) => keyHash === edge.keyHash) || this.#edgeCount >= this.#maxEdgeCount) return
-    if (targets === undefined) {
-      targets = new Map()
-      this.#edgesByWaiter.set(edge.startTs, targets)
+    if (groupsByHolder === undefined) {
+      groupsByHolder = new Map()
+      this.#edgesByWaiter.set(edge.startTs, groupsByHolder)
     }
     if (group === undefined) {
       group = { edges: [], registeredAt: now }
-      targets.set(edge.waitsForTs, group)
+      groupsByHolder.set(edge.waitsForTs, group)
     }
     group.edges.push(edge)
     this.#edgeCount++
   }
 
   #delete(startTs: Timestamp, waitsForTs: Timestamp): void {
-    const targets = this.#edgesByWaiter.get(startTs)
-    this.#edgeCount -= targets?.get(waitsForTs)?.edges.length ?? 0
-    targets?.delete(waitsForTs)
-    if (targets?.size === 0) this.#edgesByWaiter.delete(startTs)
+    const groupsByHolder = this.#edgesByWaiter.get(startTs)
+    this.#edgeCount -= groupsByHolder?.get(waitsForTs)?.edges.length ?? 0
+    groupsByHolder?.delete(waitsForTs)
+    if (groupsByHolder?.size === 0) this.#edgesByWaiter.delete(startTs)
   }
 
   /** A path of wait-for edges from `from` to `to`, if there is one. */
@@ -124,13 +126,14 @@ export class WaitForGraph {
     /** The edge by which the search reached each transaction. */
     const reachedBy = new Map<Timestamp, WaitForEdge | undefined>([[from, undefined]])
     const stack = [from]
-    for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
-      for (const [next, group] of this.#edgesByWaiter.get(at) ?? []) {
+    for (let current = stack.pop(); current !== undefined; current = stack.pop()) {
+      for (const [next, group] of this.#edgesByWaiter.get(current) ?? []) {
         if (this.#isExpired(group, now)) continue
         const edge = group.edges[0]!
         if (next === to) {
           const path = [edge]
-          for (let step = reachedBy.get(at); step !== undefined; step = reachedBy.get(step.startTs)) path.push(step)
+          for (let step = reachedBy.get(current); step !== undefined; step = reachedBy.get(step.startTs))
+            path.push(step)
           return path.reverse()
         }
         if (reachedBy.has(next)) continue
@@ -152,8 +155,8 @@ export class WaitForGraph {
   #removeExpired(now: Instant): void {
     if (now - this.#lastCleanupAt < this.edgeTtlMs) return
     this.#lastCleanupAt = now
-    for (const [startTs, targets] of this.#edgesByWaiter) {
-      for (const [waitsForTs, group] of targets) {
+    for (const [startTs, groupsByHolder] of this.#edgesByWaiter) {
+      for (const [waitsForTs, group] of groupsByHolder) {
         if (this.#isExpired(group, now)) this.#delete(startTs, waitsForTs)
       }
     }

@@ -48,7 +48,7 @@ export interface WaiterManager extends LockWaits {
 /** Maximum number of concurrent waits. Further waits end immediately with `timeout`. */
 const maxWaitCount = 100_000
 
-const timeout: LockWaitResult = { type: 'timeout' }
+const timeoutResult: LockWaitResult = { type: 'timeout' }
 
 /** One waiter. `result` is what it receives at its deadline. */
 interface Waiter extends ActiveWait {
@@ -85,24 +85,24 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
   /** Waiters by key hash, in arrival order. */
   const waiters = new Map<number, Set<Waiter>>()
   let waitCount = 0
-  const tasks = telemetry.counter({
+  const taskCounter = telemetry.counter({
     name: 'tikv_lock_manager_task_counter',
     help: 'Tasks of the waiter manager and the deadlock detector.',
     labels: ['type'],
   })
-  const lifetime = telemetry.histogram({
+  const lifetimeHistogram = telemetry.histogram({
     name: 'tikv_lock_manager_waiter_lifetime_duration',
     help: 'How long transactions have waited for a lock, in seconds.',
   })
-  const status = telemetry.gauge({
+  const waitTableGauge = telemetry.gauge({
     name: 'tikv_lock_manager_wait_table_status',
     help: 'Number of waiting transactions and of keys being waited for.',
     labels: ['type'],
   })
 
   function updateMetrics(): void {
-    status.set(waitCount, 'txns')
-    status.set(waiters.size, 'locks')
+    waitTableGauge.set(waitCount, 'txns')
+    waitTableGauge.set(waiters.size, 'locks')
   }
   updateMetrics()
 
@@ -126,7 +126,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     waitCount--
     updateMetrics()
     waiter.timer?.cancel()
-    cleanUp(waiter)
+    unregisterEdge(waiter)
     waiter.resolve(result)
   }
 
@@ -135,7 +135,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
    * We do not, because every edge is already removed with its waiter, and a transaction that releases one lock while
    * waiting for another must stay in the graph.
    */
-  function cleanUp(waiter: Waiter): void {
+  function unregisterEdge(waiter: Waiter): void {
     if (waiter.isRegistered) detector.cleanUpWaitFor(waiter.edge)
     waiter.isRegistered = false
   }
@@ -147,7 +147,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     waiter.timer = clock.after(deadline - clock.now(), () => finish(waiter, waiter.result))
   }
 
-  detector.listen(({ heldKeyHash, chain }) => {
+  detector.listen(({ deadlockKeyHash, chain }) => {
     const closingEdge = chain.at(-1)!
     for (const waiter of waitersFor(closingEdge.key)) {
       const { startTs, waitsForTs } = waiter.edge
@@ -157,7 +157,7 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
         continue
       // The edge closed a cycle, so the detector did not store it.
       waiter.isRegistered = false
-      finish(waiter, { type: 'deadlock', heldKeyHash, chain })
+      finish(waiter, { type: 'deadlock', deadlockKeyHash, chain })
     }
   })
 
@@ -166,55 +166,55 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
 
     async wait({ key, startTs, lockTs, deadline, isFirstLock, tag, signal }) {
       const startedAt = clock.now()
-      tasks.add(1, 'wait_for')
+      taskCounter.add(1, 'wait_for')
       // A retry from the same transaction supersedes its earlier wait for this key.
-      for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeout)
-      if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeout
-      const copy = key.slice()
-      const edge = { startTs, waitsForTs: lockTs, key: copy, keyHash: fingerprint64(copy), tag: tag.slice() }
+      for (const waiter of waitersFor(key)) if (waiter.edge.startTs === startTs) finish(waiter, timeoutResult)
+      if (isClosed || deadline <= startedAt || signal?.aborted || waitCount >= maxWaitCount) return timeoutResult
+      const keyCopy = key.slice()
+      const edge = { startTs, waitsForTs: lockTs, key: keyCopy, keyHash: fingerprint64(keyCopy), tag: tag.slice() }
       let onAbort = () => {}
-      const ended = new Promise<LockWaitResult>((resolve) => {
-        const [hash, isRegistered] = [hashKey(copy), !isFirstLock]
-        const never = Number.POSITIVE_INFINITY
+      const resultPromise = new Promise<LockWaitResult>((resolve) => {
+        const [hash, isRegistered] = [hashKey(keyCopy), !isFirstLock]
+        const noDeadline = Number.POSITIVE_INFINITY
         const waiter: Waiter = {
           edge,
           startedAt,
           hash,
-          result: timeout,
-          deadline: never,
+          result: timeoutResult,
+          deadline: noDeadline,
           timer: undefined,
           isRegistered,
           resolve,
         }
-        onAbort = () => finish(waiter, timeout)
+        onAbort = () => finish(waiter, timeoutResult)
         add(waiter)
         shortenDeadline(waiter, Math.min(deadline, startedAt + waitTimeoutMs))
       })
       signal?.addEventListener('abort', onAbort)
       // `detect` may report a deadlock synchronously, so the waiter must already be in the table.
       if (!isFirstLock) detector.detect(edge)
-      const result = await ended
+      const result = await resultPromise
       signal?.removeEventListener('abort', onAbort)
-      lifetime.observe((clock.now() - startedAt) / 1_000)
+      lifetimeHistogram.observe((clock.now() - startedAt) / 1_000)
       return result
     },
 
     release({ startTs: lockTs, commitTs, keys }) {
       // Fast path: usually no transaction is waiting.
       if (waitCount === 0) return
-      tasks.add(1, 'wake_up')
+      taskCounter.add(1, 'wake_up')
       const wakeAt = clock.now() + wakeUpDelayMs
       for (const key of keys) {
         let oldest: Waiter | undefined
-        const released = waitersFor(key)
-        for (const waiter of released) {
+        const keyWaiters = waitersFor(key)
+        for (const waiter of keyWaiters) {
           waiter.result = { type: 'released', lockTs, commitTs }
           // The waiter no longer waits for the releasing transaction. After its retry, it may wait for another
           // transaction.
-          cleanUp(waiter)
+          unregisterEdge(waiter)
           if (oldest === undefined || waiter.edge.startTs < oldest.edge.startTs) oldest = waiter
         }
-        for (const waiter of released) {
+        for (const waiter of keyWaiters) {
           if (waiter === oldest) finish(waiter, waiter.result)
           else shortenDeadline(waiter, wakeAt)
         }
@@ -222,17 +222,17 @@ export function createWaiterManager(deps: WaiterManagerDeps, options: WaiterMana
     },
 
     get activeWaits() {
-      return [...waiters.values()].flatMap((each) => [...each])
+      return [...waiters.values()].flatMap((bucket) => [...bucket])
     },
 
-    update(changed) {
-      waitTimeoutMs = changed.waitTimeoutMs ?? waitTimeoutMs
-      wakeUpDelayMs = changed.wakeUpDelayMs ?? wakeUpDelayMs
+    update(newOptions) {
+      waitTimeoutMs = newOptions.waitTimeoutMs ?? waitTimeoutMs
+      wakeUpDelayMs = newOptions.wakeUpDelayMs ?? wakeUpDelayMs
     },
 
     close() {
       isClosed = true
-      for (const each of [...waiters.values()]) for (const waiter of [...each]) finish(waiter, timeout)
+      for (const bucket of [...waiters.values()]) for (const waiter of [...bucket]) finish(waiter, timeoutResult)
     },
   }
 }

@@ -3,11 +3,11 @@ import { createMemoryEngine } from '@stratakv/memory'
 import {
   createWaiterManager,
   type Deadlock,
-  type DeadlockLink,
+  type DeadlockClient,
   type DeadlockRequest,
   type DeadlockServer,
   type DeadlockStreamListener,
-  inProcessDeadlockLink,
+  inProcessDeadlockClient,
 } from '@stratakv/pessimistic-lock'
 import { flushPromises, LocalRegions, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
@@ -21,7 +21,7 @@ function scriptedLink() {
   let listener: DeadlockStreamListener | undefined
   const nameOf = (request: DeadlockRequest) =>
     request.type === 'clean-up' ? `clean-up ${request.startTs}` : `${request.type} ${request.edge.startTs}`
-  const link: DeadlockLink = {
+  const link: DeadlockClient = {
     async connect(next) {
       script.connectCount++
       await script.wait
@@ -43,7 +43,7 @@ describe('the deadlock detector', () => {
   it('detects a deadlock across two stores and notifies the one whose wait closed the cycle', async () => {
     const clock = simulatedClock()
     const stores: DeadlockServer[] = []
-    const link = inProcessDeadlockLink(stores)
+    const link = inProcessDeadlockClient(stores)
     const [first, second] = [openDetector(clock, link).detector, openDetector(clock, link).detector]
     stores.push(first, second)
     first.observer.onBecomeLeader?.(wholeRegion, 6, true)

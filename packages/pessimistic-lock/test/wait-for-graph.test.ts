@@ -16,7 +16,7 @@ describe('the wait-for graph', () => {
     const graph = new WaitForGraph()
     const path = [edge(2, 3, 12), edge(3, 4, 13), edge(4, 1, 14)]
     for (const each of path) expect(graph.detect(each, 0)).toBe(undefined)
-    expect(graph.detect(edge(1, 2, 11), 0)).toEqual({ heldKeyHash: 14n, chain: [...path, edge(1, 2, 11)] })
+    expect(graph.detect(edge(1, 2, 11), 0)).toEqual({ deadlockKeyHash: 14n, chain: [...path, edge(1, 2, 11)] })
   })
 
   it('does not add the edge that closes a cycle', () => {
@@ -33,7 +33,7 @@ describe('the wait-for graph', () => {
     for (const key of [7, 8, 7]) graph.detect(edge(1, 2, key), 0)
     expect(graph.edges).toHaveLength(2)
     graph.cleanUpWaitFor(edge(1, 2, 7))
-    expect(graph.detect(edge(2, 1, 9), 0)?.heldKeyHash).toBe(8n)
+    expect(graph.detect(edge(2, 1, 9), 0)?.deadlockKeyHash).toBe(8n)
     graph.cleanUpWaitFor(edge(1, 2, 8))
     graph.cleanUpWaitFor(edge(1, 2, 8))
     expect(graph.detect(edge(2, 1, 9), 0)).toBe(undefined)
@@ -128,9 +128,9 @@ describe('the wait-for graph', () => {
               continue
             }
             // Any cycle will do, but each of its edges must be there, and lead to the next.
-            const { chain, heldKeyHash } = found
+            const { chain, deadlockKeyHash } = found
             expect(chain.at(-1)).toBe(candidate)
-            expect(heldKeyHash).toBe(chain.at(-2)!.keyHash)
+            expect(deadlockKeyHash).toBe(chain.at(-2)!.keyHash)
             for (const [at, each] of chain.entries()) {
               expect(each.waitsForTs).toBe(chain[(at + 1) % chain.length]!.startTs)
               if (at < chain.length - 1) expect(rows.map((row) => row.edge)).toContainEqual(each)

@@ -1,20 +1,20 @@
 import type { LoopLoad } from './loop-load.ts'
 
 /** Tolerance for timers that fire early relative to the wall clock. Timers use the monotonic clock. */
-const maxEarlyMs = 50
+const earlyToleranceMs = 50
 
 /** Returns the start of the interval that contains `now`. `now` and the result are Unix milliseconds. */
 export function intervalStart(now: number, intervalMs: number): number {
-  return Math.floor((now + maxEarlyMs) / intervalMs) * intervalMs
+  return Math.floor((now + earlyToleranceMs) / intervalMs) * intervalMs
 }
 
 /**
  * The end times of the current window and the current interval, in Unix milliseconds. An interval is the period of one
  * stored profile. It is recorded as a series of shorter windows.
  */
-export interface Boundaries {
-  readonly window: number
-  readonly interval: number
+export interface PeriodEnds {
+  readonly windowEndMs: number
+  readonly intervalEndMs: number
 }
 
 /**
@@ -22,9 +22,9 @@ export interface Boundaries {
  * profiles of different nodes line up. If the interval length is not a multiple of the window length, the interval's
  * last window is shorter.
  */
-export function nextBoundaries(now: number, intervalMs: number, windowMs: number): Boundaries {
-  const interval = intervalStart(now, intervalMs) + intervalMs
-  return { interval, window: Math.min(interval, intervalStart(now, windowMs) + windowMs) }
+export function nextBoundaries(now: number, intervalMs: number, windowMs: number): PeriodEnds {
+  const intervalEndMs = intervalStart(now, intervalMs) + intervalMs
+  return { intervalEndMs, windowEndMs: Math.min(intervalEndMs, intervalStart(now, windowMs) + windowMs) }
 }
 
 /** Tolerated timer delay, as a fraction of an interval. */

@@ -16,7 +16,7 @@ import {
 import { formatActivity, readActivity } from './activity.ts'
 import { type CpuSampler, openCpuSampler } from './cpu/cpu-sampler.ts'
 import { ProfilerBusyError, recordCpu } from './cpu/on-demand-capture.ts'
-import { WorkerProfiles } from './cpu/worker-profiles.ts'
+import { WorkerProfileCollector } from './cpu/worker-profile-collector.ts'
 import { type HeapSampler, openHeapSampler } from './heap/heap-sampler.ts'
 import { IntervalRecorder, type IntervalRecorderOptions, windowDurationMs } from './interval-recorder.ts'
 import { type LoopMonitor, openLoopMonitor } from './loop-load.ts'
@@ -157,7 +157,7 @@ interface Recording {
 const maxCpuCaptureCount = 10
 
 /** Changing these options requires a new recorder. The other adjustable options are retention limits. */
-const recorderOptions = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
+const recorderOptionKeys = ['isEnabled', 'intervalMs', 'maxOverloadDelayMs'] as const
 
 /** Ignores a sampler's failure to open. The caller that opened it has already received the error. */
 const ignoreReportedError = () => {}
@@ -165,8 +165,8 @@ const ignoreReportedError = () => {}
 class ProcessProfiler implements AdjustableProfiler {
   readonly #deps: ResolvedDeps
   readonly #store: ProfileStore
-  readonly #workers: WorkerProfiles
-  readonly #closing = new AbortController()
+  readonly #workers: WorkerProfileCollector
+  readonly #closeController = new AbortController()
   #options: ProfilerOptions
   /**
    * Opened on first use and kept open, because on-demand captures share the sampler and it costs nothing while idle.
@@ -182,7 +182,7 @@ class ProcessProfiler implements AdjustableProfiler {
     this.#deps = deps
     this.#store = store
     this.#options = options
-    this.#workers = new WorkerProfiles(options.frequencyHz, deps.locate)
+    this.#workers = new WorkerProfileCollector(options.frequencyHz, deps.locate)
   }
 
   get profiles(): Profiles {
@@ -197,17 +197,17 @@ class ProcessProfiler implements AdjustableProfiler {
   async adjust(options: Partial<AdjustableOptions>): Promise<void> {
     checkArgument('options', options, adjustOptionsCheck)
     this.#adjustQueue = this.#adjustQueue.then(async () => {
-      if (this.#closing.signal.aborted) return
-      const before = this.#options
-      this.#options = withDefaults(before, options)
+      if (this.#closeController.signal.aborted) return
+      const oldOptions = this.#options
+      this.#options = withDefaults(oldOptions, options)
       this.#store.setLimits(this.#options)
-      const isSame = recorderOptions.every((key) => before[key] === this.#options[key])
-      if (isSame && this.#recording !== undefined) return
+      const isRecorderUnchanged = recorderOptionKeys.every((key) => oldOptions[key] === this.#options[key])
+      if (isRecorderUnchanged && this.#recording !== undefined) return
       // Start the new recorder before stopping the old one, so that the sampler keeps running and avoids its startup
       // pause.
-      const old = this.#recording
+      const oldRecording = this.#recording
       this.#recording = this.#options.isEnabled ? await this.#startRecording() : undefined
-      await this.#stopRecording(old)
+      await this.#stopRecording(oldRecording)
     })
     return this.#adjustQueue
   }
@@ -216,7 +216,7 @@ class ProcessProfiler implements AdjustableProfiler {
     checkArgument('kind', kind, profileKindCheck)
     checkArgument('durationMs', durationMs, is.anyNumber)
     if (signal !== undefined) checkArgument('signal', signal, is.abortSignal)
-    this.#closing.signal.throwIfAborted()
+    this.#closeController.signal.throwIfAborted()
     const { clock, describeActivity, locate } = this.#deps
     if (kind === 'activity') {
       return new TextEncoder().encode(formatActivity({ ...readActivity(), service: describeActivity() }))
@@ -227,16 +227,17 @@ class ProcessProfiler implements AdjustableProfiler {
     try {
       const sampler = await this.#cpuSampler()
       const { frequencyHz } = this.#options
-      const abortSignal = signal === undefined ? this.#closing.signal : AbortSignal.any([signal, this.#closing.signal])
-      const capture = { frequencyHz, locate, durationMs, windowMs: windowDurationMs(frequencyHz) }
-      return await encodeParts(await recordCpu({ clock, sampler }, capture, abortSignal))
+      const abortSignal =
+        signal === undefined ? this.#closeController.signal : AbortSignal.any([signal, this.#closeController.signal])
+      const captureOptions = { frequencyHz, locate, durationMs, windowMs: windowDurationMs(frequencyHz) }
+      return await encodeParts(await recordCpu({ clock, sampler }, captureOptions, abortSignal))
     } finally {
       this.#cpuCaptureCount--
     }
   }
 
   async close(): Promise<void> {
-    if (!this.#closing.signal.aborted) this.#closing.abort(new ClosedError('profiler'))
+    if (!this.#closeController.signal.aborted) this.#closeController.abort(new ClosedError('profiler'))
     await this.#adjustQueue
     const recording = this.#recording
     this.#recording = undefined

@@ -11,12 +11,12 @@ import { formatActivity, readActivity } from './activity.ts'
 import { checkOverload, intervalStart, nextBoundaries, profileDurationMs } from './capture-plan.ts'
 import type { CpuSampler } from './cpu/cpu-sampler.ts'
 import { WindowRecorder } from './cpu/window-recorder.ts'
-import type { WorkerProfiles } from './cpu/worker-profiles.ts'
+import type { WorkerProfileCollector } from './cpu/worker-profile-collector.ts'
 import type { HeapSampler } from './heap/heap-sampler.ts'
 import type { LoopLoad, LoopMonitor } from './loop-load.ts'
 import type { LocateFrame, ProfileTimes } from './stacks/profile-builder.ts'
 import { encodeParts } from './stacks/profile-codec.ts'
-import { type MergeableHour, mergeOldestHour } from './store/hourly-merge.ts'
+import { mergeOldestHour, type ThreadHour } from './store/hourly-merge.ts'
 import type { ProfileStore } from './store/profile-store.ts'
 
 export interface IntervalRecorderDeps {
@@ -27,7 +27,7 @@ export interface IntervalRecorderDeps {
   readonly cpu: CpuSampler
   /** Heap profiles are only stored if this is a low-overhead sampler. */
   readonly heap: HeapSampler | undefined
-  readonly workers: WorkerProfiles
+  readonly workers: WorkerProfileCollector
   readonly monitor: LoopMonitor
   readonly locate: LocateFrame
   /** Supplies the service's own text for `activity` profiles. */
@@ -71,16 +71,16 @@ export class IntervalRecorder {
   readonly #deps: IntervalRecorderDeps
   readonly #options: IntervalRecorderOptions
   readonly #recorder: WindowRecorder
-  readonly #pauses: Histogram
+  readonly #pauseHistogram: Histogram
   #rotateTimer: Timer | undefined
   #snapshotTimer: Timer | undefined
   /** The current interval, and when this recorder started recording it. */
   #interval: { readonly unixMs: number; readonly startedAt: Instant }
-  #load: LoopLoad | undefined
+  #lastIntervalLoad: LoopLoad | undefined
   #isOverloaded = false
   /** The start time and duration of the profiles last requested from the workers. */
   #requestedTimes: ProfileTimes | undefined
-  #lastMergedHour: MergeableHour | undefined
+  #lastMergedHour: ThreadHour | undefined
   #queuedWriteCount = 0
   #writeQueue: Promise<void> = Promise.resolve()
 
@@ -88,7 +88,7 @@ export class IntervalRecorder {
     this.#deps = deps
     this.#options = options
     this.#recorder = new WindowRecorder(deps.cpu, options.frequencyHz, deps.locate)
-    this.#pauses = deps.telemetry.histogram({
+    this.#pauseHistogram = deps.telemetry.histogram({
       name: 'stratakv_profiler_pause_seconds',
       help: 'Duration of main thread pauses caused by the profiler.',
     })
@@ -122,19 +122,19 @@ export class IntervalRecorder {
   #scheduleRotation(): void {
     const { clock, workers } = this.#deps
     const now = clock.unixMs()
-    const { window, interval } = nextBoundaries(
+    const { windowEndMs, intervalEndMs } = nextBoundaries(
       now,
       this.#options.intervalMs,
       windowDurationMs(this.#options.frequencyHz),
     )
-    this.#rotateTimer = clock.after(window - now, () => {
+    this.#rotateTimer = clock.after(windowEndMs - now, () => {
       this.#runCatching(() => this.#measurePause(() => this.#recorder.rotate()))
       workers.broadcast({ type: 'rotate' })
       this.#storeWorkerProfiles()
       this.#rotateTimer = clock.after(stepGapMs, () => {
         this.#runCatching(() => this.#measurePause(() => this.#recorder.mergeFinishedWindows()))
         this.#rotateTimer = clock.after(stepGapMs, () => {
-          if (window === interval) {
+          if (windowEndMs === intervalEndMs) {
             this.#runCatching(() => this.#storeInterval())
             this.#interval = this.#beginInterval()
           }
@@ -157,7 +157,7 @@ export class IntervalRecorder {
     const load = monitor.take()
     const decision = checkOverload(load, this.#options.maxOverloadDelayMs, this.#isOverloaded)
     this.#isOverloaded = decision.isOverloaded
-    this.#load = load
+    this.#lastIntervalLoad = load
     const entry = { kind: 'cpu', thread: 'main', ...times, load } as const
     const { skipReason: reason } = decision
     if (reason !== undefined) {
@@ -199,7 +199,7 @@ export class IntervalRecorder {
         const parts = this.#measurePause(() => heap.capture(clock.unixMs()))
         await store.put({ ...entry, kind: 'heap' }, await encodeParts(parts))
       }
-      const text = formatActivity({ ...readActivity(), load: this.#load, service: describeActivity() })
+      const text = formatActivity({ ...readActivity(), load: this.#lastIntervalLoad, service: describeActivity() })
       await store.put({ ...entry, kind: 'activity' }, new TextEncoder().encode(text))
     })
   }
@@ -208,7 +208,7 @@ export class IntervalRecorder {
     const { clock } = this.#deps
     const startedAt = clock.now()
     const result = step()
-    this.#pauses.observe((clock.now() - startedAt) / 1000)
+    this.#pauseHistogram.observe((clock.now() - startedAt) / 1000)
     return result
   }
 

@@ -19,20 +19,20 @@ export interface LoopMonitor {
 
 /** Sampling interval. Each sample wakes the thread, which is the profiler's largest cost in an idle process. */
 const resolutionMs = 100
-const nsInMs = 1e6
+const nanosPerMs = 1e6
 
 /** Starts monitoring the calling thread's event loop. */
 export function openLoopMonitor(): LoopMonitor {
   const histogram = monitorEventLoopDelay({ resolution: resolutionMs })
   histogram.enable()
-  let since = performance.eventLoopUtilization()
+  let previousUtilization = performance.eventLoopUtilization()
   // Node measures the time between samples, so a loop without any delay reports `resolutionMs`.
-  const delayMs = (ns: number) => Math.max(0, Math.round(ns / nsInMs - resolutionMs))
+  const delayMs = (ns: number) => Math.max(0, Math.round(ns / nanosPerMs - resolutionMs))
   return {
     take() {
-      const now = performance.eventLoopUtilization()
-      const { utilization } = performance.eventLoopUtilization(now, since)
-      since = now
+      const currentUtilization = performance.eventLoopUtilization()
+      const { utilization } = performance.eventLoopUtilization(currentUtilization, previousUtilization)
+      previousUtilization = currentUtilization
       const isEmpty = histogram.count === 0
       const load: LoopLoad = {
         delayP99Ms: isEmpty ? 0 : delayMs(histogram.percentile(99)),

@@ -1,5 +1,5 @@
 import { cpus } from 'node:os'
-import { type BoundCodec, loadContenders } from './contenders.ts'
+import { type BoundCodec, loadCodecImplementations } from './codec-implementations.ts'
 import { type BenchInput, benchInputs } from './inputs.ts'
 
 // Arguments: --quick (a smoke test whose results are not meaningful) and --json (one JSON object per line instead of
@@ -31,7 +31,7 @@ function calibrate(call: () => unknown): number {
  * Median nanoseconds per call. The codecs take turns in short time slices, so that a noisy neighbor affects all of them
  * equally.
  */
-function medians(calls: readonly (() => unknown)[]): number[] {
+function measureMedianNs(calls: readonly (() => unknown)[]): number[] {
   const counts = calls.map(calibrate)
   const samples = calls.map((): number[] => [])
   for (let round = 0; round < rounds; round++) {
@@ -49,14 +49,14 @@ function medians(calls: readonly (() => unknown)[]): number[] {
  */
 function checkSameMessage(codecs: readonly BoundCodec[], input: BenchInput): void {
   for (const [at, codec] of codecs.entries()) {
-    const again = codecs[0]!.encode(codecs[0]!.decode(codec.encode(codec.decode(input.bytes))))
-    if (Buffer.compare(again, input.bytes) !== 0)
+    const reencoded = codecs[0]!.encode(codecs[0]!.decode(codec.encode(codec.decode(input.bytes))))
+    if (Buffer.compare(reencoded, input.bytes) !== 0)
       throw new Error(`codec ${at} encodes a different message: ${input.name}`)
   }
 }
 
-const contenders = await loadContenders()
-const names = contenders.map((each) => each.name)
+const implementations = await loadCodecImplementations()
+const names = implementations.map((each) => each.name)
 const cpu = cpus()
 if (json) console.log(JSON.stringify({ bench, cpu: cpu[0]?.model, cores: cpu.length, node: process.version, quick }))
 else {
@@ -67,7 +67,7 @@ else {
     console.log('only StrataKV is measured: run `npm run bench:peers -w packages/proto` to install the other codecs')
 }
 for (const input of benchInputs()) {
-  const codecs = contenders.map((each) => each.bind(input.type))
+  const codecs = implementations.map((each) => each.bind(input.type))
   checkSameMessage(codecs, input)
   const messages = codecs.map((codec) => codec.decode(input.bytes))
   const directions = {
@@ -76,7 +76,7 @@ for (const input of benchInputs()) {
   }
   for (const [direction, calls] of Object.entries(directions)) {
     const name = `${direction} ${input.name} (${input.bytes.length} B)`
-    const ns = medians(calls).map((each) => Math.round(each))
+    const ns = measureMedianNs(calls).map((each) => Math.round(each))
     if (json) {
       for (const [at, impl] of names.entries()) {
         console.log(JSON.stringify({ bench, case: name, impl, value: ns[at], unit: 'ns', better: 'lower' }))

@@ -7,31 +7,31 @@ import type { MessageEntry, TypeIndex } from './type-index.ts'
  * default value.
  */
 interface Scalar {
-  readonly ts: string
-  readonly wire: 0 | 1 | 2 | 5
+  readonly tsType: string
+  readonly wireType: 0 | 1 | 2 | 5
   /** Method of WireReader and of WireWriter. */
   readonly method: string
-  readonly zero: string
+  readonly defaultValue: string
   /** Returns the code of the condition under which a proto3 field is written: its value differs from the default. */
-  present(value: string): string
+  presenceCheck(value: string): string
 }
 
-const scalar = (ts: string, wire: 0 | 1 | 2 | 5, method: string, zero: string): Scalar => ({
-  ts,
-  wire,
+const scalar = (tsType: string, wireType: 0 | 1 | 2 | 5, method: string, defaultValue: string): Scalar => ({
+  tsType,
+  wireType,
   method,
-  zero,
-  present: (value) =>
-    ts === 'Uint8Array' ? `${value}.length !== 0` : ts === 'boolean' ? value : `${value} !== ${zero}`,
+  defaultValue,
+  presenceCheck: (value) =>
+    tsType === 'Uint8Array' ? `${value}.length !== 0` : tsType === 'boolean' ? value : `${value} !== ${defaultValue}`,
 })
 
 const scalars = new Map<string, Scalar>([
   ['TYPE_BOOL', scalar('boolean', 0, 'bool', 'false')],
   ['TYPE_BYTES', scalar('Uint8Array', 2, 'bytes', 'emptyBytes')],
-  ['TYPE_DOUBLE', { ...scalar('number', 1, 'double', '0'), present: (value) => `!Object.is(${value}, 0)` }],
+  ['TYPE_DOUBLE', { ...scalar('number', 1, 'double', '0'), presenceCheck: (value) => `!Object.is(${value}, 0)` }],
   ['TYPE_FIXED32', scalar('number', 5, 'fixed32', '0')],
   ['TYPE_FIXED64', scalar('bigint', 1, 'fixed64', '0n')],
-  ['TYPE_FLOAT', { ...scalar('number', 5, 'float', '0'), present: (value) => `!Object.is(${value}, 0)` }],
+  ['TYPE_FLOAT', { ...scalar('number', 5, 'float', '0'), presenceCheck: (value) => `!Object.is(${value}, 0)` }],
   ['TYPE_INT32', scalar('number', 0, 'int32', '0')],
   ['TYPE_INT64', scalar('bigint', 0, 'int64', '0n')],
   ['TYPE_SINT32', scalar('number', 0, 'sint32', '0')],
@@ -60,8 +60,14 @@ export class MessageWriter {
     this.#name = entry.tsName
   }
 
-  text(): string {
-    return [this.#interface(), ...this.#oneofTypes(), this.#object(), this.#reader(), this.#writer()].join('\n\n')
+  generate(): string {
+    return [
+      this.#generateInterface(),
+      ...this.#generateOneofTypes(),
+      this.#generateDefinition(),
+      this.#generateReadFunction(),
+      this.#generateWriteFunction(),
+    ].join('\n\n')
   }
 
   get #fields(): FieldDescriptor[] {
@@ -84,7 +90,7 @@ export class MessageWriter {
     const seen = new Set<number>()
     for (const field of this.#fields) {
       if (!this.#isOneof(field)) {
-        yield { name: memberName(field.name), ts: this.#fieldType(field), zero: this.#fieldZero(field) }
+        yield { name: memberName(field.name), ts: this.#fieldType(field), zero: this.#fieldDefault(field) }
       } else if (!seen.has(field.oneofIndex!)) {
         seen.add(field.oneofIndex!)
         const oneof = this.#oneofName(field)
@@ -93,34 +99,34 @@ export class MessageWriter {
     }
   }
 
-  #interface(): string {
+  #generateInterface(): string {
     const members = [...this.#members()].map(({ name, ts }) => `  ${name}: ${ts}\n`)
     if (members.length === 0) return `export type ${this.#name} = Record<string, never>`
     return `export interface ${this.#name} {\n${members.join('')}}`
   }
 
-  #oneofTypes(): string[] {
+  #generateOneofTypes(): string[] {
     const cases = new Map<string, string[]>()
     for (const field of this.#fields) {
       if (!this.#isOneof(field)) continue
       const name = this.#oneofName(field)
       const list = cases.get(name) ?? []
-      list.push(`  | { case: '${memberName(field.name)}'; value: ${this.#singleType(field)} }`)
+      list.push(`  | { case: '${memberName(field.name)}'; value: ${this.#elementType(field)} }`)
       cases.set(name, list)
     }
     return [...cases].map(([name, list]) => `export type ${this.#name}_${typeName(name)} =\n${list.join('\n')}`)
   }
 
-  #object(): string {
+  #generateDefinition(): string {
     const name = this.#name
     const members = [...this.#members()]
     const typeLabel = this.#entry.fullName.slice(1)
-    const created = members
+    const initializers = members
       .map(
         ({ name: member, zero }) => `      ${member}: init?.${member}${zero === 'undefined' ? '' : ` ?? ${zero}`},\n`,
       )
       .join('')
-    const create = members.length === 0 ? 'create: () => ({})' : `create: (init) => ({\n${created}    })`
+    const create = members.length === 0 ? 'create: () => ({})' : `create: (init) => ({\n${initializers}    })`
     return `export const ${name}: MessageDefinition<${name}> = {
   typeName: '${typeLabel}',
   ${create.replaceAll('\n  ', '\n')},
@@ -131,7 +137,7 @@ export class MessageWriter {
 }`
   }
 
-  #reader(): string {
+  #generateReadFunction(): string {
     const name = this.#name
     const members = [...this.#members()]
     const numbers = this.#fields.map((field) => field.number).join(', ')
@@ -151,8 +157,8 @@ ${cases}      default:
     }
   }
 `
-    const known = cases === '' ? '' : `const ${name}Fields: readonly number[] = [${numbers}]\n\n`
-    return `${known}function read${name}(reader: WireReader, end: number, into?: ${name}): ${name} {
+    const fieldNumbersDeclaration = cases === '' ? '' : `const ${name}Fields: readonly number[] = [${numbers}]\n\n`
+    return `${fieldNumbersDeclaration}function read${name}(reader: WireReader, end: number, into?: ${name}): ${name} {
 ${enter}  const message: ${name} = into ?? ${defaults}
 ${loop}  reader.close(end)
 ${leave}  return message
@@ -161,20 +167,20 @@ ${leave}  return message
 
   #readCase(field: FieldDescriptor): string {
     const member = `message.${memberName(field.name)}`
-    const line = (tag: number, body: string) => `      case ${tag}:\n${body}        break\n`
+    const caseClause = (tag: number, body: string) => `      case ${tag}:\n${body}        break\n`
     const tag = (wire: number) => ((field.number << 3) | wire) >>> 0
     const map = this.#types.mapEntry(field)
-    if (map !== undefined) return line(tag(2), this.#readMapEntry(member, map.key, map.value))
-    if (this.#isOneof(field)) return line(tag(this.#wire(field)), this.#readOneof(field))
+    if (map !== undefined) return caseClause(tag(2), this.#readMapEntry(member, map.key, map.value))
+    if (this.#isOneof(field)) return caseClause(tag(this.#wireType(field)), this.#readOneof(field))
     if (field.label !== 'LABEL_REPEATED') {
-      return line(tag(this.#wire(field)), `        ${member} = ${this.#readValue(field, member)}\n`)
+      return caseClause(tag(this.#wireType(field)), `        ${member} = ${this.#readValue(field, member)}\n`)
     }
-    const single = line(tag(this.#wire(field)), `        ${member}.push(${this.#readValue(field)})\n`)
-    if (this.#wire(field) === 2) return single
+    const unpackedCase = caseClause(tag(this.#wireType(field)), `        ${member}.push(${this.#readValue(field)})\n`)
+    if (this.#wireType(field) === 2) return unpackedCase
     // Repeated numeric fields: proto3 writers pack them, but readers must accept both packed and unpacked forms.
     return (
-      single +
-      line(
+      unpackedCase +
+      caseClause(
         tag(2),
         `        {
           const packedEnd = reader.end()
@@ -192,16 +198,16 @@ ${leave}  return message
     if (field.type !== 'TYPE_MESSAGE') {
       return `        ${oneof} = { case: '${label}', value: ${this.#readValue(field)} }\n`
     }
-    const old = `${oneof}?.case === '${label}' ? ${oneof}.value : undefined`
-    return `        ${oneof} = { case: '${label}', value: ${this.#readFunction(field)}(reader, reader.end(), ${old}) }\n`
+    const mergeTarget = `${oneof}?.case === '${label}' ? ${oneof}.value : undefined`
+    return `        ${oneof} = { case: '${label}', value: ${this.#readFunctionName(field)}(reader, reader.end(), ${mergeTarget}) }\n`
   }
 
   #readMapEntry(member: string, key: FieldDescriptor, value: FieldDescriptor): string {
-    const tag = (field: FieldDescriptor) => (field.number << 3) | this.#wire(field)
+    const tag = (field: FieldDescriptor) => (field.number << 3) | this.#wireType(field)
     return `        {
           const entryEnd = reader.end()
-          let key: ${this.#singleType(key)} = ${this.#singleZero(key)}
-          let value: ${this.#singleType(value)} = ${value.type === 'TYPE_MESSAGE' ? `${this.#reference(value)}.create()` : this.#singleZero(value)}
+          let key: ${this.#elementType(key)} = ${this.#elementDefault(key)}
+          let value: ${this.#elementType(value)} = ${value.type === 'TYPE_MESSAGE' ? `${this.#typeReference(value)}.create()` : this.#elementDefault(value)}
           while (reader.pos < entryEnd) {
             const entryTag = reader.tag()
             if (entryTag === ${tag(key)}) key = ${this.#readValue(key)}
@@ -214,7 +220,7 @@ ${leave}  return message
 `
   }
 
-  #writer(): string {
+  #generateWriteFunction(): string {
     const name = this.#name
     const body = [...this.#fields]
       .reverse()
@@ -242,7 +248,7 @@ ${this.#writeValue(field, 'value', '    ')}  }
 `
     }
     if (field.label === 'LABEL_REPEATED') {
-      const packed = this.#wire(field) !== 2
+      const packed = this.#wireType(field) !== 2
       const loop = `for (let at = ${member}.length - 1; at >= 0; at--)`
       if (!packed) {
         return `  ${loop} {
@@ -260,18 +266,18 @@ ${this.#writeTag(field.number, 2, '    ')}  }
     const present =
       field.type === 'TYPE_MESSAGE' || field.proto3Optional === true
         ? `${member} !== undefined`
-        : this.#scalar(field).present(member)
+        : this.#scalar(field).presenceCheck(member)
     return `  if (${present}) {\n${this.#writeValue(field, member, '    ')}  }\n`
   }
 
   /** Statements that write one value and its tag. */
   #writeValue(field: FieldDescriptor, value: string, indent: string): string {
     if (field.type !== 'TYPE_MESSAGE') {
-      return `${indent}writer.${this.#scalar(field).method}(${value})\n${this.#writeTag(field.number, this.#wire(field), indent)}`
+      return `${indent}writer.${this.#scalar(field).method}(${value})\n${this.#writeTag(field.number, this.#wireType(field), indent)}`
     }
     const mark = `mark${field.number}`
     return `${indent}const ${mark} = writer.size
-${indent}${this.#writeFunction(field)}(writer, ${value})
+${indent}${this.#writeFunctionName(field)}(writer, ${value})
 ${indent}writer.length(${mark})
 ${this.#writeTag(field.number, 2, indent)}`
   }
@@ -283,8 +289,8 @@ ${this.#writeTag(field.number, 2, indent)}`
 
   #scalar(field: FieldDescriptor): Scalar {
     if (field.type === 'TYPE_ENUM') {
-      const ts = this.#reference(field)
-      return { ts, wire: 0, method: 'int32', zero: '0', present: (value) => `${value} !== 0` }
+      const tsType = this.#typeReference(field)
+      return { tsType, wireType: 0, method: 'int32', defaultValue: '0', presenceCheck: (value) => `${value} !== 0` }
     }
     const found =
       (field.options?.jstype === 'JS_NUMBER' ? numberScalars.get(field.type) : undefined) ?? scalars.get(field.type)
@@ -292,42 +298,42 @@ ${this.#writeTag(field.number, 2, indent)}`
     return found
   }
 
-  #wire(field: FieldDescriptor): 0 | 1 | 2 | 5 {
-    return field.type === 'TYPE_MESSAGE' ? 2 : this.#scalar(field).wire
+  #wireType(field: FieldDescriptor): 0 | 1 | 2 | 5 {
+    return field.type === 'TYPE_MESSAGE' ? 2 : this.#scalar(field).wireType
   }
 
-  #readValue(field: FieldDescriptor, old?: string): string {
+  #readValue(field: FieldDescriptor, mergeTarget?: string): string {
     if (field.type === 'TYPE_MESSAGE') {
-      return `${this.#readFunction(field)}(reader, reader.end()${old === undefined ? '' : `, ${old}`})`
+      return `${this.#readFunctionName(field)}(reader, reader.end()${mergeTarget === undefined ? '' : `, ${mergeTarget}`})`
     }
     const read = `reader.${this.#scalar(field).method}()`
-    return field.type === 'TYPE_ENUM' ? `${read} as ${this.#reference(field)}` : read
+    return field.type === 'TYPE_ENUM' ? `${read} as ${this.#typeReference(field)}` : read
   }
 
-  #singleType(field: FieldDescriptor): string {
-    return field.type === 'TYPE_MESSAGE' ? this.#reference(field) : this.#scalar(field).ts
+  #elementType(field: FieldDescriptor): string {
+    return field.type === 'TYPE_MESSAGE' ? this.#typeReference(field) : this.#scalar(field).tsType
   }
 
-  #singleZero(field: FieldDescriptor): string {
-    return field.type === 'TYPE_MESSAGE' ? 'undefined' : this.#scalar(field).zero
+  #elementDefault(field: FieldDescriptor): string {
+    return field.type === 'TYPE_MESSAGE' ? 'undefined' : this.#scalar(field).defaultValue
   }
 
   #fieldType(field: FieldDescriptor): string {
     const map = this.#types.mapEntry(field)
-    if (map !== undefined) return `Map<${this.#singleType(map.key)}, ${this.#singleType(map.value)}>`
-    if (field.label === 'LABEL_REPEATED') return `${this.#singleType(field)}[]`
+    if (map !== undefined) return `Map<${this.#elementType(map.key)}, ${this.#elementType(map.value)}>`
+    if (field.label === 'LABEL_REPEATED') return `${this.#elementType(field)}[]`
     const optional = field.type === 'TYPE_MESSAGE' || field.proto3Optional === true
-    return this.#singleType(field) + (optional ? ' | undefined' : '')
+    return this.#elementType(field) + (optional ? ' | undefined' : '')
   }
 
-  #fieldZero(field: FieldDescriptor): string {
+  #fieldDefault(field: FieldDescriptor): string {
     if (this.#types.mapEntry(field) !== undefined) return 'new Map()'
     if (field.label === 'LABEL_REPEATED') return '[]'
-    return field.proto3Optional === true ? 'undefined' : this.#singleZero(field)
+    return field.proto3Optional === true ? 'undefined' : this.#elementDefault(field)
   }
 
   /** The field type's name in the generated module, qualified if it is imported. */
-  #reference(field: FieldDescriptor): string {
+  #typeReference(field: FieldDescriptor): string {
     const entry =
       field.type === 'TYPE_ENUM' ? this.#types.enumeration(field.typeName!) : this.#types.message(field.typeName!)
     if (entry.module === this.#entry.module) return entry.tsName
@@ -335,13 +341,13 @@ ${this.#writeTag(field.number, 2, indent)}`
     return `${entry.module}.${entry.tsName}`
   }
 
-  #readFunction(field: FieldDescriptor): string {
+  #readFunctionName(field: FieldDescriptor): string {
     const entry = this.#types.message(field.typeName!)
-    return entry.module === this.#entry.module ? `read${entry.tsName}` : `${this.#reference(field)}.readFrom`
+    return entry.module === this.#entry.module ? `read${entry.tsName}` : `${this.#typeReference(field)}.readFrom`
   }
 
-  #writeFunction(field: FieldDescriptor): string {
+  #writeFunctionName(field: FieldDescriptor): string {
     const entry = this.#types.message(field.typeName!)
-    return entry.module === this.#entry.module ? `write${entry.tsName}` : `${this.#reference(field)}.writeTo`
+    return entry.module === this.#entry.module ? `write${entry.tsName}` : `${this.#typeReference(field)}.writeTo`
   }
 }

@@ -12,8 +12,8 @@ const banner = (source: string) =>
 export function generateModules(set: DescriptorSet): Map<string, string> {
   const types = new TypeIndex(set)
   const modules = new Map<string, string>()
-  for (const file of set.file) modules.set(`${moduleOf(file)}.ts`, fileText(types, file))
-  modules.set('methods.ts', methodsText(types, set.file))
+  for (const file of set.file) modules.set(`${moduleOf(file)}.ts`, generateFileModule(types, file))
+  modules.set('methods.ts', generateMethodsModule(types, set.file))
   return modules
 }
 
@@ -21,21 +21,21 @@ function moduleOf(file: FileDescriptor): string {
   return file.name.replace(/\.proto$/, '')
 }
 
-function fileText(types: TypeIndex, file: FileDescriptor): string {
+function generateFileModule(types: TypeIndex, file: FileDescriptor): string {
   const module = moduleOf(file)
   const enums = [...types.enums.values()].filter((entry) => entry.module === module)
   const messages = [...types.messages.values()].filter(
     (entry) => entry.module === module && entry.descriptor.options?.mapEntry !== true,
   )
   const imports = new Set<string>()
-  const parts = enums.map(enumText)
+  const parts = enums.map(generateEnum)
   for (const entry of messages) {
     const writer = new MessageWriter(types, entry)
-    parts.push(writer.text())
+    parts.push(writer.generate())
     for (const name of writer.imports) imports.add(name)
   }
   const body = parts.join('\n\n')
-  const head = [
+  const importLines = [
     ...(messages.length === 0
       ? []
       : [
@@ -46,10 +46,10 @@ function fileText(types: TypeIndex, file: FileDescriptor): string {
         ]),
     ...[...imports].sort().map((name) => `import * as ${name} from './${name}.ts'`),
   ]
-  return `${banner(`proto/${file.name}`)}${head.join('\n')}\n\n${body}\n`
+  return `${banner(`proto/${file.name}`)}${importLines.join('\n')}\n\n${body}\n`
 }
 
-function enumText(entry: EnumEntry): string {
+function generateEnum(entry: EnumEntry): string {
   const values = entry.descriptor.value.map((value) => `  ${value.name}: ${value.number ?? 0},\n`)
   return `export const ${entry.tsName} = {
 ${values.join('')}} as const
@@ -57,14 +57,14 @@ ${values.join('')}} as const
 export type ${entry.tsName} = (typeof ${entry.tsName})[keyof typeof ${entry.tsName}]`
 }
 
-function methodsText(types: TypeIndex, files: readonly FileDescriptor[]): string {
+function generateMethodsModule(types: TypeIndex, files: readonly FileDescriptor[]): string {
   const withServices = files.filter((file) => file.service !== undefined)
-  const used = new Set<string>()
+  const usedModules = new Set<string>()
   const tables = withServices.flatMap((file) =>
-    (file.service ?? []).map((service) => serviceText(types, file, service, used)),
+    (file.service ?? []).map((service) => generateMethodTable(types, file, service, usedModules)),
   )
   return `${banner('the services in proto/')}import { defineMethod } from '../method.ts'
-${[...used]
+${[...usedModules]
   .sort()
   .map((name) => `import * as ${name} from './${name}.ts'`)
   .join('\n')}
@@ -73,10 +73,15 @@ ${tables.join('\n\n')}
 `
 }
 
-function serviceText(types: TypeIndex, file: FileDescriptor, service: ServiceDescriptor, used: Set<string>): string {
+function generateMethodTable(
+  types: TypeIndex,
+  file: FileDescriptor,
+  service: ServiceDescriptor,
+  usedModules: Set<string>,
+): string {
   const codec = (fullName: string) => {
     const entry = types.message(fullName)
-    used.add(entry.module)
+    usedModules.add(entry.module)
     return `${entry.module}.${entry.tsName}`
   }
   const prefix =

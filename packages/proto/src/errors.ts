@@ -50,8 +50,8 @@ export class ProtoEncodeError extends StrataError {
   readonly code = 'PROTO_ENCODE'
   readonly value: unknown
 
-  constructor(wireType: string, value: unknown) {
-    super(`${String(value)} is not a ${wireType}`)
+  constructor(expectedType: string, value: unknown) {
+    super(`${String(value)} is not a ${expectedType}`)
     this.value = value
   }
 }

@@ -16,7 +16,7 @@ const changeTypes = {
   'add-learner': ConfChangeType.AddLearnerNode,
   remove: ConfChangeType.RemoveNode,
 } as const
-const policies = {
+const splitPolicies = {
   scan: pdpb.CheckPolicy.SCAN,
   approximate: pdpb.CheckPolicy.APPROXIMATE,
   'use-keys': pdpb.CheckPolicy.USEKEY,
@@ -57,7 +57,7 @@ function stepFields(step: RegionOperatorStep): Partial<pdpb.RegionHeartbeatRespo
     case 'transfer-leader':
       return { transferLeader: { peer: peerToMessage(step.peer), peers: step.peers.map(peerToMessage) } }
     case 'split':
-      return { splitRegion: { policy: policies[step.policy], keys: [...step.keys] } }
+      return { splitRegion: { policy: splitPolicies[step.policy], keys: [...step.keys] } }
     case 'merge':
       return { merge: { target: regionToMessage(step.target) } }
   }
@@ -80,7 +80,9 @@ function stepOf(message: pdpb.RegionHeartbeatResponse): RegionOperatorStep | und
     return { type: 'transfer-leader', peer: peerFromMessage(peer), peers: peers.map(peerFromMessage) }
   }
   if (splitRegion !== undefined) {
-    const policy = (['scan', 'approximate', 'use-keys'] as const).find((name) => policies[name] === splitRegion.policy)
+    const policy = (['scan', 'approximate', 'use-keys'] as const).find(
+      (name) => splitPolicies[name] === splitRegion.policy,
+    )
     return policy && { type: 'split', policy, keys: splitRegion.keys }
   }
   return merge?.target && { type: 'merge', target: regionFromMessage(merge.target) }

@@ -1,7 +1,7 @@
 import { checkArgument, is, type StoreMeta, storeMetaCheck } from '@stratakv/core'
 import { NodeState, Store, StoreState } from './gen/metapb.ts'
 
-const stateNumbers = {
+const protoStates = {
   up: { state: StoreState.Up, nodeState: NodeState.Serving },
   offline: { state: StoreState.Offline, nodeState: NodeState.Removing },
   tombstone: { state: StoreState.Tombstone, nodeState: NodeState.Removed },
@@ -19,7 +19,7 @@ export function storeToMessage(meta: StoreMeta): Store {
     labels: meta.labels.map(({ key, value }) => ({ key, value })),
     startTimestamp: meta.startTimestamp,
     deployPath: meta.deployPath,
-    ...stateNumbers[meta.state],
+    ...protoStates[meta.state],
   })
 }
 

@@ -60,17 +60,17 @@ export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
     applyingSnapshotCount: message.applyingSnapCount,
     startTimestamp: message.startTime,
     slowScore: message.slowScore,
-    ...(message.peerStats.length === 0 ? {} : { hotReads: message.peerStats.map(readsOf) }),
+    ...(message.peerStats.length === 0 ? {} : { hotReads: message.peerStats.map(toRegionReads) }),
     ...(proposeWaitMs === undefined ? {} : { proposeWaitMs }),
     ...(loopDelayMs === undefined ? {} : { loopDelayMs }),
   }
 }
 
-function readsOf({ regionId, readBytes, readKeys }: PeerStat): RegionReads {
+function toRegionReads({ regionId, readBytes, readKeys }: PeerStat): RegionReads {
   return { regionId, bytesRead: readBytes, keysRead: readKeys }
 }
 
-function latencyMs(latencies: readonly RecordPair[], wanted: string): number | undefined {
-  const found = latencies.find(({ key }) => key === wanted)
+function latencyMs(latencies: readonly RecordPair[], targetKey: string): number | undefined {
+  const found = latencies.find(({ key }) => key === targetKey)
   return found && found.value / 1000
 }

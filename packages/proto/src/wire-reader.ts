@@ -7,18 +7,18 @@ export const emptyBytes = new Uint8Array(0)
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 // Typed-array views of one 64-bit scratch value: the cheapest way to build a bigint from two 32-bit halves.
-const cell64 = new BigUint64Array(1)
-const cellSigned64 = new BigInt64Array(cell64.buffer)
-const cell32 = new Uint32Array(cell64.buffer)
-const lowHalf = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1 ? 0 : 1
-const highHalf = 1 - lowHalf
+const scratchU64 = new BigUint64Array(1)
+const scratchI64 = new BigInt64Array(scratchU64.buffer)
+const scratchU32 = new Uint32Array(scratchU64.buffer)
+const lowWordIndex = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1 ? 0 : 1
+const highWordIndex = 1 - lowWordIndex
 
-const two32 = 2 ** 32
+const twoPow32 = 2 ** 32
 
-const shortStrings = new StringCache()
+const stringCache = new StringCache()
 
 /** Matches the type names of client commands and their responses. */
-const commandMessages = /^(kvrpcpb|coprocessor|tikvpb\.BatchCommands)/
+const commandMessagePattern = /^(kvrpcpb|coprocessor|tikvpb\.BatchCommands)/
 
 /**
  * Reads protobuf primitives from one buffer. Values of `bytes` fields are views of that buffer. They are always a plain
@@ -104,7 +104,7 @@ export class WireReader {
       return first
     }
     const low = this.#readVarint()
-    const value = this.#high * two32 + low
+    const value = this.#high * twoPow32 + low
     return value > Number.MAX_SAFE_INTEGER ? this.#clampOrFail(value) : value
   }
 
@@ -115,7 +115,7 @@ export class WireReader {
       return first
     }
     const low = this.#readVarint()
-    const value = (this.#high | 0) * two32 + low
+    const value = (this.#high | 0) * twoPow32 + low
     return Number.isSafeInteger(value) ? value : this.#clampOrFail(value)
   }
 
@@ -130,20 +130,20 @@ export class WireReader {
    * clamped term or epoch as correct.
    */
   #clampOrFail(value: number): number {
-    if (!commandMessages.test(this.#messageType)) this.fail('unsafe-integer')
+    if (!commandMessagePattern.test(this.#messageType)) this.fail('unsafe-integer')
     return value < 0 ? Number.MIN_SAFE_INTEGER : Number.MAX_SAFE_INTEGER
   }
 
   uint64(): bigint {
-    cell32[lowHalf] = this.#readVarint()
-    cell32[highHalf] = this.#high
-    return cell64[0]!
+    scratchU32[lowWordIndex] = this.#readVarint()
+    scratchU32[highWordIndex] = this.#high
+    return scratchU64[0]!
   }
 
   int64(): bigint {
-    cell32[lowHalf] = this.#readVarint()
-    cell32[highHalf] = this.#high
-    return cellSigned64[0]!
+    scratchU32[lowWordIndex] = this.#readVarint()
+    scratchU32[highWordIndex] = this.#high
+    return scratchI64[0]!
   }
 
   fixed32(): number {
@@ -153,9 +153,9 @@ export class WireReader {
   }
 
   fixed64(): bigint {
-    cell32[lowHalf] = this.fixed32()
-    cell32[highHalf] = this.fixed32()
-    return cell64[0]!
+    scratchU32[lowWordIndex] = this.fixed32()
+    scratchU32[highWordIndex] = this.fixed32()
+    return scratchU64[0]!
   }
 
   double(): number {
@@ -182,7 +182,7 @@ export class WireReader {
     const bytes = this.#bytes
     const pos = this.#advance(length)
     if (length <= maxCachedStringBytes) {
-      const text = shortStrings.get(bytes, pos, this.pos)
+      const text = stringCache.get(bytes, pos, this.pos)
       if (text !== undefined) return text
     }
     try {

@@ -1,12 +1,12 @@
 import { maxEncodedBytes, ProtoEncodeError, ProtoTooLargeError } from './errors.ts'
 
-const cell64 = new BigUint64Array(1)
-const cellSigned64 = new BigInt64Array(cell64.buffer)
-const cell32 = new Uint32Array(cell64.buffer)
-const lowHalf = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1 ? 0 : 1
-const highHalf = 1 - lowHalf
+const scratchUint64 = new BigUint64Array(1)
+const scratchInt64 = new BigInt64Array(scratchUint64.buffer)
+const scratchUint32 = new Uint32Array(scratchUint64.buffer)
+const lowWordIndex = new Uint8Array(new Uint32Array([1]).buffer)[0] === 1 ? 0 : 1
+const highWordIndex = 1 - lowWordIndex
 
-const two32 = 2 ** 32
+const twoPow32 = 2 ** 32
 const utf8 = new TextEncoder()
 
 /** Initial size of the scratch buffer. */
@@ -26,7 +26,7 @@ const maxSlabAllocationBytes = 2 * 1024
 /** Size of a slab, the same as Node's own Buffer pool. Retaining one small result keeps its whole slab in memory. */
 const slabBytes = 8 * 1024
 /** Every write of a primitive first reserves this much space: enough for a tag and a varint (5 + 10 bytes at most). */
-const slackBytes = 16
+const maxPrimitiveBytes = 16
 /** Minimum length of a byte string that bypasses the scratch buffer and is copied directly into the encoded message. */
 const minDirectCopyBytes = 16 * 1024
 /**
@@ -104,7 +104,7 @@ export class WireWriter {
 
   /** Writes a single-byte tag, that is, a tag below 128 (fields 1 to 15). */
   tag1(tag: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     this.#bytes[--this.#pos] = tag
   }
 
@@ -113,14 +113,14 @@ export class WireWriter {
   }
 
   uint32(value: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
     else if (value !== value >>> 0) throw new ProtoEncodeError('uint32', value)
     else this.#varint(value, 0)
   }
 
   int32(value: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value !== (value | 0)) throw new ProtoEncodeError('int32', value)
     if (value >= 0 && value < 0x80) this.#bytes[--this.#pos] = value
     else this.#varint(value >>> 0, value < 0 ? 0xffffffff : 0)
@@ -132,41 +132,41 @@ export class WireWriter {
   }
 
   bool(value: boolean): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     this.#bytes[--this.#pos] = value ? 1 : 0
   }
 
   uint64Number(value: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
-    else if (value >= 0 && Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / two32))
+    else if (value >= 0 && Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / twoPow32))
     else throw new ProtoEncodeError('uint64 below 2^53', value)
   }
 
   int64Number(value: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     if (value >= 0 && value < 0x80 && value === (value | 0)) this.#bytes[--this.#pos] = value
-    else if (Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / two32) >>> 0)
+    else if (Number.isSafeInteger(value)) this.#varint(value >>> 0, Math.floor(value / twoPow32) >>> 0)
     else throw new ProtoEncodeError('int64 between -2^53 and 2^53', value)
   }
 
   uint64(value: bigint): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
-    cell64[0] = value
-    if (cell64[0] !== value) throw new ProtoEncodeError('uint64', value)
-    this.#varint(cell32[lowHalf]!, cell32[highHalf]!)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    scratchUint64[0] = value
+    if (scratchUint64[0] !== value) throw new ProtoEncodeError('uint64', value)
+    this.#varint(scratchUint32[lowWordIndex]!, scratchUint32[highWordIndex]!)
   }
 
   int64(value: bigint): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
-    cellSigned64[0] = value
-    if (cellSigned64[0] !== value) throw new ProtoEncodeError('int64', value)
-    this.#varint(cell32[lowHalf]!, cell32[highHalf]!)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
+    scratchInt64[0] = value
+    if (scratchInt64[0] !== value) throw new ProtoEncodeError('int64', value)
+    this.#varint(scratchUint32[lowWordIndex]!, scratchUint32[highWordIndex]!)
   }
 
   fixed32(value: number): void {
     if (value !== value >>> 0) throw new ProtoEncodeError('fixed32', value)
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     const bytes = this.#bytes
     const pos = this.#pos - 4
     bytes[pos] = value & 0xff
@@ -177,21 +177,21 @@ export class WireWriter {
   }
 
   fixed64(value: bigint): void {
-    cell64[0] = value
-    if (cell64[0] !== value) throw new ProtoEncodeError('fixed64', value)
-    const low = cell32[lowHalf]!
-    this.fixed32(cell32[highHalf]!)
+    scratchUint64[0] = value
+    if (scratchUint64[0] !== value) throw new ProtoEncodeError('fixed64', value)
+    const low = scratchUint32[lowWordIndex]!
+    this.fixed32(scratchUint32[highWordIndex]!)
     this.fixed32(low)
   }
 
   double(value: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     this.#pos -= 8
     new DataView(this.#bytes.buffer, this.#pos, 8).setFloat64(0, value, true)
   }
 
   float(value: number): void {
-    if (this.#pos < slackBytes) this.#grow(slackBytes)
+    if (this.#pos < maxPrimitiveBytes) this.#grow(maxPrimitiveBytes)
     this.#pos -= 4
     new DataView(this.#bytes.buffer, this.#pos, 4).setFloat32(0, value, true)
   }
@@ -206,7 +206,7 @@ export class WireWriter {
       this.uint32(length)
       return
     }
-    if (this.#pos < slackBytes + length) this.#grow(slackBytes + length)
+    if (this.#pos < maxPrimitiveBytes + length) this.#grow(maxPrimitiveBytes + length)
     const pos = this.#pos - length
     const bytes = this.#bytes
     if (length <= maxLoopCopyBytes) for (let at = 0; at < length; at++) bytes[pos + at] = value[at]!
@@ -219,7 +219,7 @@ export class WireWriter {
   string(value: string): void {
     // A UTF-16 unit is at most three bytes of UTF-8.
     const maxLength = value.length * 3
-    if (this.#pos < slackBytes + maxLength) this.#grow(slackBytes + maxLength)
+    if (this.#pos < maxPrimitiveBytes + maxLength) this.#grow(maxPrimitiveBytes + maxLength)
     const bytes = this.#bytes
     const pos = this.#pos - value.length
     let at = value.length - 1
@@ -265,18 +265,18 @@ export class WireWriter {
     bytes[pos++] = ((low >>> 7) & 0x7f) | 0x80
     bytes[pos++] = ((low >>> 14) & 0x7f) | 0x80
     bytes[pos++] = ((low >>> 21) & 0x7f) | 0x80
-    const shared = (low >>> 28) | ((high & 7) << 4)
+    const fifthByte = (low >>> 28) | ((high & 7) << 4)
     if (restBytes === 0) {
-      bytes[pos] = shared
+      bytes[pos] = fifthByte
       return
     }
-    bytes[pos++] = shared | 0x80
-    let left = rest
-    while (left >= 0x80) {
-      bytes[pos++] = (left & 0x7f) | 0x80
-      left >>>= 7
+    bytes[pos++] = fifthByte | 0x80
+    let remaining = rest
+    while (remaining >= 0x80) {
+      bytes[pos++] = (remaining & 0x7f) | 0x80
+      remaining >>>= 7
     }
-    bytes[pos] = left
+    bytes[pos] = remaining
   }
 
   /** Moves the bytes in the scratch buffer to the chunk list. The free space before them is used for further writes. */

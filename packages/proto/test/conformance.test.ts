@@ -172,7 +172,7 @@ describe('our .proto files compared with the descriptors of kvproto, etcd and gR
       const known = theirs.services[service]!
       for (const [method, signature] of Object.entries(methods))
         expect(`${method} ${signature}`).toBe(`${method} ${known[method]}`)
-      const undefinedHere = proto.undefinedMethods
+      const undefinedHere = proto.tiflashMethods
         .filter(({ path }) => path.startsWith(`/${service}/`))
         .map(({ path }) => path.split('/')[2]!)
       const accounted = [...Object.keys(methods), ...undefinedHere, ...(leftOut[service] ?? [])]
@@ -181,7 +181,7 @@ describe('our .proto files compared with the descriptors of kvproto, etcd and gR
   })
 
   it('the known but undefined methods have the right kinds', () => {
-    for (const { path, kind } of proto.undefinedMethods) {
+    for (const { path, kind } of proto.tiflashMethods) {
       const [, service, method] = path.split('/') as [string, string, string]
       const [input, output] = theirs.services[service]![method]!.split(' -> ') as [string, string]
       const streams = [input.startsWith('stream '), output.startsWith('stream ')].join()
@@ -196,7 +196,7 @@ describe('our .proto files compared with the descriptors of kvproto, etcd and gR
   })
 
   it('the method tables carry every defined method with its path and kind', () => {
-    const tables = Object.entries(proto).filter(([name]) => name.endsWith('Methods') && name !== 'undefinedMethods')
+    const tables = Object.entries(proto).filter(([name]) => name.endsWith('Methods') && name !== 'tiflashMethods')
     const listed = tables.flatMap(([, table]) => Object.values(table as Record<string, { path: string; kind: string }>))
     const expected = Object.entries(ours.services).flatMap(([service, methods]) =>
       Object.entries(methods).map(([method, signature]) => {

@@ -55,28 +55,31 @@ export async function scanBatches(file: File, header: FileHeader, options: ScanO
       error = { offset, detail: start.detail }
       break
     }
-    const { batch, at } = start
-    if (at + batch.totalBytes > fileBytes) {
-      error = { offset, detail: `truncated batch: expected ${batch.totalBytes} bytes, found ${fileBytes - at}` }
+    const { header: batch, offset: batchOffset } = start
+    if (batchOffset + batch.totalBytes > fileBytes) {
+      error = {
+        offset,
+        detail: `truncated batch: expected ${batch.totalBytes} bytes, found ${fileBytes - batchOffset}`,
+      }
       break
     }
     let isBlockCorrupt = false
     const blockBytes = batch.footerOffset - batchHeaderBytes
     if (options.blockChecksum !== undefined && blockBytes > 0) {
-      const blockStart = at + batchHeaderBytes
+      const blockStart = batchOffset + batchHeaderBytes
       const block = readAhead.peek(blockStart, blockBytes) ?? (await readAhead.load(blockStart, blockBytes))
       isBlockCorrupt = !isBlockValid(block, options.blockChecksum)
     }
     const footerBytes = batch.totalBytes - batch.footerOffset
-    const footerAt = at + batch.footerOffset
+    const footerStart = batchOffset + batch.footerOffset
     // Await only if the bytes have to be read. A file can have a million batches, and a microtask for each would take a tenth of a second.
-    const footer = readAhead.peek(footerAt, footerBytes) ?? (await readAhead.load(footerAt, footerBytes))
+    const footer = readAhead.peek(footerStart, footerBytes) ?? (await readAhead.load(footerStart, footerBytes))
     if (footer.length < footerBytes) {
       error = { offset, detail: 'file was truncated during the scan' }
       break
     }
-    batches.push({ offset: at, header: batch, footer: footers.add(footer), isBlockCorrupt })
-    offset = at + batch.totalBytes
+    batches.push({ offset: batchOffset, header: batch, footer: footers.add(footer), isBlockCorrupt })
+    offset = batchOffset + batch.totalBytes
   }
   return { batches, error, fileBytes }
 }
@@ -90,8 +93,8 @@ function isBlockValid(block: Uint8Array, checksum: Checksum): boolean {
 }
 
 interface BatchStart {
-  readonly at: number
-  readonly batch: BatchHeader
+  readonly offset: number
+  readonly header: BatchHeader
 }
 
 /** Decodes the batch header at `offset` without I/O. Returns undefined if it is not buffered or is invalid. */
@@ -99,7 +102,7 @@ function peekBatchStart(readAhead: ReadAheadBuffer, offset: number): BatchStart 
   const bytes = readAhead.peek(offset, batchHeaderBytes)
   if (bytes === undefined) return undefined
   const header = decodeBatchHeader(bytes, 0)
-  return 'errorKind' in header ? undefined : { at: offset, batch: header }
+  return 'errorKind' in header ? undefined : { offset, header }
 }
 
 /** Reads the batch header at `offset`, skipping any alignment padding that begins there. */
@@ -110,12 +113,12 @@ async function readBatchStart(
   fileBytes: number,
 ): Promise<BatchStart | { readonly detail: string }> {
   const first = await readBatchHeader(readAhead, offset, fileBytes)
-  if (!('errorKind' in first)) return { at: offset, batch: first }
+  if (!('errorKind' in first)) return { offset, header: first }
   const at = paddingEnd(offset, alignmentBytes)
   if (at === undefined || at >= fileBytes) return { detail: first.detail }
   if (!isPadding(await readAhead.load(offset, at - offset))) return { detail: first.detail }
   const second = await readBatchHeader(readAhead, at, fileBytes)
-  return 'errorKind' in second ? { detail: second.detail } : { at, batch: second }
+  return 'errorKind' in second ? { detail: second.detail } : { offset: at, header: second }
 }
 
 async function readBatchHeader(
@@ -159,8 +162,8 @@ class ReadAheadBuffer {
     const at = offset - this.#offset
     const isSequential = at >= 0 && at <= this.#bytes.length
     this.#readBytes = isSequential ? Math.min(maxReadBytes, this.#readBytes * 2) : this.#minReadBytes
-    const wanted = Math.min(Math.max(lengthBytes, this.#readBytes), this.#fileBytes - offset)
-    const bytes = new Uint8Array(wanted)
+    const bufferBytes = Math.min(Math.max(lengthBytes, this.#readBytes), this.#fileBytes - offset)
+    const bytes = new Uint8Array(bufferBytes)
     const readBytes = await this.#file.readAt(bytes, offset)
     this.#bytes = bytes.subarray(0, readBytes)
     this.#offset = offset

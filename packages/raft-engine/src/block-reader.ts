@@ -1,6 +1,6 @@
 import { type Checksum, type Compressor, emptyBytes, type MaybePromise, RaftLogCorruptionError } from '@stratakv/core'
 import type { BlockCache } from './block-cache.ts'
-import type { BlockLocation } from './entry-rows.ts'
+import type { BlockLocation } from './entry-locations.ts'
 import { readEntriesBlock } from './format/batch-reader.ts'
 import type { FileTable } from './log-file.ts'
 

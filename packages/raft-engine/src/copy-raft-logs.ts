@@ -11,9 +11,9 @@ import {
 } from '@stratakv/core'
 
 /** Region that holds the in-progress marker in the target. PD never allocates region id 0. */
-const copyRegionId: RegionId = 0
-const copyKey: Uint8Array = new TextEncoder().encode('copy')
-const copyInProgress: Uint8Array = new TextEncoder().encode('under way')
+const markerRegionId: RegionId = 0
+const markerKey: Uint8Array = new TextEncoder().encode('copy')
+const markerValue: Uint8Array = new TextEncoder().encode('under way')
 
 /** Maximum number of entries per read. A byte limit alone would not bound the number of empty entries. */
 const maxReadCount = 4096
@@ -79,7 +79,7 @@ const raftLogCopyOptionsCheck = is.options<RaftLogCopyOptions>({
  */
 export async function isUnfinishedCopy(engine: RaftLogEngine): Promise<boolean> {
   checkArgument('engine', engine, is.raftLogEngine)
-  return (await engine.get(copyRegionId, copyKey)) !== undefined
+  return (await engine.get(markerRegionId, markerKey)) !== undefined
 }
 
 /**
@@ -104,18 +104,18 @@ export async function copyRaftLogs(
   if (await isUnfinishedCopy(source)) throw new RaftLogUnfinishedCopyError()
   await clearTarget(target)
   const regions = listRegions(source)
-  const copy = new CopyWriter(target, regions, options)
-  await target.write([{ type: 'put', regionId: copyRegionId, key: copyKey, value: copyInProgress }], { sync: true })
+  const writer = new CopyWriter(target, regions, options)
+  await target.write([{ type: 'put', regionId: markerRegionId, key: markerKey, value: markerValue }], { sync: true })
   for (const region of regions) {
-    await copyRegion(source, region, copy)
-    copy.regionDone()
+    await copyRegion(source, region, writer)
+    writer.regionDone()
   }
-  await copy.flush()
-  await copy.waitForLastWrite()
+  await writer.flush()
+  await writer.waitForLastWrite()
   checkUnchanged(source, regions)
   await target.sync()
-  await target.write([{ type: 'clean', regionId: copyRegionId }], { sync: true })
-  return copy.progress
+  await target.write([{ type: 'clean', regionId: markerRegionId }], { sync: true })
+  return writer.progress
 }
 
 /** A source region at the start of the copy. Its entries are `[firstIndex, endIndex)`. */
@@ -134,28 +134,30 @@ function listRegions(source: RaftLogEngine): SourceRegion[] {
 }
 
 async function clearTarget(target: RaftLogEngine): Promise<void> {
-  const found = target.regions()
-  if (found.length === 0) return
+  const regionIds = target.regions()
+  if (regionIds.length === 0) return
   // Ignore regions with neither entries nor values: engines may or may not list them.
-  const counts = await Promise.all(found.map(async (regionId) => (await target.values(regionId)).length))
-  const nonEmpty = found.filter((regionId, at) => counts[at]! > 0 || target.firstIndex(regionId) !== undefined)
+  const valueCounts = await Promise.all(regionIds.map(async (regionId) => (await target.values(regionId)).length))
+  const nonEmpty = regionIds.filter((regionId, at) => valueCounts[at]! > 0 || target.firstIndex(regionId) !== undefined)
   if (nonEmpty.length > 0 && !(await isUnfinishedCopy(target))) throw new RaftLogNotEmptyError(nonEmpty.length)
   // The marker is removed last, so the target counts as an unfinished copy until then.
-  for (const regionId of found.filter((id) => id !== copyRegionId)) {
+  for (const regionId of regionIds.filter((id) => id !== markerRegionId)) {
     await target.write([{ type: 'clean', regionId }], { sync: false })
   }
 }
 
-async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: CopyWriter): Promise<void> {
+async function copyRegion(source: RaftLogEngine, region: SourceRegion, writer: CopyWriter): Promise<void> {
   const { regionId, firstIndex, endIndex } = region
   for (let at = firstIndex; at < endIndex; ) {
     const to = Math.min(at + maxReadCount, endIndex)
-    const entries = await readSource(region, () => source.entries(regionId, at, to, { maxBytes: copy.remainingBytes }))
-    await copy.add({ type: 'append', regionId, firstIndex: at, entries }, totalByteLength(entries))
+    const entries = await readSource(region, () =>
+      source.entries(regionId, at, to, { maxBytes: writer.remainingBytes }),
+    )
+    await writer.add({ type: 'append', regionId, firstIndex: at, entries }, totalByteLength(entries))
     at += entries.length
   }
   for (const [key, value] of await source.values(regionId)) {
-    await copy.add({ type: 'put', regionId, key, value }, key.length + value.length)
+    await writer.add({ type: 'put', regionId, key, value }, key.length + value.length)
   }
 }
 
@@ -165,9 +167,9 @@ async function copyRegion(source: RaftLogEngine, region: SourceRegion, copy: Cop
  *
  * @throws RaftLogSourceChangedError
  */
-async function readSource<T>({ regionId }: SourceRegion, run: () => T | Promise<T>): Promise<T> {
+async function readSource<T>({ regionId }: SourceRegion, read: () => T | Promise<T>): Promise<T> {
   try {
-    return await run()
+    return await read()
   } catch (error) {
     const { code } = error as { code?: unknown }
     if (code !== 'RAFT_LOG_COMPACTED' && code !== 'RAFT_LOG_UNAVAILABLE') throw error

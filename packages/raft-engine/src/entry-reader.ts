@@ -1,11 +1,11 @@
 import { assert, isPromise, type MaybePromise, RaftLogCorruptionError } from '@stratakv/core'
 import type { BlockReader } from './block-reader.ts'
-import type { BlockLocation } from './entry-rows.ts'
+import type { BlockLocation } from './entry-locations.ts'
 import type { FileTable } from './log-file.ts'
 import type { MemTable } from './memtable.ts'
 
 /** Consecutive entries in the same block. */
-interface BlockRun {
+interface BlockEntries {
   readonly location: BlockLocation
   /** Two numbers for each entry: its offset and its length in the block. */
   readonly spans: number[]
@@ -24,32 +24,32 @@ export class EntryReader {
    * Reads the payloads of up to `count` entries starting at `position` in the memtable: as many as fit in `maxBytes`,
    * but at least one. Locations are resolved synchronously, so concurrent writes and purges do not affect the result.
    */
-  read(region: MemTable, row: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
-    const runs = groupByBlock(region, row, count, maxBytes)
+  read(memtable: MemTable, position: number, count: number, maxBytes: number): MaybePromise<Uint8Array[]> {
+    const groups = groupByBlock(memtable, position, count, maxBytes)
     const entries: Uint8Array[] = []
-    for (let at = 0; at < runs.length; at++) {
-      const run = runs[at]!
-      const block = this.#blocks.read(run.location)
-      if (isPromise(block)) return this.#readRest(runs, at, block, entries)
-      this.#sliceEntries(run, block, entries)
+    for (let at = 0; at < groups.length; at++) {
+      const group = groups[at]!
+      const block = this.#blocks.read(group.location)
+      if (isPromise(block)) return this.#readRemaining(groups, at, block, entries)
+      this.#sliceEntries(group, block, entries)
     }
     return entries
   }
 
-  async #readRest(
-    runs: readonly BlockRun[],
+  async #readRemaining(
+    groups: readonly BlockEntries[],
     from: number,
-    first: Promise<Uint8Array>,
+    firstBlock: Promise<Uint8Array>,
     entries: Uint8Array[],
   ): Promise<Uint8Array[]> {
     // Pin the remaining files so that a purge cannot remove them before they are read.
-    const files = runs.slice(from).map(({ location }) => this.#files.at(location.slot))
+    const files = groups.slice(from).map(({ location }) => this.#files.at(location.slot))
     for (const file of files) file.acquire()
     try {
-      let pending: MaybePromise<Uint8Array> = first
-      for (let at = from; at < runs.length; at++) {
-        if (at > from) pending = this.#blocks.read(runs[at]!.location)
-        this.#sliceEntries(runs[at]!, await pending, entries)
+      let pending: MaybePromise<Uint8Array> = firstBlock
+      for (let at = from; at < groups.length; at++) {
+        if (at > from) pending = this.#blocks.read(groups[at]!.location)
+        this.#sliceEntries(groups[at]!, await pending, entries)
       }
       return entries
     } finally {
@@ -57,7 +57,7 @@ export class EntryReader {
     }
   }
 
-  #sliceEntries({ location, spans }: BlockRun, block: Uint8Array, entries: Uint8Array[]): void {
+  #sliceEntries({ location, spans }: BlockEntries, block: Uint8Array, entries: Uint8Array[]): void {
     for (let at = 0; at < spans.length; at += 2) {
       const begin = spans[at]!
       const end = begin + spans[at + 1]!
@@ -77,26 +77,26 @@ export class EntryReader {
   }
 }
 
-function groupByBlock(region: MemTable, row: number, count: number, maxBytes: number): BlockRun[] {
-  const { rows } = region
-  assert(row >= 0 && row + count <= rows.count, 'entry positions must be in range')
-  const runs: BlockRun[] = []
-  let takenBytes = 0
-  for (let at = row; at < row + count; at++) {
-    const entryBytes = rows.entryBytes(at)
-    takenBytes += entryBytes
-    if (at > row && takenBytes > maxBytes) break
-    const offset = rows.blockOffset(at)
-    const slot = rows.slot(at)
-    let run = runs.at(-1)
-    if (run === undefined || run.location.slot !== slot || run.location.offset !== offset) {
-      run = {
-        location: { slot, offset, storedBytes: rows.storedBytes(at), isCompressed: rows.isCompressed(at) },
+function groupByBlock(memtable: MemTable, position: number, count: number, maxBytes: number): BlockEntries[] {
+  const { locations } = memtable
+  assert(position >= 0 && position + count <= locations.count, 'entry positions must be in range')
+  const groups: BlockEntries[] = []
+  let totalBytes = 0
+  for (let at = position; at < position + count; at++) {
+    const entryBytes = locations.entryBytes(at)
+    totalBytes += entryBytes
+    if (at > position && totalBytes > maxBytes) break
+    const offset = locations.blockOffset(at)
+    const slot = locations.slot(at)
+    let group = groups.at(-1)
+    if (group === undefined || group.location.slot !== slot || group.location.offset !== offset) {
+      group = {
+        location: { slot, offset, storedBytes: locations.storedBytes(at), isCompressed: locations.isCompressed(at) },
         spans: [],
       }
-      runs.push(run)
+      groups.push(group)
     }
-    run.spans.push(rows.entryOffset(at), entryBytes)
+    group.spans.push(locations.entryOffset(at), entryBytes)
   }
-  return runs
+  return groups
 }

@@ -8,7 +8,7 @@ export class LiveCounts {
   readonly #files: FileTable
   readonly #live: Record<LogQueue, number> = { append: 0, rewrite: 0 }
   /** Total number of entries and values in the files of the rewrite queue, live or dead. */
-  #rewrittenCount = 0
+  #rewriteTotalCount = 0
 
   constructor(files: FileTable) {
     this.#files = files
@@ -19,10 +19,10 @@ export class LiveCounts {
     const file = this.#files.at(slot)
     file.liveCount += count
     this.#live[file.queue] += count
-    if (file.queue === 'rewrite') this.#rewrittenCount += count
+    if (file.queue === 'rewrite') this.#rewriteTotalCount += count
   }
 
-  drop(slot: number, count: number): void {
+  subtract(slot: number, count: number): void {
     const file = this.#files.at(slot)
     file.liveCount -= count
     this.#live[file.queue] -= count
@@ -30,24 +30,24 @@ export class LiveCounts {
 
   /** Records entries or values that were already obsolete when they were written. */
   addDead(queue: LogQueue, count: number): void {
-    if (queue === 'rewrite') this.#rewrittenCount += count
+    if (queue === 'rewrite') this.#rewriteTotalCount += count
   }
 
   live(queue: LogQueue): number {
     return this.#live[queue]
   }
 
-  isRewritten(slot: number): boolean {
+  isInRewriteQueue(slot: number): boolean {
     return this.#files.at(slot).queue === 'rewrite'
   }
 
   /** The fraction of the rewrite queue that is dead, from 0 to 1. */
   get garbageRatio(): number {
-    return this.#rewrittenCount === 0 ? 0 : 1 - this.#live.rewrite / this.#rewrittenCount
+    return this.#rewriteTotalCount === 0 ? 0 : 1 - this.#live.rewrite / this.#rewriteTotalCount
   }
 
   /** Called after the rewrite queue was rewritten and its old files purged: everything that remains is live. */
   resetGarbage(): void {
-    this.#rewrittenCount = this.#live.rewrite
+    this.#rewriteTotalCount = this.#live.rewrite
   }
 }

@@ -6,7 +6,7 @@ import {
   type RaftLogValueRange,
   type RegionId,
 } from '@stratakv/core'
-import { type BlockLocation, EntryRows } from './entry-rows.ts'
+import { type BlockLocation, EntryLocations } from './entry-locations.ts'
 import type { LiveCounts } from './live-counts.ts'
 
 /**
@@ -51,7 +51,7 @@ const regionOverheadBytes = 400
  */
 export class MemTable {
   readonly id: RegionId
-  rows = new EntryRows()
+  locations = new EntryLocations()
   /** Number of entries in the rewrite queue. They are always the first entries of the log. */
   rewriteCount = 0
   /**
@@ -78,40 +78,40 @@ export class MemTable {
   }
 
   get firstIndex(): LogIndex | undefined {
-    return this.rows.count === 0 ? undefined : this.#firstIndex
+    return this.locations.count === 0 ? undefined : this.#firstIndex
   }
 
   get lastIndex(): LogIndex | undefined {
-    return this.rows.count === 0 ? undefined : this.#firstIndex + this.rows.count - 1
+    return this.locations.count === 0 ? undefined : this.#firstIndex + this.locations.count - 1
   }
 
   /** Returns the position in `locations` of the entry at `index`, which must exist. */
-  rowOf(index: LogIndex): number {
+  positionOf(index: LogIndex): number {
     return index - this.#firstIndex
   }
 
   get memoryBytes(): number {
-    let bytes = regionOverheadBytes + this.rows.memoryBytes
+    let bytes = regionOverheadBytes + this.locations.memoryBytes
     for (const { key, value } of this.#values.values()) bytes += valueOverheadBytes + key.length + value.length
     return bytes
   }
 
   /** Appends entries, which must not leave a gap. (`PendingLogRanges` validates this before the write.) */
   append(block: BlockLocation, run: EntryRun): void {
-    if (this.rows.count === 0) this.#firstIndex = run.firstIndex
-    const row = run.firstIndex - this.#firstIndex
-    assert(row >= 0 && row <= this.rows.count, 'append must start within or directly after the log')
-    this.#truncate(row)
-    this.rows.pushRun(block, run.begin, run.ends, run.count)
+    if (this.locations.count === 0) this.#firstIndex = run.firstIndex
+    const position = run.firstIndex - this.#firstIndex
+    assert(position >= 0 && position <= this.locations.count, 'append must start within or directly after the log')
+    this.#truncate(position)
+    this.locations.pushEntries(block, run.begin, run.ends, run.count)
     this.#counts.add(block.slot, run.count)
   }
 
   /** Drops the entries below `index` and returns how many there were. */
   compactTo(index: LogIndex): number {
-    const dropCount = Math.min(this.rows.count, index - this.#firstIndex)
+    const dropCount = Math.min(this.locations.count, index - this.#firstIndex)
     if (dropCount <= 0) return 0
-    this.#dropRows(0, dropCount)
-    this.rows.dropFirst(dropCount)
+    this.#subtractLiveCounts(0, dropCount)
+    this.locations.dropFirst(dropCount)
     this.#firstIndex += dropCount
     this.rewriteCount = Math.max(0, this.rewriteCount - dropCount)
     return dropCount
@@ -126,7 +126,7 @@ export class MemTable {
    * undefined if no tombstone is pending. For an empty log, returns the maximum index: the rewrite queue may still hold
    * overwritten entries with indexes above the compaction index, and the tombstone must cover them too.
    */
-  takeCompaction(): LogIndex | undefined {
+  takeCompactionTombstone(): LogIndex | undefined {
     if (!this.#hasPendingCompaction) return undefined
     this.#hasPendingCompaction = false
     return this.firstIndex ?? Number.MAX_SAFE_INTEGER
@@ -165,7 +165,7 @@ export class MemTable {
   put(stored: StoredValue): void {
     const mapKey = keyToString(stored.key)
     const replaced = this.#values.get(mapKey)
-    if (replaced !== undefined) this.#counts.drop(replaced.slot, 1)
+    if (replaced !== undefined) this.#counts.subtract(replaced.slot, 1)
     this.#values.set(mapKey, stored)
     this.#counts.add(stored.slot, 1)
   }
@@ -180,13 +180,13 @@ export class MemTable {
     const removed = this.#values.get(mapKey)
     if (removed === undefined) return
     this.#values.delete(mapKey)
-    this.#counts.drop(removed.slot, 1)
+    this.#counts.subtract(removed.slot, 1)
   }
 
   /** Drops everything and updates the files' live counts. The object must not be used afterwards. */
   clear(): void {
     this.dropEntries()
-    for (const { slot } of this.#values.values()) this.#counts.drop(slot, 1)
+    for (const { slot } of this.#values.values()) this.#counts.subtract(slot, 1)
     this.#values.clear()
     this.unpin()
   }
@@ -198,12 +198,15 @@ export class MemTable {
   mergeNewer(newer: MemTable): void {
     const firstIndex = newer.firstIndex
     if (firstIndex !== undefined) {
-      const row = firstIndex - this.#firstIndex
-      assert(this.rows.count === 0 || row >= this.rows.count, 'overwritten entries must already be truncated')
+      const position = firstIndex - this.#firstIndex
+      assert(
+        this.locations.count === 0 || position >= this.locations.count,
+        'overwritten entries must already be truncated',
+      )
       // There is a gap between old and new entries, so the old ones had been compacted.
-      if (row > this.rows.count) this.dropEntries()
-      if (this.rows.count === 0) this.#firstIndex = firstIndex
-      this.rows = this.rows.count === 0 ? newer.rows : this.rows.appendRows(newer.rows)
+      if (position > this.locations.count) this.dropEntries()
+      if (this.locations.count === 0) this.#firstIndex = firstIndex
+      this.locations = this.locations.count === 0 ? newer.locations : this.locations.appendAll(newer.locations)
     }
     for (const stored of newer.#values.values()) {
       this.delete(stored.key)
@@ -224,19 +227,19 @@ export class MemTable {
     let movedCount = 0
     for (let at = 0; at < run.count; at++) {
       const end = run.ends[at]!
-      const row = run.firstIndex + at - this.#firstIndex
-      if (row >= 0) {
+      const position = run.firstIndex + at - this.#firstIndex
+      if (position >= 0) {
         const old = from[at]!
-        const isSame =
-          row < this.rows.count &&
-          row <= this.rewriteCount &&
-          this.rows.slot(row) === old.slot &&
-          this.rows.blockOffset(row) === old.blockOffset
+        const canMove =
+          position < this.locations.count &&
+          position <= this.rewriteCount &&
+          this.locations.slot(position) === old.slot &&
+          this.locations.blockOffset(position) === old.blockOffset
         // This entry was overwritten during the rewrite, and so were all later entries.
-        if (!isSame) break
-        this.#counts.drop(old.slot, 1)
-        this.rows.replace(row, block, begin, end - begin)
-        this.rewriteCount = Math.max(this.rewriteCount, row + 1)
+        if (!canMove) break
+        this.#counts.subtract(old.slot, 1)
+        this.locations.replace(position, block, begin, end - begin)
+        this.rewriteCount = Math.max(this.rewriteCount, position + 1)
         movedCount++
       }
       begin = end
@@ -268,24 +271,24 @@ export class MemTable {
   }
 
   unpin(): void {
-    if (this.#pinnedSlot !== undefined) this.#counts.drop(this.#pinnedSlot, 1)
+    if (this.#pinnedSlot !== undefined) this.#counts.subtract(this.#pinnedSlot, 1)
     this.#pinnedSlot = undefined
   }
 
-  #truncate(row: number): void {
-    if (row >= this.rows.count) return
-    this.#dropRows(row, this.rows.count)
-    this.rows.truncate(row)
-    this.rewriteCount = Math.min(this.rewriteCount, row)
+  #truncate(position: number): void {
+    if (position >= this.locations.count) return
+    this.#subtractLiveCounts(position, this.locations.count)
+    this.locations.truncate(position)
+    this.rewriteCount = Math.min(this.rewriteCount, position)
   }
 
   /** Subtracts the entries at positions `[from, to)` from the live counts of their files. */
-  #dropRows(from: number, to: number): void {
+  #subtractLiveCounts(from: number, to: number): void {
     let runStart = from
-    for (let row = from + 1; row <= to; row++) {
-      if (row < to && this.rows.slot(row) === this.rows.slot(runStart)) continue
-      this.#counts.drop(this.rows.slot(runStart), row - runStart)
-      runStart = row
+    for (let position = from + 1; position <= to; position++) {
+      if (position < to && this.locations.slot(position) === this.locations.slot(runStart)) continue
+      this.#counts.subtract(this.locations.slot(runStart), position - runStart)
+      runStart = position
     }
   }
 }

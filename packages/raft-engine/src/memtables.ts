@@ -1,5 +1,5 @@
 import { assert, type LogIndex, type RegionId } from '@stratakv/core'
-import type { BlockLocation } from './entry-rows.ts'
+import type { BlockLocation } from './entry-locations.ts'
 import type { LiveCounts } from './live-counts.ts'
 import { type EntryRun, MemTable } from './memtable.ts'
 import type { LogRange } from './pending-log-ranges.ts'
@@ -124,7 +124,7 @@ export class MemTables {
       region.dropEntries()
     }
     region.append(block, run)
-    region.rewriteCount = region.rows.count
+    region.rewriteCount = region.locations.count
     region.mayHaveRewrites = true
   }
 
@@ -205,10 +205,10 @@ export class MemTables {
    * purged file may hold an append that overwrote rewritten entries and was later compacted. Once that append is
    * purged, only the tombstone prevents the overwritten entries from reappearing after a restart.
    */
-  takeCompactions(): RewriteTombstones {
+  takeCompactionTombstones(): RewriteTombstones {
     const compacted: { regionId: RegionId; index: LogIndex }[] = []
     for (const region of this.#regions.values()) {
-      const index = region.takeCompaction()
+      const index = region.takeCompactionTombstone()
       if (index !== undefined) compacted.push({ regionId: region.id, index })
     }
     return { cleaned: [], compacted, deleted: [] }

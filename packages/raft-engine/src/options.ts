@@ -163,7 +163,12 @@ export function sanitizeOptions(options: RaftEngineOptions): SanitizedOptions {
       'a number of bytes, or 0 to disable compression',
     ),
     compressionLevel: checkSize('compression-level', options.compressionLevel ?? 1, 1, '1 to 65537', 65537),
-    bytesPerSync: checkSize('bytes-per-sync', options.bytesPerSync ?? MiB(4), 0, 'a number of bytes, or 0 to sync only on request'),
+    bytesPerSync: checkSize(
+      'bytes-per-sync',
+      options.bytesPerSync ?? MiB(4),
+      0,
+      'a number of bytes, or 0 to sync only on request',
+    ),
     formatVersion,
     targetFileSize,
     purgeThreshold,

@@ -27,7 +27,7 @@ export class PendingLogRanges {
   }
 
   /** Adds the changes of a write. If any is invalid, none is added. @throws RaftLogGapError, RaftLogCompactedError */
-  advance(changes: readonly RaftLogChange[]): void {
+  apply(changes: readonly RaftLogChange[]): void {
     // The old ranges, restored after an error. Most writes have few changes, so this is cheap.
     const undo: (readonly [RegionId, boolean, LogRange | undefined])[] = []
     const set = (regionId: RegionId, range: LogRange | undefined): void => {

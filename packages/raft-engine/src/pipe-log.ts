@@ -34,7 +34,7 @@ export class PipeLog {
   readonly #options: SanitizedOptions
   readonly #files: LogFile[]
   /** Purged files that are closed, but not yet removed or recycled. Oldest first. */
-  readonly #retired: LogFile[] = []
+  readonly #pendingRemoval: LogFile[] = []
   /** Offset up to which the active file's disk space is known to be allocated. */
   #allocatedBytes: number
   #unsyncedBytes = 0
@@ -168,15 +168,15 @@ export class PipeLog {
       assert(file.liveCount === 0, 'a purged file must have no live data')
       await file.waitForReaders()
       this.#deps.files.remove(file)
-      this.#retired.push(file)
+      this.#pendingRemoval.push(file)
       await file.handle.close()
     }
-    while (this.#retired.length > 0) {
-      const file = this.#retired[0]!
+    while (this.#pendingRemoval.length > 0) {
+      const file = this.#pendingRemoval[0]!
       const { recycled, fileSystem } = this.#deps
-      if (recycled !== undefined && this.queue === 'append') await recycled.retire(file, this.#files.length)
+      if (recycled !== undefined && this.queue === 'append') await recycled.recycle(file, this.#files.length)
       else await removeDurably(fileSystem, file)
-      this.#retired.shift()
+      this.#pendingRemoval.shift()
       for (const listener of this.#deps.listeners) listener.onPurged?.(this.queue, file.seq)
     }
     this.#deps.metrics.setFileCount(this.queue, this.#files.length)
@@ -196,8 +196,8 @@ export class PipeLog {
 
   async #allocate(file: LogFile, neededBytes: number): Promise<void> {
     if (neededBytes <= this.#allocatedBytes || !this.#deps.fileSystem.supports.allocate) return
-    const ahead = Math.min(maxAllocateBytes, this.#options.targetFileSize - this.#allocatedBytes)
-    const end = Math.max(neededBytes, this.#allocatedBytes + ahead)
+    const preallocateBytes = Math.min(maxAllocateBytes, this.#options.targetFileSize - this.#allocatedBytes)
+    const end = Math.max(neededBytes, this.#allocatedBytes + preallocateBytes)
     const started = this.#deps.clock.now()
     // Ignore errors, because preallocation only makes syncs faster. The write may still succeed, and reports its own
     // error if the disk is full.

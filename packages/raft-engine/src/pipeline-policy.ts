@@ -1,5 +1,5 @@
 /** Weight of a new measurement in the moving averages. */
-const weight = 1 / 16
+const smoothingFactor = 1 / 16
 
 /**
  * Decides whether to pipeline write groups, that is, to assemble one while another is being written to disk.
@@ -15,13 +15,14 @@ export class PipelinePolicy {
 
   /** @param payloadBytes payload size of the group that took `elapsedMs` to assemble */
   recordAssembly(elapsedMs: number, payloadBytes: number): void {
-    if (payloadBytes > 0) this.#assemblyMsPerByte += (elapsedMs / payloadBytes - this.#assemblyMsPerByte) * weight
+    if (payloadBytes > 0)
+      this.#assemblyMsPerByte += (elapsedMs / payloadBytes - this.#assemblyMsPerByte) * smoothingFactor
   }
 
   /** @param elapsedMs duration of a file write and its sync */
   recordWrite(elapsedMs: number): void {
     if (this.#diskMs === Number.POSITIVE_INFINITY) this.#diskMs = elapsedMs
-    else this.#diskMs += (elapsedMs - this.#diskMs) * weight
+    else this.#diskMs += (elapsedMs - this.#diskMs) * smoothingFactor
   }
 
   /** Returns true if two pipelined groups would write `payloadBytes` faster than a single group. */

@@ -6,7 +6,7 @@ import type { RegionId } from '@stratakv/core'
  */
 export const rewriteMaxEntriesPerRegion = 32
 /** Number of consecutive purges that may ask a region to compact its log before its entries are rewritten anyway. */
-const maxReportCount = 9
+const maxForceCompactCount = 9
 
 /** The region state that purge planning needs. Sequence numbers are those of append files. */
 export interface PurgeCandidate {
@@ -29,11 +29,11 @@ export interface PurgeWatermarks {
 }
 
 export interface PurgePlan {
-  readonly rewrite: readonly RegionId[]
+  readonly regionsToRewrite: readonly RegionId[]
   /** Regions whose logs the caller of `purge` should compact. */
-  readonly report: readonly RegionId[]
+  readonly regionsToCompact: readonly RegionId[]
   /** For each region, the number of consecutive purges that have asked it to compact its log. */
-  readonly reportCounts: ReadonlyMap<RegionId, number>
+  readonly forceCompactCounts: ReadonlyMap<RegionId, number>
 }
 
 /**
@@ -56,21 +56,22 @@ export function purgeWatermarks(firstSeq: number, activeSeq: number): PurgeWater
 export function planPurge(
   candidates: Iterable<PurgeCandidate>,
   { compactSeq, rewriteSeq }: PurgeWatermarks,
-  reportCounts: ReadonlyMap<RegionId, number>,
+  forceCompactCounts: ReadonlyMap<RegionId, number>,
 ): PurgePlan {
-  const rewrite: RegionId[] = []
-  const report: RegionId[] = []
-  const counts = new Map<RegionId, number>()
+  const regionsToRewrite: RegionId[] = []
+  const regionsToCompact: RegionId[] = []
+  const newCounts = new Map<RegionId, number>()
   for (const candidate of candidates) {
     const { regionId, firstSeq, rewriteCount } = candidate
     if (firstSeq === undefined || firstSeq > rewriteSeq) continue
     const isOld = firstSeq < compactSeq || rewriteCount > 0
     if (isOld && candidate.hasEntriesUpTo(rewriteMaxEntriesPerRegion, rewriteSeq)) {
-      report.push(regionId)
-      const count = (reportCounts.get(regionId) ?? 0) + 1
-      if (count > maxReportCount) rewrite.push(regionId)
-      else counts.set(regionId, count)
-    } else if (!candidate.hasEntriesUpTo(rewriteMaxEntriesPerRegion + rewriteCount, rewriteSeq)) rewrite.push(regionId)
+      regionsToCompact.push(regionId)
+      const count = (forceCompactCounts.get(regionId) ?? 0) + 1
+      if (count > maxForceCompactCount) regionsToRewrite.push(regionId)
+      else newCounts.set(regionId, count)
+    } else if (!candidate.hasEntriesUpTo(rewriteMaxEntriesPerRegion + rewriteCount, rewriteSeq))
+      regionsToRewrite.push(regionId)
   }
-  return { rewrite, report, reportCounts: counts }
+  return { regionsToRewrite, regionsToCompact, forceCompactCounts: newCounts }
 }

@@ -28,7 +28,7 @@ export interface PurgerDeps {
 export class Purger {
   readonly #deps: PurgerDeps
   readonly #options: SanitizedOptions
-  #reportCounts: ReadonlyMap<RegionId, number> = new Map()
+  #forceCompactCounts: ReadonlyMap<RegionId, number> = new Map()
   #running: Promise<RegionId[]> | undefined
 
   constructor(deps: PurgerDeps, options: SanitizedOptions) {
@@ -60,7 +60,7 @@ export class Purger {
     const regionsToCompact = new Set<RegionId>()
     if (this.#needsRewriteQueuePurge()) await this.#purgeRewriteQueue(regionsToCompact)
     if (this.#needsAppendQueuePurge()) await this.#purgeAppendQueue(regionsToCompact)
-    this.#reportLongLogs(regionsToCompact)
+    this.#forceCompactForMemoryLimit(regionsToCompact)
     metrics.observePurge(clock.now() - started)
     metrics.setEntryCount('append', this.#deps.counts.live('append'))
     metrics.setEntryCount('rewrite', this.#deps.counts.live('rewrite'))
@@ -88,10 +88,10 @@ export class Purger {
     const { rewrite, rewriter, regions, counts } = this.#deps
     await rewrite.rotate()
     const lastOldSeq = rewrite.active.seq - 1
-    const rewritten = [...regions.all()].filter(({ mayHaveRewrites }) => mayHaveRewrites)
-    for (const { id, rewriteCount } of rewritten)
+    const regionsToRewrite = [...regions.all()].filter(({ mayHaveRewrites }) => mayHaveRewrites)
+    for (const { id, rewriteCount } of regionsToRewrite)
       if (rewriteCount > rewriteMaxEntriesPerRegion) regionsToCompact.add(id)
-    await rewriter.rewriteRewriteQueue(skipCleaned(rewritten, regions), lastOldSeq)
+    await rewriter.rewriteRewriteQueue(skipCleaned(regionsToRewrite, regions), lastOldSeq)
     await rewriter.sync()
     await this.#purgeTo(rewrite, lastOldSeq + 1)
     if (rewrite.firstSeq > lastOldSeq) counts.resetGarbage()
@@ -105,17 +105,19 @@ export class Purger {
     const barrierSeq = append.active.seq
     await this.#writeTombstones(regions.takeTombstones())
     const { compactSeq, rewriteSeq } = purgeWatermarks(append.firstSeq, barrierSeq)
-    const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#reportCounts)
-    this.#reportCounts = plan.reportCounts
-    for (const regionId of plan.report) regionsToCompact.add(regionId)
-    const chosen = plan.rewrite.map((regionId) => regions.get(regionId)).filter((region) => region !== undefined)
-    await rewriter.rewriteAppendQueue(skipCleaned(chosen, regions), rewriteSeq)
+    const plan = planPurge(this.#candidates(), { compactSeq, rewriteSeq }, this.#forceCompactCounts)
+    this.#forceCompactCounts = plan.forceCompactCounts
+    for (const regionId of plan.regionsToCompact) regionsToCompact.add(regionId)
+    const regionsToRewrite = plan.regionsToRewrite
+      .map((regionId) => regions.get(regionId))
+      .filter((region) => region !== undefined)
+    await rewriter.rewriteAppendQueue(skipCleaned(regionsToRewrite, regions), rewriteSeq)
     await rewriter.sync()
-    const deadSeq = Math.min(barrierSeq, append.firstLiveSeq())
+    const purgeSeq = Math.min(barrierSeq, append.firstLiveSeq())
     // `purgeSeq` is fixed before the compaction tombstones are taken, so they cover every file that is purged now. A
     // file whose data becomes obsolete later is left to the next purge, which also writes its tombstones.
-    if (deadSeq > append.firstSeq) await this.#writeTombstones(regions.takeCompactions())
-    await this.#purgeTo(append, deadSeq)
+    if (purgeSeq > append.firstSeq) await this.#writeTombstones(regions.takeCompactionTombstones())
+    await this.#purgeTo(append, purgeSeq)
   }
 
   async #writeTombstones(tombstones: RewriteTombstones): Promise<void> {
@@ -144,8 +146,8 @@ export class Purger {
         firstSeq: this.#firstAppendSeq(region),
         rewriteCount: region.rewriteCount,
         hasEntriesUpTo: (count, seq) => {
-          if (region.rows.count < count) return false
-          const file = this.#deps.files.at(region.rows.slot(count - 1))
+          if (region.locations.count < count) return false
+          const file = this.#deps.files.at(region.locations.slot(count - 1))
           return file.queue === 'rewrite' || file.seq <= seq
         },
       }
@@ -155,7 +157,7 @@ export class Purger {
   #firstAppendSeq(region: MemTable): number | undefined {
     const { files } = this.#deps
     let first: number | undefined
-    if (region.rewriteCount < region.rows.count) first = files.at(region.rows.slot(region.rewriteCount)).seq
+    if (region.rewriteCount < region.locations.count) first = files.at(region.locations.slot(region.rewriteCount)).seq
     for (const { slot } of region.storedValues()) {
       const { queue, seq } = files.at(slot)
       if (queue === 'append' && (first === undefined || seq < first)) first = seq
@@ -167,23 +169,23 @@ export class Purger {
    * If the memtables exceed the memory limit, adds regions to `regionsToCompact`, longest log first, until the added
    * regions use at least as much memory as the excess.
    */
-  #reportLongLogs(regionsToCompact: Set<RegionId>): void {
+  #forceCompactForMemoryLimit(regionsToCompact: Set<RegionId>): void {
     const { memoryLimit } = this.#options
     if (memoryLimit === undefined) return
     let excessBytes = this.#deps.regions.memoryBytes - memoryLimit
     if (excessBytes <= 0) return
-    const longest = [...this.#deps.regions.all()]
-      .filter(({ rows }) => rows.count > rewriteMaxEntriesPerRegion)
-      .sort((left, right) => right.rows.count - left.rows.count)
-    for (const region of longest) {
+    const longestFirst = [...this.#deps.regions.all()]
+      .filter(({ locations }) => locations.count > rewriteMaxEntriesPerRegion)
+      .sort((left, right) => right.locations.count - left.locations.count)
+    for (const region of longestFirst) {
       if (excessBytes <= 0) break
       regionsToCompact.add(region.id)
-      excessBytes -= region.rows.memoryBytes
+      excessBytes -= region.locations.memoryBytes
     }
   }
 }
 
 /** Skips regions that were cleaned before the iteration reaches them. */
-function* skipCleaned(chosen: readonly MemTable[], regions: MemTables): Iterable<MemTable> {
-  for (const region of chosen) if (regions.get(region.id) === region) yield region
+function* skipCleaned(candidates: readonly MemTable[], regions: MemTables): Iterable<MemTable> {
+  for (const region of candidates) if (regions.get(region.id) === region) yield region
 }

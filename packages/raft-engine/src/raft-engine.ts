@@ -106,22 +106,22 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   const locks = await lockDirectories(fileSystem, sanitized)
   const pipes: PipeLog[] = []
   try {
-    const contents = await listLogFiles(fileSystem, sanitized)
-    const replay = new LogReplayer(regions, new MemTables(counts), new BatchReader(checksum))
-    const recovery = { fileSystem, checksum, files, replay }
+    const listing = await listLogFiles(fileSystem, sanitized)
+    const replayer = new LogReplayer(regions, new MemTables(counts), new BatchReader(checksum))
+    const recoveryDeps = { fileSystem, checksum, files, replayer: replayer }
     const recycled = sanitized.enableLogRecycle ? new RecycledFiles(fileSystem, sanitized, metrics) : undefined
     const pipeDeps: PipeLogDeps = { fileSystem, clock, files, metrics, listeners, poison, recycled }
-    const open = async (queue: 'append' | 'rewrite'): Promise<PipeLog> => {
-      const recovered = await recoverQueue(queue, contents[queue], recovery, sanitized)
+    const openQueue = async (queue: 'append' | 'rewrite'): Promise<PipeLog> => {
+      const recovered = await recoverQueue(queue, listing[queue], recoveryDeps, sanitized)
       const pipe = new PipeLog(queue, pipeDeps, sanitized, recovered)
       pipes.push(pipe)
       return pipe
     }
-    const rewrite = await open('rewrite')
-    const append = await open('append')
-    replay.finish()
-    if (recycled !== undefined) await recycled.prefill(contents.reserved, append.fileCount)
-    else for (const file of contents.reserved) await removeDurably(fileSystem, file)
+    const rewrite = await openQueue('rewrite')
+    const append = await openQueue('append')
+    replayer.finish()
+    if (recycled !== undefined) await recycled.prefill(listing.reserved, append.fileCount)
+    else for (const file of listing.reserved) await removeDurably(fileSystem, file)
     for (const pipe of pipes) await pipe.start()
 
     const blocks = new BlockReader({ files, checksum, compressor, cache })
@@ -133,7 +133,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
           compressionAcceleration: sanitized.compressionLevel,
         },
       )
-    const writes = new WriteQueue({
+    const writeQueue = new WriteQueue({
       clock,
       pipe: append,
       regions,
@@ -144,7 +144,7 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       hasFallbackSpace: () => sanitized.spillDirectory !== undefined || (recycled?.count ?? 0) > 0,
     })
     const syncAppended = async (): Promise<void> => {
-      if (!append.isSynced) await writes.write([], true)
+      if (!append.isSynced) await writeQueue.write([], true)
     }
     const rewriter = new Rewriter({
       clock,
@@ -170,9 +170,9 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
       append,
       rewrite,
       recycled,
-      writes,
+      writeQueue,
       purger,
-      entries: new EntryReader(files, blocks),
+      entryReader: new EntryReader(files, blocks),
       poison,
       locks,
     })
@@ -196,9 +196,9 @@ interface Components {
   readonly append: PipeLog
   readonly rewrite: PipeLog
   readonly recycled: RecycledFiles | undefined
-  readonly writes: WriteQueue
+  readonly writeQueue: WriteQueue
   readonly purger: Purger
-  readonly entries: EntryReader
+  readonly entryReader: EntryReader
   readonly poison: Poison
   readonly locks: readonly FileLock[]
 }
@@ -221,12 +221,12 @@ class RaftEngineImpl implements RaftEngine {
     }
     const { sync } = options
     if (this.#closing !== undefined) return Promise.reject(closedError())
-    return this.#components.writes.write(changes, sync)
+    return this.#components.writeQueue.write(changes, sync)
   }
 
   async sync(): Promise<void> {
     this.#checkOpen()
-    await this.#components.writes.write([], true)
+    await this.#components.writeQueue.write([], true)
   }
 
   get(regionId: RegionId, key: Uint8Array): Uint8Array | undefined {
@@ -255,8 +255,8 @@ class RaftEngineImpl implements RaftEngine {
     const firstIndex = region?.firstIndex
     if (region === undefined || firstIndex === undefined) return undefined
     if (index < firstIndex || index > region.lastIndex!) return undefined
-    const read = this.#components.entries.read(region, region.rowOf(index), 1, 0)
-    return read instanceof Promise ? read.then(([entry]) => entry) : read[0]
+    const result = this.#components.entryReader.read(region, region.positionOf(index), 1, 0)
+    return result instanceof Promise ? result.then(([entry]) => entry) : result[0]
   }
 
   entries(
@@ -280,12 +280,12 @@ class RaftEngineImpl implements RaftEngine {
     if (to > lastIndex + 1) throw new RaftLogUnavailableError(regionId, Math.max(from, lastIndex + 1), lastIndex)
     const { clock, metrics } = this.#components
     const started = clock.now()
-    const read = this.#components.entries.read(region, region.rowOf(from), to - from, maxBytes)
-    if (!(read instanceof Promise)) {
-      metrics.observeEntriesRead(clock.now() - started, read.length)
-      return read
+    const result = this.#components.entryReader.read(region, region.positionOf(from), to - from, maxBytes)
+    if (!(result instanceof Promise)) {
+      metrics.observeEntriesRead(clock.now() - started, result.length)
+      return result
     }
-    return read.then((entries) => {
+    return result.then((entries) => {
       metrics.observeEntriesRead(clock.now() - started, entries.length)
       return entries
     })
@@ -340,8 +340,8 @@ class RaftEngineImpl implements RaftEngine {
   }
 
   async #close(): Promise<void> {
-    const { writes, purger, append, rewrite, recycled, cache, poison, locks } = this.#components
-    await writes.waitForIdle()
+    const { writeQueue, purger, append, rewrite, recycled, cache, poison, locks } = this.#components
+    await writeQueue.waitForIdle()
     await purger.waitForIdle()
     try {
       await append.close()

@@ -11,7 +11,7 @@ export interface RecoveryDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum
   readonly files: FileTable
-  readonly replay: LogReplayer
+  readonly replayer: LogReplayer
 }
 
 /** A file that has been read ahead and is waiting to be replayed. */
@@ -46,11 +46,11 @@ export async function recoverQueue(
     }
   }
   try {
-    for (const [at, fileInfo] of fileInfos.entries()) {
+    for (const [index, fileInfo] of fileInfos.entries()) {
       readAhead()
       const opened = await prefetched.shift()!
       readAhead()
-      recovered.push(await recoverFile(queue, fileInfo, opened, at === fileInfos.length - 1, deps, options))
+      recovered.push(await recoverFile(queue, fileInfo, opened, index === fileInfos.length - 1, deps, options))
     }
     return recovered
   } catch (error) {
@@ -72,8 +72,8 @@ async function openFile(
   const handle = await fileSystem.open(path, isLast || mode === 'tolerate-any-corruption' ? 'write' : 'read')
   try {
     const sizeBytes = await handle.sizeBytes()
-    const start = new Uint8Array(Math.min(sizeBytes, maxFileHeaderBytes))
-    const header = decodeFileHeader(start.subarray(0, await handle.readAt(start, 0)))
+    const headerBytes = new Uint8Array(Math.min(sizeBytes, maxFileHeaderBytes))
+    const header = decodeFileHeader(headerBytes.subarray(0, await handle.readAt(headerBytes, 0)))
     if ('errorKind' in header) {
       // A crash during file creation leaves at most a header, so such a file can be reinitialized. A longer file
       // contains data: it is corrupt, encrypted or from a newer engine, and must not be truncated. (TiKV 6.1 also
@@ -110,14 +110,14 @@ async function recoverFile(
   { seq, directory, path }: LogFileInfo,
   { handle, header, scan }: OpenedFile,
   isLast: boolean,
-  { files, replay }: RecoveryDeps,
+  { files, replayer }: RecoveryDeps,
   { recoveryMode }: SanitizedOptions,
 ): Promise<LogFile> {
   const file = files.add({ queue, seq, directory, path, handle, header, endOffset: header.lengthBytes })
   try {
     let corruption = scan?.error
     for (const batch of scan?.batches ?? []) {
-      const detail = batch.isBlockCorrupt ? 'checksum mismatch in an entries block' : replay.batch(file, batch)
+      const detail = batch.isBlockCorrupt ? 'checksum mismatch in an entries block' : replayer.replayBatch(file, batch)
       if (detail !== undefined) {
         corruption = { offset: file.endOffset, detail }
         break

@@ -5,7 +5,7 @@ import type { RaftEngineMetrics } from './metrics.ts'
 import type { SanitizedOptions } from './options.ts'
 
 /** Maximum size of one write when a new file is filled with zeros. */
-const maxZeroBytes = MiB(16)
+const maxZeroFillBytes = MiB(16)
 
 interface RecycledFile {
   readonly directory: string
@@ -52,12 +52,12 @@ export class RecycledFiles {
    * numbers. If the call fails, the caller should retry it with the same file.
    * @param inUseCount number of append files in use
    */
-  async retire(file: LogFile, activeCount: number): Promise<void> {
+  async recycle(file: LogFile, inUseCount: number): Promise<void> {
     while (this.#renaming !== undefined) await this.#renaming
     if (file.header.version === 2 && file.header.alignmentBytes === 0) {
       const isPooled = this.#pool.at(-1)?.path === file.path
       if (!isPooled) this.#pool.push({ directory: file.directory, path: file.path, sizeBytes: file.endOffset })
-      const excessCount = Math.max(0, activeCount + this.#pool.length - this.capacity)
+      const excessCount = Math.max(0, inUseCount + this.#pool.length - this.capacity)
       this.#pendingRemoval.push(...this.#pool.splice(0, excessCount))
       await this.#removePending()
     } else {
@@ -124,7 +124,7 @@ export class RecycledFiles {
     reservedPaths: readonly { readonly directory: string; readonly path: string }[],
     appendCount: number,
   ): Promise<void> {
-    const wantedCount = this.#options.prefillForRecycle
+    const targetCount = this.#options.prefillForRecycle
       ? Math.max(
           0,
           Math.min(
@@ -136,11 +136,11 @@ export class RecycledFiles {
     let nextSeq = 1
     for (const { directory, path } of reservedPaths) {
       const sizeBytes = (await this.#fileSystem.stat(path))?.sizeBytes ?? 0
-      if (this.#pool.length < wantedCount) this.#pool.push({ directory, path, sizeBytes })
+      if (this.#pool.length < targetCount) this.#pool.push({ directory, path, sizeBytes })
       else await this.#fileSystem.remove(path)
       nextSeq = Math.max(nextSeq, 1 + (parseReservedSeq(path) ?? 0))
     }
-    while (this.#pool.length < wantedCount) {
+    while (this.#pool.length < targetCount) {
       const created = await this.#createReserved(nextSeq++)
       // The disk is full. Having fewer recycled files only makes writes slower.
       if (created === undefined) break
@@ -173,9 +173,9 @@ export class RecycledFiles {
     let file: File | undefined
     try {
       file = await this.#fileSystem.open(path, 'create')
-      const zeros = new Uint8Array(Math.min(maxZeroBytes, targetFileSize))
-      for (let at = 0; at < targetFileSize; at += zeros.length) {
-        await file.writeAt([zeros.subarray(0, Math.min(zeros.length, targetFileSize - at))], at)
+      const zeros = new Uint8Array(Math.min(maxZeroFillBytes, targetFileSize))
+      for (let offset = 0; offset < targetFileSize; offset += zeros.length) {
+        await file.writeAt([zeros.subarray(0, Math.min(zeros.length, targetFileSize - offset))], offset)
       }
       await file.sync('all')
       await file.close()

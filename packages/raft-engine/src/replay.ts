@@ -1,7 +1,7 @@
 import { type LogIndex, RaftLogCorruptionError, type RegionId } from '@stratakv/core'
 import { decodeGroupPart, type GroupPart, isGroupMarker } from './atomic-group.ts'
 import type { ScannedBatch } from './batch-scan.ts'
-import type { BlockLocation } from './entry-rows.ts'
+import type { BlockLocation } from './entry-locations.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
 import type { BatchReader } from './format/batch-reader.ts'
 import type { LogItemVisitor } from './format/log-items.ts'
@@ -30,32 +30,32 @@ export class LogReplayer {
    * The memtables of the append queue. {@link LogReplayer.finish} merges them into those of the rewrite queue, and the
    * append queue wins conflicts.
    */
-  readonly #appended: MemTables
-  readonly #items: ItemReplayer
+  readonly #appendMemTables: MemTables
+  readonly #itemReplayer: ItemReplayer
 
-  constructor(regions: MemTables, appended: MemTables, reader: BatchReader) {
+  constructor(regions: MemTables, appendMemTables: MemTables, reader: BatchReader) {
     this.#regions = regions
-    this.#appended = appended
+    this.#appendMemTables = appendMemTables
     this.#reader = reader
-    this.#items = new ItemReplayer(regions, appended)
+    this.#itemReplayer = new ItemReplayer(regions, appendMemTables)
   }
 
   /** Call after all files of both queues have been replayed. */
   finish(): void {
-    this.#regions.mergeNewer(this.#appended)
+    this.#regions.mergeNewer(this.#appendMemTables)
   }
 
   /**
    * Replays a batch. If the batch is malformed, does nothing and returns a description of the error.
    * @throws RaftLogCorruptionError if there is a gap between a region's existing entries and its entries in the batch
    */
-  batch(file: LogFile, batch: ScannedBatch): string | undefined {
-    if (file.queue === 'append') return this.#apply({ file, batch }, this.#items)
+  replayBatch(file: LogFile, batch: ScannedBatch): string | undefined {
+    if (file.queue === 'append') return this.#apply({ file, batch }, this.#itemReplayer)
     this.#markerFinder.reset()
     const decodeError = this.#read({ file, batch }, this.#markerFinder)
     if (decodeError !== undefined) return decodeError
     const { groupId, part } = this.#markerFinder
-    if (groupId === undefined) return this.#apply({ file, batch }, this.#items)
+    if (groupId === undefined) return this.#apply({ file, batch }, this.#itemReplayer)
     if (part === undefined) return 'invalid atomic group marker: expected begin, middle or end'
     if (part === 'begin') this.#groups.set(groupId, [{ file, batch }])
     // Ignore a `middle` or `end` batch if no `begin` batch was seen for its group: an earlier crash interrupted the
@@ -70,19 +70,20 @@ export class LogReplayer {
     this.#groups.delete(groupId)
     const regionIds = new Set<RegionId>()
     for (const part of parts) {
-      this.#items.regionIds = regionIds
-      this.#apply(part, this.#items)
+      this.#itemReplayer.touchedRegionIds = regionIds
+      this.#apply(part, this.#itemReplayer)
     }
-    this.#items.regionIds = undefined
-    const first = parts[0]?.file
-    if (first === undefined || first === parts.at(-1)!.file) return
-    for (const regionId of regionIds) this.#regions.get(regionId)?.pin(first.slot)
+    this.#itemReplayer.touchedRegionIds = undefined
+    const firstFile = parts[0]?.file
+    if (firstFile === undefined || firstFile === parts.at(-1)!.file) return
+    for (const regionId of regionIds) this.#regions.get(regionId)?.pin(firstFile.slot)
   }
 
-  #apply(located: LocatedBatch, items: ItemReplayer): string | undefined {
-    items.begin(located)
-    const decodeError = this.#read(located, items)
-    if (items.gap !== undefined) throw new RaftLogCorruptionError(located.file.path, located.batch.offset, items.gap)
+  #apply(located: LocatedBatch, replayer: ItemReplayer): string | undefined {
+    replayer.begin(located)
+    const decodeError = this.#read(located, replayer)
+    if (replayer.gapError !== undefined)
+      throw new RaftLogCorruptionError(located.file.path, located.batch.offset, replayer.gapError)
     return decodeError
   }
 
@@ -118,21 +119,21 @@ class ItemReplayer implements LogItemVisitor {
   /**
    * An error message, set if there is a gap between a region's existing entries and its entries in the current batch.
    */
-  gap: string | undefined
+  gapError: string | undefined
   /** If set, collects the regions that the batch touches. */
-  regionIds: Set<RegionId> | undefined
+  touchedRegionIds: Set<RegionId> | undefined
   readonly #regions: MemTables
-  readonly #appended: MemTables
+  readonly #appendMemTables: MemTables
   #file!: LogFile
   #block!: BlockLocation
 
-  constructor(regions: MemTables, appended: MemTables) {
+  constructor(regions: MemTables, appendMemTables: MemTables) {
     this.#regions = regions
-    this.#appended = appended
+    this.#appendMemTables = appendMemTables
   }
 
   begin({ file, batch: { offset, header } }: LocatedBatch): void {
-    this.gap = undefined
+    this.gapError = undefined
     this.#file = file
     this.#block = {
       slot: file.slot,
@@ -143,7 +144,7 @@ class ItemReplayer implements LogItemVisitor {
   }
 
   entries(regionId: RegionId, firstIndex: LogIndex, count: number, begin: number, ends: Uint32Array): void {
-    this.regionIds?.add(regionId)
+    this.touchedRegionIds?.add(regionId)
     const run = { firstIndex, count, begin, ends }
     if (this.#file.queue === 'rewrite') {
       this.#regions.replayRewritten(regionId, this.#block, run)
@@ -152,37 +153,37 @@ class ItemReplayer implements LogItemVisitor {
     // An append replaces all entries from its first index on, including those in the rewrite queue. Truncate now,
     // because later commands act on the remaining entries.
     this.#regions.get(regionId)?.truncateFrom(firstIndex)
-    const gap = this.#appended.replayAppended(regionId, this.#block, run)
+    const gap = this.#appendMemTables.replayAppended(regionId, this.#block, run)
     if (gap === undefined) return
-    this.gap ??= `region ${regionId} has entry ${gap.firstIndex} here, but entry ${gap.expectedIndex} is missing`
+    this.gapError ??= `region ${regionId} has entry ${gap.firstIndex} here, but entry ${gap.expectedIndex} is missing`
   }
 
   clean(regionId: RegionId): void {
-    this.#command(regionId, { type: 'clean' })
+    this.#replayCommand(regionId, { type: 'clean' })
   }
 
   compact(regionId: RegionId, index: LogIndex): void {
-    this.#command(regionId, { type: 'compact', index })
+    this.#replayCommand(regionId, { type: 'compact', index })
   }
 
   put(regionId: RegionId, key: Uint8Array, value: Uint8Array): void {
     if (isGroupMarker(key)) return
-    this.regionIds?.add(regionId)
+    this.touchedRegionIds?.add(regionId)
     const { queue, slot } = this.#file
     if (queue === 'rewrite') this.#regions.replayRewrittenValue(regionId, key, value, slot)
-    else this.#appended.put(regionId, key, value, slot)
+    else this.#appendMemTables.put(regionId, key, value, slot)
   }
 
   delete(regionId: RegionId, key: Uint8Array): void {
-    this.#command(regionId, { type: 'delete', key: new Uint8Array(key) })
+    this.#replayCommand(regionId, { type: 'delete', key: new Uint8Array(key) })
   }
 
-  #command(regionId: RegionId, command: ReplayedCommand): void {
+  #replayCommand(regionId: RegionId, command: ReplayedCommand): void {
     if (this.#file.queue === 'rewrite') {
       this.#regions.replayTombstone(regionId, command)
       return
     }
-    this.#appended.replayCommand(regionId, command)
+    this.#appendMemTables.replayCommand(regionId, command)
     this.#regions.replayCommand(regionId, command)
   }
 }

@@ -1,7 +1,7 @@
 import { type Clock, KiB } from '@stratakv/core'
 import { encodeGroupMarker, type GroupPart } from './atomic-group.ts'
 import type { BlockReader } from './block-reader.ts'
-import type { BlockLocation } from './entry-rows.ts'
+import type { BlockLocation } from './entry-locations.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
 import type { LogBatchWriter, SealedBatch } from './format/batch-writer.ts'
 import type { LogQueue } from './format/file-name.ts'
@@ -12,16 +12,16 @@ import type { RaftEngineMetrics } from './metrics.ts'
 import type { PipeLog } from './pipe-log.ts'
 
 /** Maximum entry bytes in a rewrite batch, as in the Rust engine. */
-const maxCopyBytes = KiB(128)
+const maxRewriteBatchBytes = KiB(128)
 /**
  * Maximum number of regions in a rewrite batch. A separate limit is needed because a region adds a few bytes to the
  * batch even if it has no entries.
  */
-const maxCopyRegions = 4096
+const maxRewriteBatchRegions = 4096
 /** Number of rewritten bytes between syncs. Bounds the cost of each sync. */
-const copySyncBytes = KiB(512)
+const rewriteBytesPerSync = KiB(512)
 /** Maximum number of tombstones in one batch. */
-const maxTombstones = 4096
+const maxTombstonesPerBatch = 4096
 
 export interface RewriterDeps {
   readonly clock: Clock
@@ -41,16 +41,16 @@ export interface RewriterDeps {
 }
 
 /** The data to rewrite for a region, with its entry locations at planning time. */
-interface CopyPlan {
+interface RewritePlan {
   readonly region: MemTable
   /** The queue that the entries are copied from. */
   readonly queue: LogQueue
   readonly firstIndex: number
-  readonly rows: readonly PlannedRow[]
+  readonly entries: readonly PlannedEntry[]
   readonly values: readonly StoredValue[]
 }
 
-interface PlannedRow extends SourceLocation {
+interface PlannedEntry extends SourceLocation {
   readonly storedBytes: number
   readonly isCompressed: boolean
   readonly entryOffset: number
@@ -60,11 +60,11 @@ interface PlannedRow extends SourceLocation {
 /** Rewritten data that is on disk but not yet applied to the memtable. */
 interface WrittenPart {
   readonly region: MemTable
-  readonly wasRewritten: boolean
+  readonly isFromRewriteQueue: boolean
   readonly file: LogFile
   readonly block: BlockLocation
   readonly run: EntryRun
-  readonly from: readonly SourceLocation[]
+  readonly sourceLocations: readonly SourceLocation[]
   readonly values: readonly StoredValue[]
 }
 
@@ -74,7 +74,7 @@ interface WrittenPart {
  */
 export class Rewriter {
   readonly #deps: RewriterDeps
-  #sinceSyncBytes = 0
+  #unsyncedBytes = 0
   #nextGroupId = 1
 
   constructor(deps: RewriterDeps) {
@@ -86,7 +86,7 @@ export class Rewriter {
    * to be purged.
    */
   async writeTombstones({ cleaned, compacted, deleted }: RewriteTombstones): Promise<void> {
-    const adds: ((writer: LogBatchWriter) => void)[] = [
+    const addTombstoneFns: ((writer: LogBatchWriter) => void)[] = [
       ...cleaned.map((regionId) => (writer: LogBatchWriter) => writer.addClean(regionId)),
       ...compacted.map(
         ({ regionId, index }) =>
@@ -99,11 +99,11 @@ export class Rewriter {
             writer.addDelete(regionId, key),
       ),
     ]
-    if (adds.length === 0) return
+    if (addTombstoneFns.length === 0) return
     await this.#deps.syncAppended()
-    for (let at = 0; at < adds.length; at += maxTombstones) {
+    for (let at = 0; at < addTombstoneFns.length; at += maxTombstonesPerBatch) {
       await this.#writeBatch((writer) => {
-        for (const add of adds.slice(at, at + maxTombstones)) add(writer)
+        for (const add of addTombstoneFns.slice(at, at + maxTombstonesPerBatch)) add(writer)
       })
     }
     await this.sync()
@@ -111,18 +111,18 @@ export class Rewriter {
 
   /** Rewrites the regions' live data in append files up to `lastSeq`. Regions with little data share a batch. */
   async rewriteAppendQueue(regions: Iterable<MemTable>, lastSeq: number): Promise<void> {
-    const pending = new PendingCopies()
+    const pending = new PendingRewrites()
     for (const region of regions) {
       const plan = this.#plan(region, 'append', lastSeq)
       // From now on the rewrite queue may hold data of this region, even if the region changes before the copy
       // completes.
       region.mayHaveRewrites = true
       for (const part of splitPlan(plan)) {
-        if (!pending.canFit(part)) await this.#copy(pending.take())
+        if (!pending.canFit(part)) await this.#rewriteAsBatch(pending.take())
         pending.add(part)
       }
     }
-    await this.#copy(pending.take())
+    await this.#rewriteAsBatch(pending.take())
   }
 
   /**
@@ -130,10 +130,10 @@ export class Rewriter {
    * an atomic group.
    */
   async rewriteRewriteQueue(regions: Iterable<MemTable>, lastSeq: number): Promise<void> {
-    const pending = new PendingCopies()
+    const pending = new PendingRewrites()
     for (const region of regions) {
       const plan = this.#plan(region, 'rewrite', lastSeq)
-      if (plan.rows.length === 0 && plan.values.length === 0) {
+      if (plan.entries.length === 0 && plan.values.length === 0) {
         // The region has no live data in the old files, so the file in which its previous atomic group begins no
         // longer needs to be pinned.
         region.unpin()
@@ -143,25 +143,25 @@ export class Rewriter {
       // appear to have a gap, so use a single batch.
       const parts = this.#deps.pipe.active.header.version === 1 ? [plan] : splitPlan(plan)
       if (parts.length > 1) {
-        await this.#copy(pending.take())
-        await this.#copyGroup(region, parts)
+        await this.#rewriteAsBatch(pending.take())
+        await this.#rewriteAsAtomicGroup(region, parts)
         continue
       }
-      if (!pending.canFit(plan)) await this.#copy(pending.take())
+      if (!pending.canFit(plan)) await this.#rewriteAsBatch(pending.take())
       pending.add(plan)
     }
-    await this.#copy(pending.take())
+    await this.#rewriteAsBatch(pending.take())
   }
 
   /**
    * Writes `plans` as one batch. The batch is not part of an atomic group, so each plan must be safe to replay by
    * itself.
    */
-  async #copy(plans: readonly CopyPlan[]): Promise<void> {
+  async #rewriteAsBatch(plans: readonly RewritePlan[]): Promise<void> {
     if (plans.length === 0) return
     const written = await this.#writeParts(plans, undefined)
     for (const part of written) {
-      if (part.wasRewritten) part.region.unpin()
+      if (part.isFromRewriteQueue) part.region.unpin()
       this.#apply(part)
     }
   }
@@ -170,63 +170,63 @@ export class Rewriter {
    * Writes several batches as an atomic group. The memtable is updated only after all are written, because recovery
    * ignores an incomplete group.
    */
-  async #copyGroup(region: MemTable, parts: readonly CopyPlan[]): Promise<void> {
+  async #rewriteAsAtomicGroup(region: MemTable, parts: readonly RewritePlan[]): Promise<void> {
     const groupId = this.#nextGroupId++
     const written: WrittenPart[] = []
-    for (const [at, part] of parts.entries()) {
-      const position = at === 0 ? 'begin' : at === parts.length - 1 ? 'end' : 'middle'
+    for (const [index, part] of parts.entries()) {
+      const position = index === 0 ? 'begin' : index === parts.length - 1 ? 'end' : 'middle'
       written.push(...(await this.#writeParts([part], { groupId, position })))
     }
     region.unpin()
     for (const part of written) this.#apply(part)
-    const first = written[0]!.file
-    if (first !== written.at(-1)!.file && this.#deps.regions.get(region.id) === region) region.pin(first.slot)
+    const firstFile = written[0]!.file
+    if (firstFile !== written.at(-1)!.file && this.#deps.regions.get(region.id) === region) region.pin(firstFile.slot)
   }
 
   async sync(): Promise<void> {
     await this.#deps.pipe.sync()
-    this.#sinceSyncBytes = 0
+    this.#unsyncedBytes = 0
   }
 
-  #plan(region: MemTable, queue: LogQueue, lastSeq: number): CopyPlan {
+  #plan(region: MemTable, queue: LogQueue, lastSeq: number): RewritePlan {
     const { files } = this.#deps
     const isOld = (slot: number): boolean => files.at(slot).queue === queue && files.at(slot).seq <= lastSeq
     const begin = queue === 'append' ? region.rewriteCount : 0
-    const end = queue === 'append' ? region.rows.count : region.rewriteCount
-    const rows: PlannedRow[] = []
-    for (let row = begin; row < end && isOld(region.rows.slot(row)); row++) {
-      rows.push({
-        slot: region.rows.slot(row),
-        blockOffset: region.rows.blockOffset(row),
-        storedBytes: region.rows.storedBytes(row),
-        isCompressed: region.rows.isCompressed(row),
-        entryOffset: region.rows.entryOffset(row),
-        entryBytes: region.rows.entryBytes(row),
+    const end = queue === 'append' ? region.locations.count : region.rewriteCount
+    const entries: PlannedEntry[] = []
+    for (let row = begin; row < end && isOld(region.locations.slot(row)); row++) {
+      entries.push({
+        slot: region.locations.slot(row),
+        blockOffset: region.locations.blockOffset(row),
+        storedBytes: region.locations.storedBytes(row),
+        isCompressed: region.locations.isCompressed(row),
+        entryOffset: region.locations.entryOffset(row),
+        entryBytes: region.locations.entryBytes(row),
       })
     }
     const values = [...region.storedValues()].filter(({ slot }) => isOld(slot))
-    return { region, queue, firstIndex: (region.firstIndex ?? 0) + begin, rows, values }
+    return { region, queue, firstIndex: (region.firstIndex ?? 0) + begin, entries, values }
   }
 
   async #writeParts(
-    plans: readonly CopyPlan[],
+    plans: readonly RewritePlan[],
     group: { readonly groupId: number; readonly position: GroupPart } | undefined,
   ): Promise<WrittenPart[]> {
     const { clock, files, metrics } = this.#deps
     const started = clock.now()
-    const sources = [...new Set(plans.flatMap(({ rows }) => rows.map(({ slot }) => files.at(slot))))]
-    for (const file of sources) file.acquire()
+    const sourceFiles = [...new Set(plans.flatMap(({ entries }) => entries.map(({ slot }) => files.at(slot))))]
+    for (const file of sourceFiles) file.acquire()
     try {
       await this.#deps.syncAppended()
       const payloads: Uint8Array[][] = []
-      for (const { rows } of plans) payloads.push(await this.#read(rows))
+      for (const { entries } of plans) payloads.push(await this.#readPayloads(entries))
       const { sealed, file, offset } = await this.#writeBatch((writer) => {
         if (group !== undefined) {
           const { key, value } = encodeGroupMarker(group.position)
           writer.addPut(group.groupId, key, value)
         }
-        for (const [at, { region, firstIndex, values }] of plans.entries()) {
-          if (payloads[at]!.length > 0) writer.addEntries(region.id, firstIndex, payloads[at]!)
+        for (const [index, { region, firstIndex, values }] of plans.entries()) {
+          if (payloads[index]!.length > 0) writer.addEntries(region.id, firstIndex, payloads[index]!)
           for (const { key, value } of values) writer.addPut(region.id, key, value)
         }
       })
@@ -238,40 +238,40 @@ export class Rewriter {
         isCompressed: sealed.compression === 'lz4',
       }
       let end = 0
-      return plans.map(({ region, queue, firstIndex, rows, values }) => {
+      return plans.map(({ region, queue, firstIndex, entries, values }) => {
         const begin = end
-        const ends = rows.map(({ entryBytes }) => {
+        const ends = entries.map(({ entryBytes }) => {
           end += entryBytes
           return end
         })
-        const run = { firstIndex, count: rows.length, begin, ends }
-        return { region, wasRewritten: queue === 'rewrite', file, block, run, from: rows, values }
+        const run = { firstIndex, count: entries.length, begin, ends }
+        return { region, isFromRewriteQueue: queue === 'rewrite', file, block, run, sourceLocations: entries, values }
       })
     } finally {
-      for (const file of sources) file.release()
+      for (const file of sourceFiles) file.release()
     }
   }
 
-  async #read(rows: readonly PlannedRow[]): Promise<Uint8Array[]> {
+  async #readPayloads(entries: readonly PlannedEntry[]): Promise<Uint8Array[]> {
     const payloads: Uint8Array[] = []
     let block: Uint8Array | undefined
-    let last: PlannedRow | undefined
-    for (const row of rows) {
-      if (block === undefined || last!.slot !== row.slot || last!.blockOffset !== row.blockOffset) {
+    let previous: PlannedEntry | undefined
+    for (const row of entries) {
+      if (block === undefined || previous!.slot !== row.slot || previous!.blockOffset !== row.blockOffset) {
         block = await this.#deps.blocks.readOnce({ ...row, offset: row.blockOffset })
       }
-      last = row
+      previous = row
       payloads.push(block.subarray(row.entryOffset, row.entryOffset + row.entryBytes))
     }
     return payloads
   }
 
-  #apply({ region, file, block, run, from, values }: WrittenPart): void {
+  #apply({ region, file, block, run, sourceLocations, values }: WrittenPart): void {
     if (this.#deps.regions.get(region.id) !== region) {
       region.countDeadCopies(run.count + values.length)
       return
     }
-    region.rewriteEntries(block, run, from)
+    region.rewriteEntries(block, run, sourceLocations)
     for (const value of values) region.rewriteValue(value, file.slot)
   }
 
@@ -288,8 +288,8 @@ export class Rewriter {
       writer.sign(sealed, file.header.version, file.seq)
       const offset = file.endOffset
       await pipe.append(writer.bytes(sealed.offset, sealed.totalBytes), false)
-      this.#sinceSyncBytes += sealed.totalBytes
-      if (this.#sinceSyncBytes >= copySyncBytes) await this.sync()
+      this.#unsyncedBytes += sealed.totalBytes
+      if (this.#unsyncedBytes >= rewriteBytesPerSync) await this.sync()
       return { sealed, file, offset }
     } finally {
       writer.reset()
@@ -298,23 +298,24 @@ export class Rewriter {
 }
 
 /** Accumulates rewrite plans until they fill a batch. */
-class PendingCopies {
-  #plans: CopyPlan[] = []
+class PendingRewrites {
+  #plans: RewritePlan[] = []
   #bytes = 0
 
-  canFit(plan: CopyPlan): boolean {
+  canFit(plan: RewritePlan): boolean {
     return (
-      this.#plans.length === 0 || (this.#bytes + sizeOf(plan) <= maxCopyBytes && this.#plans.length < maxCopyRegions)
+      this.#plans.length === 0 ||
+      (this.#bytes + sizeOf(plan) <= maxRewriteBatchBytes && this.#plans.length < maxRewriteBatchRegions)
     )
   }
 
-  add(plan: CopyPlan): void {
-    if (plan.rows.length === 0 && plan.values.length === 0) return
+  add(plan: RewritePlan): void {
+    if (plan.entries.length === 0 && plan.values.length === 0) return
     this.#plans.push(plan)
     this.#bytes += sizeOf(plan)
   }
 
-  take(): readonly CopyPlan[] {
+  take(): readonly RewritePlan[] {
     const plans = this.#plans
     this.#plans = []
     this.#bytes = 0
@@ -322,8 +323,8 @@ class PendingCopies {
   }
 }
 
-function sizeOf({ rows, values }: CopyPlan): number {
-  const entriesBytes = rows.reduce((sum, { entryBytes }) => sum + entryBytes, 0)
+function sizeOf({ entries, values }: RewritePlan): number {
+  const entriesBytes = entries.reduce((sum, { entryBytes }) => sum + entryBytes, 0)
   return values.reduce((sum, { key, value }) => sum + key.length + value.length, entriesBytes)
 }
 
@@ -331,8 +332,8 @@ function sizeOf({ rows, values }: CopyPlan): number {
  * Splits a plan into smaller plans, one per batch. The key-value pairs all go into the first plan, which may have no
  * entries.
  */
-function splitPlan(plan: CopyPlan): CopyPlan[] {
-  const parts: CopyPlan[] = []
+function splitPlan(plan: RewritePlan): RewritePlan[] {
+  const parts: RewritePlan[] = []
   let begin = 0
   let bytes = 0
   const endPart = (end: number): void => {
@@ -341,16 +342,16 @@ function splitPlan(plan: CopyPlan): CopyPlan[] {
       region: plan.region,
       queue: plan.queue,
       firstIndex: plan.firstIndex + begin,
-      rows: plan.rows.slice(begin, end),
+      entries: plan.entries.slice(begin, end),
       values: parts.length === 0 ? plan.values : [],
     })
     begin = end
     bytes = 0
   }
-  for (const [at, row] of plan.rows.entries()) {
-    if (bytes > 0 && bytes + row.entryBytes > maxCopyBytes) endPart(at)
+  for (const [index, row] of plan.entries.entries()) {
+    if (bytes > 0 && bytes + row.entryBytes > maxRewriteBatchBytes) endPart(index)
     bytes += row.entryBytes
   }
-  endPart(plan.rows.length)
+  endPart(plan.entries.length)
   return parts
 }

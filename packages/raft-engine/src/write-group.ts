@@ -51,7 +51,7 @@ export class WriteGroup {
   /** Writes in the batch that is being assembled. */
   #openBatchWrites: Write[] = []
   #payloadBytes = 0
-  #wantsSync = false
+  #needsSync = false
   /** End offsets of an append's entries. Reused for each append. */
   readonly #entryEnds: number[] = []
 
@@ -69,8 +69,8 @@ export class WriteGroup {
   }
 
   /** True when at least one of the writes must be durable before it is acknowledged. */
-  get wantsSync(): boolean {
-    return this.#wantsSync
+  get needsSync(): boolean {
+    return this.#needsSync
   }
 
   /** Returns the index range of a region's entries after this group's writes are applied. */
@@ -83,7 +83,7 @@ export class WriteGroup {
    * RaftLogCompactedError
    */
   reserve({ changes }: Write): void {
-    this.#ranges.advance(changes)
+    this.#ranges.apply(changes)
   }
 
   /**
@@ -94,7 +94,7 @@ export class WriteGroup {
     const { writer } = this.#deps
     this.#writes.push(write)
     this.#payloadBytes += write.payloadBytes
-    this.#wantsSync ||= write.sync
+    this.#needsSync ||= write.sync
     if (write.changes.length === 0) return
     if (this.#openBatchWrites.length > 0 && writer.entriesBytes + write.payloadBytes > maxMergedEntriesBytes)
       this.seal()
@@ -135,10 +135,10 @@ export class WriteGroup {
    * see a partially applied write.
    */
   apply(file: LogFile, offset: number): void {
-    let at = offset
+    let batchOffset = offset
     for (const { sealed, writes } of this.#batches) {
-      this.#applyBatch(sealed, writes, file, at)
-      at += sealed.totalBytes
+      this.#applyBatch(sealed, writes, file, batchOffset)
+      batchOffset += sealed.totalBytes
     }
   }
 

@@ -28,7 +28,7 @@ const maxWriteBytes = GiB(1)
  * Number of microtask ticks that a new group waits for more writes. Callers whose writes were acknowledged together
  * tend to write again within a few ticks of each other, so waiting lets them share the next group too.
  */
-const gatherTicks = 4
+const groupCommitWaitTicks = 4
 
 export interface WriteQueueDeps {
   readonly clock: Clock
@@ -64,12 +64,12 @@ export class WriteQueue {
   #waiting: Write[] = []
   #waitingBytes = 0
   /** Number of writes at the front of `#waiting` that must be retried individually, because their group failed. */
-  #unbatchedCount = 0
+  #individualRetryCount = 0
   #inFlight: PendingGroup | undefined
   /** The group after the one in flight. */
   #next: PendingGroup | undefined
   #running: Promise<void> | undefined
-  #isGathering = false
+  #isWaitingForMoreWrites = false
 
   constructor(deps: WriteQueueDeps) {
     this.#deps = deps
@@ -84,11 +84,11 @@ export class WriteQueue {
       if (payloadBytes > maxWriteBytes) throw new RaftLogBatchTooLargeError(payloadBytes, maxWriteBytes)
       for (const change of changes) if (change.type === 'put') checkNotReserved(change.key)
       const calledAt = this.#deps.clock.now()
-      const effective = changes.some(hasEffect) ? changes : []
-      this.#waiting.push({ changes: effective, sync, payloadBytes, calledAt, resolve, reject })
+      const effectiveChanges = changes.some(hasEffect) ? changes : []
+      this.#waiting.push({ changes: effectiveChanges, sync, payloadBytes, calledAt, resolve, reject })
       this.#waitingBytes += payloadBytes
       if (this.#running === undefined) this.#running = this.#run()
-      else if (this.#inFlight !== undefined && !this.#isGathering) void this.#assembleAhead()
+      else if (this.#inFlight !== undefined && !this.#isWaitingForMoreWrites) void this.#preassembleNextGroup()
     })
   }
 
@@ -117,7 +117,7 @@ export class WriteQueue {
       if (pending === undefined) continue
       const writing = this.#write(pending)
       if (written !== undefined) this.#acknowledge(written)
-      if (this.#waiting.length > 0 && !this.#isGathering) void this.#assembleAhead()
+      if (this.#waiting.length > 0 && !this.#isWaitingForMoreWrites) void this.#preassembleNextGroup()
       written = (await writing) ? pending : undefined
     }
     this.#running = undefined
@@ -148,12 +148,12 @@ export class WriteQueue {
     return pending
   }
 
-  async #assembleAhead(): Promise<void> {
-    this.#isGathering = true
+  async #preassembleNextGroup(): Promise<void> {
+    this.#isWaitingForMoreWrites = true
     await waitForMoreWrites()
-    this.#isGathering = false
+    this.#isWaitingForMoreWrites = false
     // After a failure, writes are retried sequentially, one per group.
-    if (this.#inFlight === undefined || this.#unbatchedCount > 0) return
+    if (this.#inFlight === undefined || this.#individualRetryCount > 0) return
     this.#assemble(maxGroupBytes)
   }
 
@@ -166,7 +166,7 @@ export class WriteQueue {
     const started = clock.now()
     const hasGroupInFlight = this.#inFlight !== undefined
     let taken = 0
-    const maxCount = this.#unbatchedCount > 0 ? 1 : this.#waiting.length
+    const maxCount = this.#individualRetryCount > 0 ? 1 : this.#waiting.length
     while (taken < maxCount && (this.#next?.group.payloadBytes ?? 0) < maxBytes) {
       const write = this.#waiting[taken]!
       this.#next ??= this.#createGroup()
@@ -184,17 +184,17 @@ export class WriteQueue {
       try {
         this.#next.group.add(write)
       } catch (error) {
-        this.#dropWaiting(taken)
+        this.#dequeueWaiting(taken)
         this.#requeue(this.#next, error)
         this.#next = undefined
         return
       }
     }
-    this.#dropWaiting(taken)
+    this.#dequeueWaiting(taken)
     const pending = this.#next
     if (pending === undefined) return
     if (pending.group.writes.length === 0) {
-      this.#free(pending)
+      this.#releaseWriter(pending)
       this.#next = undefined
       return
     }
@@ -204,10 +204,10 @@ export class WriteQueue {
     pending.assemblyMs += clock.now() - started
   }
 
-  #dropWaiting(count: number): void {
+  #dequeueWaiting(count: number): void {
     if (count === 0) return
     for (const { payloadBytes } of this.#waiting.splice(0, count)) this.#waitingBytes -= payloadBytes
-    this.#unbatchedCount = Math.max(0, this.#unbatchedCount - count)
+    this.#individualRetryCount = Math.max(0, this.#individualRetryCount - count)
   }
 
   /**
@@ -239,7 +239,7 @@ export class WriteQueue {
   async #writeToDisk(group: WriteGroup): Promise<void> {
     const { pipe, clock, poison, hasFallbackSpace } = this.#deps
     if (group.isEmpty) {
-      if (group.wantsSync) await pipe.sync()
+      if (group.needsSync) await pipe.sync()
       return
     }
     if (pipe.isFull) await pipe.rotate()
@@ -256,7 +256,7 @@ export class WriteQueue {
 
   async #append(group: WriteGroup): Promise<void> {
     const { pipe } = this.#deps
-    await pipe.append(group.signForFile(pipe.active), group.wantsSync)
+    await pipe.append(group.signForFile(pipe.active), group.needsSync)
   }
 
   #apply(group: WriteGroup): void {
@@ -276,7 +276,7 @@ export class WriteQueue {
 
   #acknowledge(pending: PendingGroup): void {
     pending.group.resolve()
-    this.#free(pending)
+    this.#releaseWriter(pending)
   }
 
   /**
@@ -286,35 +286,37 @@ export class WriteQueue {
    */
   #requeue(pending: PendingGroup, error: unknown): void {
     const { writes } = pending.group
-    this.#free(pending)
+    this.#releaseWriter(pending)
     if (error !== undefined && (writes.length === 1 || this.#deps.poison.isSet)) {
       for (const write of writes) write.reject(error)
       return
     }
     this.#waiting = [...writes, ...this.#waiting]
     for (const { payloadBytes } of writes) this.#waitingBytes += payloadBytes
-    if (error !== undefined) this.#unbatchedCount = writes.length
+    if (error !== undefined) this.#individualRetryCount = writes.length
   }
 
   #createGroup(): PendingGroup {
     const { clock, regions, metrics } = this.#deps
     const writer = this.#freeWriters.pop()!
     const range = (regionId: RegionId): LogRange | undefined => {
-      const ahead = this.#inFlight?.group
-      return ahead === undefined || ahead === group ? regions.range(regionId) : ahead.range(regionId)
+      const inFlightGroup = this.#inFlight?.group
+      return inFlightGroup === undefined || inFlightGroup === group
+        ? regions.range(regionId)
+        : inFlightGroup.range(regionId)
     }
     const group = new WriteGroup({ clock, regions, writer, metrics, range })
     return { group, writer, assemblyMs: 0 }
   }
 
-  #free({ writer }: PendingGroup): void {
+  #releaseWriter({ writer }: PendingGroup): void {
     writer.reset()
     this.#freeWriters.push(writer)
   }
 }
 
 async function waitForMoreWrites(): Promise<void> {
-  for (let tick = 0; tick < gatherTicks; tick++) await undefined
+  for (let tick = 0; tick < groupCommitWaitTicks; tick++) await undefined
 }
 
 function hasEffect(change: RaftLogChange): boolean {

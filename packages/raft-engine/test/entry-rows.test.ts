@@ -1,11 +1,11 @@
 import { randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { EntryRows } from '../src/entry-rows.ts'
+import { EntryLocations } from '../src/entry-locations.ts'
 
 type Row = readonly [slot: number, offset: number, stored: number, isCompressed: boolean, begin: number, length: number]
 
-const rowsOf = (rows: EntryRows): Row[] =>
+const rowsOf = (rows: EntryLocations): Row[] =>
   Array.from({ length: rows.count }, (_, row) => [
     rows.slot(row),
     rows.blockOffset(row),
@@ -15,10 +15,10 @@ const rowsOf = (rows: EntryRows): Row[] =>
     rows.entryBytes(row),
   ])
 
-describe('EntryRows', () => {
+describe('EntryLocations', () => {
   it('behaves like an array with push and truncation at both ends', async () => {
     await forSeeds(50, (_seed, random) => {
-      let rows = new EntryRows()
+      let rows = new EntryLocations()
       let model: Row[] = []
       const any = (): Row => [
         randomBelow(random, 100),
@@ -28,8 +28,8 @@ describe('EntryRows', () => {
         randomBelow(random, 2 ** 31),
         randomBelow(random, 2 ** 31),
       ]
-      const push = (to: EntryRows, [slot, offset, storedBytes, isCompressed, begin, length]: Row) =>
-        to.pushRun({ slot, offset, storedBytes, isCompressed }, begin, [begin + length], 1)
+      const push = (to: EntryLocations, [slot, offset, storedBytes, isCompressed, begin, length]: Row) =>
+        to.pushEntries({ slot, offset, storedBytes, isCompressed }, begin, [begin + length], 1)
       for (let step = 0; step < 300; step++) {
         const die = randomBelow(random, 12)
         if (die < 8) {
@@ -47,10 +47,10 @@ describe('EntryRows', () => {
           rows.dropFirst(count)
           model = model.slice(count)
         } else {
-          const next = new EntryRows()
+          const next = new EntryLocations()
           const appended = Array.from({ length: randomBelow(random, 30) }, any)
           for (const row of appended) push(next, row)
-          rows = rows.appendRows(next)
+          rows = rows.appendAll(next)
           model.push(...appended)
         }
         expect(rowsOf(rows)).toEqual(model)
@@ -59,9 +59,9 @@ describe('EntryRows', () => {
   })
 
   it('uses 20 to 40 bytes per row, also after shrinking', () => {
-    const rows = new EntryRows()
+    const rows = new EntryLocations()
     const block = { slot: 1, offset: 2, storedBytes: 3, isCompressed: false }
-    for (let count = 0; count < 100_000; count++) rows.pushRun(block, 0, [1], 1)
+    for (let count = 0; count < 100_000; count++) rows.pushEntries(block, 0, [1], 1)
     expect(rows.memoryBytes).toBeLessThanOrEqual(100_000 * 40)
     rows.dropFirst(99_900)
     expect(rows.memoryBytes).toBeLessThan(100 * 20 * 16)

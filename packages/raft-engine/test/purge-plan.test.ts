@@ -37,8 +37,8 @@ describe('planPurge', () => {
   ]
   for (const [name, candidate, expected] of cases) {
     it(`${name}: ${expected}`, () => {
-      const { rewrite, report } = planPurge([candidate], watermarks, new Map())
-      expect({ rewrite, report }).toEqual({
+      const { regionsToRewrite, regionsToCompact } = planPurge([candidate], watermarks, new Map())
+      expect({ rewrite: regionsToRewrite, report: regionsToCompact }).toEqual({
         rewrite: expected === 'rewrite' ? [1] : [],
         report: expected === 'report' ? [1] : [],
       })
@@ -50,12 +50,12 @@ describe('planPurge', () => {
     let counts: ReadonlyMap<number, number> = new Map()
     for (let round = 1; round <= 10; round++) {
       const plan = planPurge([heavy], watermarks, counts)
-      expect([round, plan.report, plan.rewrite]).toEqual([round, [1], round === 10 ? [1] : []])
-      counts = plan.reportCounts
+      expect([round, plan.regionsToCompact, plan.regionsToRewrite]).toEqual([round, [1], round === 10 ? [1] : []])
+      counts = plan.forceCompactCounts
     }
     expect(counts.size).toBe(0)
-    counts = planPurge([heavy], watermarks, new Map([[1, 5]])).reportCounts
+    counts = planPurge([heavy], watermarks, new Map([[1, 5]])).forceCompactCounts
     expect(counts.get(1)).toBe(6)
-    expect(planPurge([region(1, times(5, 9))], watermarks, counts).reportCounts.size).toBe(0)
+    expect(planPurge([region(1, times(5, 9))], watermarks, counts).forceCompactCounts.size).toBe(0)
   })
 })

@@ -9,7 +9,7 @@ import {
 import { type ConfState, confStateCheck, type NodeId } from './conf-state.ts'
 import { type Entry, type EntryType, entryTypeCheck } from './entry.ts'
 import type { Membership } from './membership/membership.ts'
-import { ascending } from './membership/membership.ts'
+import { sortedIds } from './membership/membership.ts'
 import { type MessageType, messageTypeCheck } from './message.ts'
 import type { Progress, ProgressState } from './progress/progress.ts'
 import { isJoint } from './quorum/joint.ts'
@@ -168,5 +168,5 @@ export function formatConfChange(entry: Pick<Entry, 'type' | 'data'>, change: Co
 const decoder = new TextDecoder()
 
 function formatIds(ids: ReadonlySet<NodeId>): string {
-  return `(${ascending(ids).join(' ')})`
+  return `(${sortedIds(ids).join(' ')})`
 }

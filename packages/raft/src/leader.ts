@@ -94,7 +94,7 @@ export function propose(core: RaftCore, proposals: readonly Proposal[]): void {
  */
 function validateConfChange(core: RaftCore, proposal: Proposal, index: number): Proposal {
   if (proposal.type === 'normal') return proposal
-  const change = core.confChanges.decode(proposal.type, proposal.data)
+  const change = core.confChangeCodec.decode(proposal.type, proposal.data)
   const rejection = core.options.disableConfChangeValidation ? undefined : rejectionReason(core, change)
   if (rejection === undefined) {
     core.pendingConfIndex = index
@@ -167,7 +167,7 @@ function handleAppendAccepted(core: RaftCore, progress: Progress, { from, index 
   if (core.maybeCommit()) {
     releasePendingReads(core)
     broadcastCommit(core)
-  } else if (from !== core.id && progress.canRaiseCommit(log.committed) && !canDeferCommit(core, progress)) {
+  } else if (from !== core.id && progress.canAdvanceCommit(log.committed) && !canDeferCommit(core, progress)) {
     sendAppend(core, from, true)
   }
   // One acknowledgement may free several slots of the in-flight window.

@@ -7,7 +7,7 @@ import { payloadBytes } from './entry-bytes.ts'
 import { RaftLog } from './log/raft-log.ts'
 import type { RaftLogLevel } from './logger.ts'
 import { MembershipChanger } from './membership/changer.ts'
-import { ascending, emptyMembership, type Members } from './membership/membership.ts'
+import { emptyMembership, type Members, sortedIds } from './membership/membership.ts'
 import { type HardState, type Message, type MessageType, newMessage, type Snapshot } from './message.ts'
 import { Inflights } from './progress/inflights.ts'
 import { Progress } from './progress/progress.ts'
@@ -39,7 +39,7 @@ export class RaftCore {
   readonly id: NodeId
   readonly options: SanitizedRaftOptions
   readonly log: RaftLog
-  readonly confChanges: ConfChangeCodec
+  readonly confChangeCodec: ConfChangeCodec
   readonly #random: Random
   term: Term = 0
   vote: NodeId = 0
@@ -80,13 +80,13 @@ export class RaftCore {
 
   constructor(
     options: SanitizedRaftOptions,
-    { storage, confChanges, random }: { storage: RaftStorage; confChanges: ConfChangeCodec; random: Random },
+    { storage, confChangeCodec, random }: { storage: RaftStorage; confChangeCodec: ConfChangeCodec; random: Random },
   ) {
     const { id, logger, maxApplyingBytes } = options
     this.id = id
     this.options = options
     this.needsSnapshot = options.needsSnapshot
-    this.confChanges = confChanges
+    this.confChangeCodec = confChangeCodec
     this.#random = random
     this.log = new RaftLog({ storage, logger, maxApplyingBytes })
     this.members = { membership: emptyMembership, progress: new Map() }
@@ -111,7 +111,7 @@ export class RaftCore {
 
   setMembers(members: Members): void {
     this.members = members
-    this.memberIds = ascending(members.progress.keys())
+    this.memberIds = sortedIds(members.progress.keys())
   }
 
   /** True if this node may become leader: it is a voter, needs no snapshot, and has no unstable snapshot. */

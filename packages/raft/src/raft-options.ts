@@ -7,7 +7,7 @@ import { type RaftStorage, raftStorageCheck } from './storage.ts'
 /** The dependencies that the application supplies to a node. */
 export interface RaftDeps {
   readonly storage: RaftStorage
-  readonly confChanges: ConfChangeCodec
+  readonly confChangeCodec: ConfChangeCodec
   /** Randomizes the election timeouts, so that nodes rarely campaign at the same time. */
   readonly random: Random
   readonly logger?: RaftLogger
@@ -138,7 +138,7 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = n
 
 export const raftDepsCheck = is.object<RaftDeps>({
   storage: raftStorageCheck,
-  confChanges: confChangeCodecCheck,
+  confChangeCodec: confChangeCodecCheck,
   random: is.random,
   logger: is.optional(raftLoggerCheck),
 })

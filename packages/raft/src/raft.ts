@@ -22,8 +22,8 @@ import { type RaftDeps, type RaftOptions, sanitizeRaftOptions } from './raft-opt
 export class Raft {
   readonly core: RaftCore
 
-  constructor({ storage, confChanges, random, logger }: RaftDeps, options: RaftOptions) {
-    const core = new RaftCore(sanitizeRaftOptions(options, logger), { storage, confChanges, random })
+  constructor({ storage, confChangeCodec, random, logger }: RaftDeps, options: RaftOptions) {
+    const core = new RaftCore(sanitizeRaftOptions(options, logger), { storage, confChangeCodec, random })
     this.core = core
     const { hardState, confState } = storage.initialState()
     const { log } = core
@@ -112,15 +112,15 @@ export class Raft {
    * Records that the application has applied the entries up to `index`. `bytes` is their encoded size and `payloadSize`
    * is the size of their payloads.
    */
-  appliedTo(index: LogIndex, bytes: number, payload: number): void {
-    this.#applied(index, bytes)
-    this.core.reduceUncommittedBytes(payload)
+  appliedTo(index: LogIndex, bytes: number, payloadSize: number): void {
+    this.#advanceApplied(index, bytes)
+    this.core.reduceUncommittedBytes(payloadSize)
   }
 
   /** Records that the application has persisted and applied the received snapshot. */
   appliedSnapshot(index: LogIndex): void {
     this.core.log.unstable.stableSnapshotTo(index)
-    this.#applied(index, 0)
+    this.#advanceApplied(index, 0)
   }
 
   /**
@@ -131,7 +131,7 @@ export class Raft {
     return applyConfChange(this.core, change)
   }
 
-  #applied(appliedIndex: LogIndex, bytes: number): void {
+  #advanceApplied(appliedIndex: LogIndex, bytes: number): void {
     const { core } = this
     const index = Math.max(appliedIndex, core.log.applied)
     core.log.appliedTo(index, bytes)

@@ -18,7 +18,7 @@ export interface PendingRead {
 export class ReadIndexQueue {
   #pending: PendingRead[] = []
   /** Sequence number of the first read in `#pending`. */
-  #firstPosition = 1
+  #firstSequence = 1
   readonly #acked = new Map<NodeId, number>()
 
   add(request: Message, index: LogIndex): void {
@@ -30,9 +30,9 @@ export class ReadIndexQueue {
     if (this.#pending.length === 0) return noContext
     const context = new Uint8Array(8)
     const view = new DataView(context.buffer)
-    const position = this.#firstPosition + this.#pending.length - 1
-    view.setUint32(0, position % 2 ** 32, true)
-    view.setUint32(4, Math.floor(position / 2 ** 32), true)
+    const sequence = this.#firstSequence + this.#pending.length - 1
+    view.setUint32(0, sequence % 2 ** 32, true)
+    view.setUint32(4, Math.floor(sequence / 2 ** 32), true)
     return context
   }
 
@@ -43,13 +43,13 @@ export class ReadIndexQueue {
   acknowledge(id: NodeId, context: Uint8Array, voters: JointVoters): readonly PendingRead[] {
     if (context.length !== 8) return []
     const view = new DataView(context.buffer, context.byteOffset)
-    const position = view.getUint32(0, true) + view.getUint32(4, true) * 2 ** 32
-    if (position <= (this.#acked.get(id) ?? 0)) return []
-    this.#acked.set(id, position)
+    const sequence = view.getUint32(0, true) + view.getUint32(4, true) * 2 ** 32
+    if (sequence <= (this.#acked.get(id) ?? 0)) return []
+    this.#acked.set(id, sequence)
     const confirmed = jointCommittedIndex(voters, (voter) => this.#acked.get(voter))
-    const count = Math.min(this.#pending.length, confirmed - this.#firstPosition + 1)
+    const count = Math.min(this.#pending.length, confirmed - this.#firstSequence + 1)
     if (count <= 0) return []
-    this.#firstPosition += count
+    this.#firstSequence += count
     return this.#pending.splice(0, count)
   }
 }

@@ -23,8 +23,8 @@ export function sendAppend(core: RaftCore, to: NodeId, sendIfEmpty: boolean): bo
     if (entries.length === 0 && !sendIfEmpty) return false
     const commit = log.committed
     core.send('append', to, { index, logTerm, entries, commit })
-    progress.entriesSent(entries.length, payloadBytes(entries))
-    progress.commitSent(commit)
+    progress.recordSentEntries(entries.length, payloadBytes(entries))
+    progress.recordSentCommit(commit)
     return true
   } catch (error) {
     if (error instanceof RaftCompactedError) return sendSnapshot(core, to, progress)
@@ -72,7 +72,7 @@ export function sendHeartbeat(core: RaftCore, to: NodeId): void {
   // Beyond `match` the follower may lack entries, or have different ones that must not be committed.
   const commit = Math.min(progress.match, core.log.committed)
   core.send('heartbeat', to, { commit, context: core.reads.context })
-  progress.commitSent(commit)
+  progress.recordSentCommit(commit)
 }
 
 /** Returns whether a snapshot was sent. */

@@ -23,7 +23,7 @@ describe('durability across a crash', () => {
     // Entry 2 was committed and acknowledged, but the commit index of 2 was never synced.
     storage.setHardState({ term: 2, vote: 1, commit: 1 })
     storage.append([{ type: 'normal', term: 2, index: 2, data: text('x'), context: noBytes }])
-    const node = new SyncNode({ storage, confChanges: noConfChanges, random: seededRandom(1) }, options)
+    const node = new SyncNode({ storage, confChangeCodec: noConfChanges, random: seededRandom(1) }, options)
     const reads: number[] = []
     const run = () => {
       while (node.hasReady) {
@@ -43,7 +43,7 @@ describe('durability across a crash', () => {
 
   it('holds back vote requests until their term and log are durable', () => {
     const storage = new MemoryRaftStorage({ index: 1, term: 1, confState: confStateOf(1, 2, 3), data: noBytes })
-    const node = new AsyncReadyNode({ storage, confChanges: noConfChanges, random: seededRandom(1) }, options)
+    const node = new AsyncReadyNode({ storage, confChangeCodec: noConfChanges, random: seededRandom(1) }, options)
     node.campaign()
     const { messages, persistedMessages } = node.ready()
     expect(messages).toEqual([])

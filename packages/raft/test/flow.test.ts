@@ -70,7 +70,7 @@ describe("a follower's Progress", () => {
         const prevIndex = progress.next - 1
         const isFull = progress.state === 'replicate' && progress.inflights.isFull
         const count = isFull ? 0 : Math.min(randomBelow(random, 4), leaderLast - prevIndex)
-        progress.entriesSent(count, count)
+        progress.recordSentEntries(count, count)
         expect(progress.inflights.count).toBeLessThanOrEqual(maxCount)
         if (isLost) return
         // The follower's log matches up to `followerLast`.

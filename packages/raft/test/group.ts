@@ -45,7 +45,7 @@ export class Group {
 
   #open(id: number, storage: MemoryRaftStorage): SyncNode {
     return new SyncNode(
-      { storage, confChanges: noConfChanges, random: seededRandom(id) },
+      { storage, confChangeCodec: noConfChanges, random: seededRandom(id) },
       { id, electionTicks, heartbeatTicks: 1, ...this.#options },
     )
   }

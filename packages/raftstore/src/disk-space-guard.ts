@@ -36,14 +36,14 @@ export const diskSpaceGuardCheck = is.implementing('DiskSpaceGuard', 'recordWrit
  * allowed.
  */
 export class DiskSpaceGuard {
-  readonly #reserve: () => number
+  readonly #getReserveBytes: () => number
   readonly #writeAmplification: number
   #availableBytes = Number.POSITIVE_INFINITY
 
   constructor(options: DiskSpaceGuardOptions) {
     checkArgument('options', options, diskSpaceGuardOptionsCheck)
     const { reserveBytes } = options
-    this.#reserve = typeof reserveBytes === 'function' ? reserveBytes : () => reserveBytes
+    this.#getReserveBytes = typeof reserveBytes === 'function' ? reserveBytes : () => reserveBytes
     this.#writeAmplification = options.writeAmplification ?? 3
   }
 
@@ -62,7 +62,7 @@ export class DiskSpaceGuard {
   get isLow(): boolean {
     // Check for a reserve of 0 (disabled) explicitly, because `#availableBytes` is an estimate that can be negative
     // between two reports.
-    const reserveBytes = this.#reserve()
+    const reserveBytes = this.#getReserveBytes()
     return reserveBytes > 0 && this.#availableBytes < reserveBytes
   }
 
@@ -85,6 +85,6 @@ export class DiskSpaceGuard {
       (change) => change.type === 'put' && (change.cf === 'default' || change.cf === 'lock'),
     )
     if (!putsData && !addsData) return undefined
-    return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#reserve()}): free disk space or delete data`
+    return `only ${this.#availableBytes} bytes are free, below storage.reserve-space (${this.#getReserveBytes()}): free disk space or delete data`
   }
 }

@@ -15,7 +15,7 @@
 
 export { PeerChangeError } from './apply/change-peers.ts'
 export { SplitError } from './apply/split-region.ts'
-export type { CommandBody, PeerConfChange, RegionCommand, SplitPart } from './command/region-command.ts'
+export type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from './command/region-command.ts'
 export { DiskSpaceGuard, type DiskSpaceGuardOptions } from './disk-space-guard.ts'
 export {
   ApiVersionSwitchError,
@@ -40,12 +40,12 @@ export {
   regionStateKey,
   storeIdentKey,
 } from './keys.ts'
-export { type ClosedStore, findLostLogs, type LostLog, resetLostLog } from './lost-log.ts'
+export { findLostLogs, type LostLog, type OfflineStore, resetLostLog } from './lost-log.ts'
 export type { ExtraMessageKind, PeerMessage, PeerTransport } from './peer-message.ts'
 export { type KvFlow, RaftKv, type RaftKvDeps, type RaftKvOptions } from './raft-kv.ts'
 export { loadRegions } from './region-records.ts'
 export type { ApplyProgress, LogPosition, MergeState } from './region-state.ts'
-export { isMajority } from './region-voters.ts'
+export { formsQuorum } from './region-voters.ts'
 export type { LogGcOptions } from './replica/log-gc.ts'
 export type { MergeLimits } from './replica/merge-readiness.ts'
 export type { HibernationOptions, ReplicaOptions } from './replica/replica-options.ts'

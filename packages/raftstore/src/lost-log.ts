@@ -24,7 +24,7 @@ import {
 import { checkLogOwner } from './store/log-owner.ts'
 
 /** The KV engine and the Raft log engine of a store that is not running. */
-export interface ClosedStore {
+export interface OfflineStore {
   readonly engine: KvEngine
   readonly logEngine: RaftLogEngine
 }
@@ -38,7 +38,7 @@ export interface LostLog {
   readonly canReset: boolean
 }
 
-const closedStoreCheck = is.having<ClosedStore>({ engine: is.kvEngine, logEngine: is.raftLogEngine })
+const offlineStoreCheck = is.having<OfflineStore>({ engine: is.kvEngine, logEngine: is.raftLogEngine })
 const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: is.anyNumber, canReset: is.boolean })
 
 /**
@@ -46,8 +46,8 @@ const lostLogCheck = is.having<LostLog>({ regionId: is.unsigned, appliedIndex: i
  * to the log engine if it has none.
  * @throws RaftLogMismatchError, StateRecordError
  */
-export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog[]> {
-  checkArgument('store', store, closedStoreCheck)
+export async function findLostLogs(store: OfflineStore): Promise<readonly LostLog[]> {
+  checkArgument('store', store, offlineStoreCheck)
   const { engine, logEngine } = store
   await checkLogOwner(engine, logEngine)
   const found: LostLog[] = []
@@ -79,8 +79,8 @@ export async function findLostLogs(store: ClosedStore): Promise<readonly LostLog
  *
  * If the process crashes during the call, the log is still reported as lost and the call can be repeated.
  */
-export async function resetLostLog(store: ClosedStore, log: LostLog): Promise<void> {
-  checkArgument('store', store, closedStoreCheck)
+export async function resetLostLog(store: OfflineStore, log: LostLog): Promise<void> {
+  checkArgument('store', store, offlineStoreCheck)
   checkArgument('log', log, lostLogCheck)
   const { engine, logEngine } = store
   const { regionId, canReset } = log

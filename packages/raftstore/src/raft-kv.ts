@@ -120,7 +120,7 @@ export class RaftKv implements Kv {
     // store can become that region's leader. The exception is a region with acknowledged writes that have not reached
     // the engine: a read would miss them until a restart replays them from the log.
     const isSoleLeader = () => replica.isLeader && isSoleVoter(replica.region, replica.meta)
-    if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAcks)
+    if (this.#store.failure !== undefined && isSoleLeader() && !replica.reads.hasUnappliedAckedWrites)
       return this.#takeSnapshot(replica)
     const readable = context.replicaRead ? replica.reads.waitReplicaReadable(read) : replica.reads.waitReadable()
     if (readable === undefined) return this.#takeSnapshot(replica)
@@ -255,9 +255,9 @@ export class RaftKv implements Kv {
     if (replica.merging !== undefined) throw new MergingModeError(regionId)
     const { region } = replica
     if (epoch !== undefined && epoch.version !== region.epoch.version) {
-      const neighbors =
+      const siblings =
         epoch.version < region.epoch.version ? this.#store.replicas.regionsBefore(region, maxSiblingRegions) : []
-      throw new EpochNotMatchError(regionId, epoch, [region, ...neighbors])
+      throw new EpochNotMatchError(regionId, epoch, [region, ...siblings])
     }
     return replica
   }

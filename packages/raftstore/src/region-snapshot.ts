@@ -30,20 +30,20 @@ interface ReadFlow {
 export class RegionSnapshot implements KvSnapshot {
   readonly region: Region
   readonly term: Term
-  readonly #engine: EngineSnapshot
+  readonly #engineSnapshot: EngineSnapshot
   readonly #locks: MemoryLockTable | undefined
   readonly #readFlow: ReadFlow = { bytes: 0, keys: 0 }
   readonly #onRead: ((bytes: number, keys: number) => void) | undefined
 
   /** @param onRead called with the read flow when the snapshot is released */
   constructor(
-    engine: EngineSnapshot,
+    engineSnapshot: EngineSnapshot,
     region: Region,
     term: Term,
     locks?: MemoryLockTable,
     onRead?: (bytes: number, keys: number) => void,
   ) {
-    this.#engine = engine
+    this.#engineSnapshot = engineSnapshot
     this.region = region
     this.term = term
     this.#locks = locks
@@ -60,7 +60,7 @@ export class RegionSnapshot implements KvSnapshot {
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     if (!this.#contains(key)) return undefined
-    return chain(this.#engine.get(cf, dataKey(key)), (value) => this.#countRead(key, value))
+    return chain(this.#engineSnapshot.get(cf, dataKey(key)), (value) => this.#countRead(key, value))
   }
 
   #countRead(key: Uint8Array, value: Uint8Array | undefined): Uint8Array | undefined {
@@ -72,9 +72,9 @@ export class RegionSnapshot implements KvSnapshot {
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
     const keysInRegion = keys.filter((key) => this.#contains(key))
-    const values = this.#engine.getMany(cf, keysInRegion.map(dataKey))
+    const values = this.#engineSnapshot.getMany(cf, keysInRegion.map(dataKey))
     return chain(values, (found) => {
-      for (const [at, key] of keysInRegion.entries()) this.#countRead(key, found[at])
+      for (const [index, key] of keysInRegion.entries()) this.#countRead(key, found[index])
       if (keysInRegion.length === keys.length) return found
       let next = 0
       return keys.map((key) => (this.#contains(key) ? found[next++] : undefined))
@@ -84,7 +84,7 @@ export class RegionSnapshot implements KvSnapshot {
   /** The applied index of the snapshot: it contains all writes up to this index, and no later ones. */
   appliedIndex(): MaybePromise<LogIndex> {
     const key = applyStateKey(this.region.id)
-    return chain(this.#engine.get('raft', key), (record) => {
+    return chain(this.#engineSnapshot.get('raft', key), (record) => {
       assert(record !== undefined, 'a region that can be read has an apply state')
       return decodeApplyState(key, record).applied.index
     })
@@ -93,7 +93,7 @@ export class RegionSnapshot implements KvSnapshot {
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     const lower = maxStartKey(options.lowerBound ?? emptyBytes, this.region.startKey)
     const upper = minEndKey(options.upperBound ?? emptyBytes, this.region.endKey)
-    const inner = this.#engine.iterate(cf, {
+    const inner = this.#engineSnapshot.iterate(cf, {
       ...options,
       lowerBound: dataKey(lower),
       upperBound: dataEndKey(upper),
@@ -106,7 +106,7 @@ export class RegionSnapshot implements KvSnapshot {
     if (keys > 0) this.#onRead?.(bytes, keys)
     this.#readFlow.bytes = 0
     this.#readFlow.keys = 0
-    this.#engine.release()
+    this.#engineSnapshot.release()
   }
 }
 

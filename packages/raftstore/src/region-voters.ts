@@ -4,7 +4,7 @@ import { checkArgument, is, type Peer, type Region } from '@stratakv/core'
  * True if the peers that satisfy `predicate` form a quorum. A joint configuration needs a majority of both the old and
  * the new voters.
  */
-export function isMajority(region: Region, predicate: (peer: Peer) => boolean): boolean {
+export function formsQuorum(region: Region, predicate: (peer: Peer) => boolean): boolean {
   checkArgument('region', region, is.anyObject)
   checkArgument('predicate', predicate, is.function)
   const { peers } = region

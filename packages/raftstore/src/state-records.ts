@@ -115,9 +115,9 @@ export function encodeRegionState(
 
 /** @throws StateRecordError */
 export function decodeRegionRecord(key: Uint8Array, record: Uint8Array): RegionRecord {
-  const { state: number, region, mergeState } = decodeRecord(key, () => RegionLocalState.decode(record))
-  const state = (Object.keys(recordStates) as RegionRecordState[]).find((name) => recordStates[name] === number)
-  if (state === undefined) throw new StateRecordError(key, `peer state ${number} is not known to this build`)
+  const { state: peerState, region, mergeState } = decodeRecord(key, () => RegionLocalState.decode(record))
+  const state = (Object.keys(recordStates) as RegionRecordState[]).find((name) => recordStates[name] === peerState)
+  if (state === undefined) throw new StateRecordError(key, `peer state ${peerState} is not known to this build`)
   if (region === undefined) throw new StateRecordError(key, 'region state without a region')
   if (mergeState?.target === undefined) {
     if (state === 'merging') throw new StateRecordError(key, 'merge state without a target')

@@ -156,8 +156,8 @@ async function bootstrapCluster(engine: KvEngine, placementDriver: PlacementDriv
   if (outcome === 'already-bootstrapped') {
     // If PD knows the region, an earlier run of this store bootstrapped the cluster but missed the response. Otherwise
     // another store won the race, and the prepared region must be removed.
-    const first = await placementDriver.regionById(region.id)
-    if (first === undefined) {
+    const regionInPd = await placementDriver.regionById(region.id)
+    if (regionInPd === undefined) {
       changes.push({ type: 'delete', cf: 'raft', key: regionStateKey(region.id) })
       changes.push({ type: 'delete', cf: 'raft', key: applyStateKey(region.id) })
     }

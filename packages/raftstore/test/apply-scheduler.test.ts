@@ -13,7 +13,7 @@ function startScheduler() {
     get isUrgent() {
       return state.isUrgent
     },
-    start: () => {
+    flush: () => {
       if (state.hasUnflushedEntries) state.startCount++
       state.hasUnflushedEntries = false
     },

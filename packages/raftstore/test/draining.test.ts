@@ -50,7 +50,7 @@ function heldLoop() {
   const loop = new ApplyLoop(
     {
       engine,
-      confChanges: eraftConfChangeCodec,
+      confChangeCodec: eraftConfChangeCodec,
       onFailed,
       reserveSplit: () => true,
       getMergeCandidate: () => undefined,
@@ -85,7 +85,7 @@ it('draining the apply loop for one region finishes while another is written con
   const [leaving, busy, idle] = [getMergeCandidate(1), getMergeCandidate(2), getMergeCandidate(3)]
   const write = (target: ApplyTarget) => {
     add(target)
-    loop.start()
+    loop.flush()
   }
   write(leaving)
   write(busy)

@@ -30,9 +30,14 @@ function key(index: number): Uint8Array {
   return bytes
 }
 
-const put = (index: number, of: Uint8Array): KeyChange => ({ type: 'put', cf: 'default', key: key(index), value: of })
+const put = (index: number, putValue: Uint8Array): KeyChange => ({
+  type: 'put',
+  cf: 'default',
+  key: key(index),
+  value: putValue,
+})
 
-async function report(name: string, count: number, run: () => unknown): Promise<void> {
+async function measure(name: string, count: number, run: () => unknown): Promise<void> {
   const start = clock.now()
   await run()
   const seconds = (clock.now() - start) / 1000
@@ -66,22 +71,22 @@ async function withEngine(
 async function benchWrites(engine: KvEngine): Promise<void> {
   for (const callers of [1, 16, 64, 256, 1000]) {
     const total = Math.ceil((callers === 1 ? 4000 : 40_000) * scale)
-    await report(`put of 1 KiB, synced, ${callers} callers`, total, () =>
+    await measure(`put of 1 KiB, synced, ${callers} callers`, total, () =>
       concurrently(callers, total, (index) => engine.write([put(index, largeValue)], { sync: true })),
     )
   }
   const total = Math.ceil(20_000 * scale)
-  await report('put of 1 KiB, unsynced, 1 caller', total, () =>
+  await measure('put of 1 KiB, unsynced, 1 caller', total, () =>
     concurrently(1, total, (index) => engine.write([put(index, largeValue)], { sync: false })),
   )
-  await report('put of 1 KiB, every 10th synced, 64 callers', total, () =>
+  await measure('put of 1 KiB, every 10th synced, 64 callers', total, () =>
     concurrently(64, total, (index) => engine.write([put(index, largeValue)], { sync: index % 10 === 0 })),
   )
 }
 
-async function load(engine: KvEngine): Promise<void> {
+async function benchLoad(engine: KvEngine): Promise<void> {
   const batchCount = Math.ceil(keyCount / 64)
-  await report('put of 256 B in batches of 64, unsynced, 1 caller', batchCount * 64, () =>
+  await measure('put of 256 B in batches of 64, unsynced, 1 caller', batchCount * 64, () =>
     concurrently(1, batchCount, (batch) =>
       engine.write(
         Array.from({ length: 64 }, (_, index) => put(batch * 64 + index, value)),
@@ -91,12 +96,12 @@ async function load(engine: KvEngine): Promise<void> {
   )
 }
 
-async function reads(engine: KvEngine): Promise<void> {
+async function benchReads(engine: KvEngine): Promise<void> {
   const total = Math.ceil(60_000 * scale)
   const get = (reader: EngineReader) => (index: number) => reader.get('default', key(index))
   for (const callers of [1, 32, 256])
-    await report(`get, ${callers} callers`, total, () => concurrently(callers, total, get(engine)))
-  await report(`getMany of 32, keys`, total, () =>
+    await measure(`get, ${callers} callers`, total, () => concurrently(callers, total, get(engine)))
+  await measure(`getMany of 32, keys`, total, () =>
     concurrently(1, total / 32, (index) =>
       engine.getMany(
         'default',
@@ -104,19 +109,19 @@ async function reads(engine: KvEngine): Promise<void> {
       ),
     ),
   )
-  await report(`snapshot, get, release`, total, () =>
+  await measure(`snapshot, get, release`, total, () =>
     concurrently(1, total, async (index) => {
       const snapshot = engine.snapshot()
       await snapshot.get('default', key(index))
       snapshot.release()
     }),
   )
-  await report(`snapshot, release`, total, () => {
+  await measure(`snapshot, release`, total, () => {
     for (let index = 0; index < total; index++) engine.snapshot().release()
   })
   const seeks = Math.ceil(total / 4)
   for (const callers of [1, 32]) {
-    await report(`iterate, seek to 1 entry, close, ${callers} callers`, seeks, () =>
+    await measure(`iterate, seek to 1 entry, close, ${callers} callers`, seeks, () =>
       concurrently(callers, seeks, async (index) => {
         const iterator = engine.iterate('default', { expectedCount: 1 })
         await iterator.seek(key(index))
@@ -125,12 +130,12 @@ async function reads(engine: KvEngine): Promise<void> {
     )
   }
   const reused = engine.iterate('default', { expectedCount: 1 })
-  await report(`seek to 1 entry, same iterator`, seeks, () =>
+  await measure(`seek to 1 entry, same iterator`, seeks, () =>
     concurrently(1, seeks, (index) => reused.seek(key(index))),
   )
   reused.close()
   const shortScans = Math.ceil(total / 20)
-  await report(`seek and 20 entries, entries`, shortScans * 20, () =>
+  await measure(`seek and 20 entries, entries`, shortScans * 20, () =>
     concurrently(1, shortScans, async (index) => {
       const iterator = engine.iterate('default', { expectedCount: 20 })
       await iterator.seek(key(index))
@@ -138,13 +143,13 @@ async function reads(engine: KvEngine): Promise<void> {
       iterator.close()
     }),
   )
-  await report(`scan forward, entries`, keyCount, () => scan(engine, 'forward', {}))
-  await report(`scan backward, entries`, keyCount, () => scan(engine, 'backward', {}))
-  await report(`scan forward, keys only, entries`, keyCount, () => scan(engine, 'forward', { keysOnly: true }))
+  await measure(`scan forward, entries`, keyCount, () => scan(engine, 'forward', {}))
+  await measure(`scan backward, entries`, keyCount, () => scan(engine, 'backward', {}))
+  await measure(`scan forward, keys only, entries`, keyCount, () => scan(engine, 'forward', { keysOnly: true }))
 }
 
 /** Measures the latency of individual flow signal polls, because each one blocks the event loop. */
-async function benchPolls(engine: KvEngine, what: string): Promise<void> {
+async function benchPolls(engine: KvEngine, label: string): Promise<void> {
   const pollCount = Math.ceil(1000 * scale)
   const times: number[] = []
   for (let poll = 0; poll < pollCount; poll++) {
@@ -157,10 +162,10 @@ async function benchPolls(engine: KvEngine, what: string): Promise<void> {
   const mean = times.reduce((sum, time) => sum + time, 0) / pollCount
   const [p99, max] = [0.99, 1].map((quantile) => times[Math.floor(quantile * (pollCount - 1))]!)
   const summary = [mean, p99!, max!].map((time) => time.toFixed(0)).join(', ')
-  console.log(`${`poll of the flow signals, ${what}: mean, p99, max`.padEnd(64)}${summary} us`)
+  console.log(`${`poll of the flow signals, ${label}: mean, p99, max`.padEnd(64)}${summary} us`)
 }
 
-async function flowSignals(engine: KvEngine): Promise<void> {
+async function benchFlowSignals(engine: KvEngine): Promise<void> {
   await benchPolls(engine, 'idle')
   let isPolling = true
   const load = async () => {
@@ -199,11 +204,11 @@ console.log(
 )
 try {
   await withEngine('writes', {}, benchWrites)
-  await withEngine('flow signals', {}, flowSignals)
-  await withEngine('reads', {}, load)
+  await withEngine('flow signals', {}, benchFlowSignals)
+  await withEngine('reads', {}, benchLoad)
   await withEngine('reads', {}, async (engine) => {
-    await reads(engine)
-    await report('deleteRange of everything, keys', keyCount, () =>
+    await benchReads(engine)
+    await measure('deleteRange of everything, keys', keyCount, () =>
       engine.deleteRange('default', emptyBytes, emptyBytes, { sync: true }),
     )
   })

@@ -30,7 +30,7 @@ export interface RocksdbInspection {
 }
 
 /** Number of entries in each read. */
-const readCount = 1000
+const entriesPerRead = 1000
 
 /**
  * Reads all data of a closed database, which verifies the checksums of all blocks and WAL records. Read-only. Stops at
@@ -115,10 +115,10 @@ async function readAll(
     if (!(error instanceof EngineCorruptionError)) throw error
     return { corruptions: [{ in: 'format', detail: error.message, isTail: false }], entryCount, byteCount }
   }
-  for (let after: Uint8Array | undefined; ; ) {
+  for (let lastKey: Uint8Array | undefined; ; ) {
     let entries: readonly Entry[]
     try {
-      entries = await new RangeRead(db, after === undefined ? {} : { gt: after }, readCount).entries
+      entries = await new RangeRead(db, lastKey === undefined ? {} : { gt: lastKey }, entriesPerRead).entries
     } catch (thrown) {
       const error = fromRocksdbError(path, 'inspect', thrown)
       if (!(error instanceof EngineCorruptionError)) throw error
@@ -127,8 +127,8 @@ async function readAll(
     for (const [key, value] of entries) byteCount += key.length + (value?.length ?? 0)
     entryCount += entries.length
     onProgress(entryCount)
-    if (entries.length < readCount) return { corruptions: [], entryCount, byteCount }
-    after = entries.at(-1)![0]
+    if (entries.length < entriesPerRead) return { corruptions: [], entryCount, byteCount }
+    lastKey = entries.at(-1)![0]
   }
 }
 

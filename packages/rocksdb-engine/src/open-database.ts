@@ -96,19 +96,19 @@ export async function checkManifest(path: string): Promise<void> {
  */
 export async function checkFormat(db: RocksdbDatabase, path: string): Promise<boolean> {
   const batch = db.read({ capacity: 1, autoDestroy: true })
-  const reading = batch.get(formatKey)
+  const pendingRead = batch.get(formatKey)
   batch.tryFlush()
-  const written = await reading
-  if (written === null) {
+  const storedFormat = await pendingRead
+  if (storedFormat === null) {
     const [entry] = await new RangeRead(db, {}, 1).entries
     if (entry !== undefined)
       throw createCorruptionError(path, 'it is a RocksDB database, but was not created by this engine')
     return true
   }
-  if (!equalBytes(written, formatValue)) {
+  if (!equalBytes(storedFormat, formatValue)) {
     throw createCorruptionError(
       path,
-      `its format is ${[...written].join(' ')}, but this engine supports only ${formatValue.join(' ')}`,
+      `its format is ${[...storedFormat].join(' ')}, but this engine supports only ${formatValue.join(' ')}`,
     )
   }
   return false

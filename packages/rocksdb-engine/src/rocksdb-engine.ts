@@ -26,7 +26,7 @@ import {
 import { fromRocksdbError } from './rocksdb-errors.ts'
 import { RocksdbFlowSignals } from './rocksdb-flow-signals.ts'
 import { RocksdbIterator } from './rocksdb-iterator.ts'
-import { RocksdbVersion } from './rocksdb-version.ts'
+import { RocksdbSharedSnapshot } from './rocksdb-shared-snapshot.ts'
 import type { WalSyncer } from './wal-syncer.ts'
 import { WriteQueue } from './write-queue.ts'
 
@@ -60,7 +60,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
   /** The snapshot that new readers share. Created on demand, and reset by every write. */
-  #current: RocksdbVersion | undefined
+  #sharedSnapshot: RocksdbSharedSnapshot | undefined
   #closing: Promise<void> | undefined
 
   constructor(db: RocksdbDatabase, walSyncer: WalSyncer, path: string, flowSignals: RocksdbFlowSignals) {
@@ -68,7 +68,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     this.path = path
     this.flowSignals = flowSignals
     this.#walSyncer = walSyncer
-    this.#queue = new WriteQueue({ db, walSyncer, path, afterChange: () => this.#dropVersion() })
+    this.#queue = new WriteQueue({ db, walSyncer, path, afterChange: () => this.#retireSharedSnapshot() })
   }
 
   async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -82,11 +82,11 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
     this.#checkOpen()
-    const version = this.acquireVersion()
+    const sharedSnapshot = this.acquireSharedSnapshot()
     try {
-      return await readMany(this.path, version, cf, keys)
+      return await readMany(this.path, sharedSnapshot, cf, keys)
     } finally {
-      version.release()
+      sharedSnapshot.release()
     }
   }
 
@@ -94,7 +94,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
     this.#checkOpen()
-    return createIterator(this.path, this, this.acquireVersion(), cf, options)
+    return createIterator(this.path, this, this.acquireSharedSnapshot(), cf, options)
   }
 
   write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
@@ -111,7 +111,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
 
   snapshot(): EngineSnapshot {
     this.#checkOpen()
-    const snapshot = new RocksdbEngineSnapshot(this, this.acquireVersion())
+    const snapshot = new RocksdbEngineSnapshot(this, this.acquireSharedSnapshot())
     this.snapshots.add(snapshot)
     return snapshot
   }
@@ -131,10 +131,10 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     checkBytes('start', start)
     checkBytes('end', end)
     this.#checkOpen()
-    const [first, last] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
-    if (compareBytes(first, last) >= 0) return 0
+    const [lowerBound, upperBound] = [toDiskLowerBound(cf, start), toDiskUpperBound(cf, end)]
+    if (compareBytes(lowerBound, upperBound) >= 0) return 0
     try {
-      return await this.#db.approximateSize(first, last)
+      return await this.#db.approximateSize(lowerBound, upperBound)
     } catch (thrown) {
       throw fromRocksdbError(this.path, 'read', thrown)
     }
@@ -146,15 +146,15 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   /** Returns a shared snapshot of the current state of the database. The caller must release it. */
-  acquireVersion(): RocksdbVersion {
-    this.#current ??= new RocksdbVersion(this.#db)
-    this.#current.acquire()
-    return this.#current
+  acquireSharedSnapshot(): RocksdbSharedSnapshot {
+    this.#sharedSnapshot ??= new RocksdbSharedSnapshot(this.#db)
+    this.#sharedSnapshot.acquire()
+    return this.#sharedSnapshot
   }
 
-  #dropVersion(): void {
-    this.#current?.retire()
-    this.#current = undefined
+  #retireSharedSnapshot(): void {
+    this.#sharedSnapshot?.retire()
+    this.#sharedSnapshot = undefined
   }
 
   #checkOpen(): void {
@@ -176,7 +176,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
     for (const iterator of [...this.iterators]) iterator.close()
     for (const snapshot of [...this.snapshots]) snapshot.release()
     await this.#queue.drain()
-    this.#dropVersion()
+    this.#retireSharedSnapshot()
     await this.#walSyncer.close()
     // This waits for running reads.
     await this.#db.close()
@@ -186,45 +186,45 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
 class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
   readonly iterators = new Set<RocksdbIterator>()
   readonly #engine: RocksdbEngine
-  #version: RocksdbVersion | undefined
+  #sharedSnapshot: RocksdbSharedSnapshot | undefined
 
-  constructor(engine: RocksdbEngine, version: RocksdbVersion) {
+  constructor(engine: RocksdbEngine, sharedSnapshot: RocksdbSharedSnapshot) {
     this.#engine = engine
-    this.#version = version
+    this.#sharedSnapshot = sharedSnapshot
   }
 
   async get(cf: ColumnFamily, key: Uint8Array): Promise<Uint8Array | undefined> {
     checkArgument('cf', cf, is.columnFamily)
     checkBytes('key', key)
-    const [value] = await readMany(this.#engine.path, this.#checkedVersion(), cf, [key])
+    const [value] = await readMany(this.#engine.path, this.#requireSharedSnapshot(), cf, [key])
     return value
   }
 
   async getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('keys', keys, is.byteArrays)
-    return readMany(this.#engine.path, this.#checkedVersion(), cf, keys)
+    return readMany(this.#engine.path, this.#requireSharedSnapshot(), cf, keys)
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     checkArgument('cf', cf, is.columnFamily)
     checkArgument('options', options, iterateOptionsCheck)
-    const version = this.#checkedVersion()
-    version.acquire()
-    return createIterator(this.#engine.path, this, version, cf, options)
+    const sharedSnapshot = this.#requireSharedSnapshot()
+    sharedSnapshot.acquire()
+    return createIterator(this.#engine.path, this, sharedSnapshot, cf, options)
   }
 
   release(): void {
-    if (this.#version === undefined) return
+    if (this.#sharedSnapshot === undefined) return
     for (const iterator of [...this.iterators]) iterator.close()
-    this.#version.release()
-    this.#version = undefined
+    this.#sharedSnapshot.release()
+    this.#sharedSnapshot = undefined
     this.#engine.snapshots.delete(this)
   }
 
-  #checkedVersion(): RocksdbVersion {
-    if (this.#version === undefined) throw new ClosedError('engine snapshot')
-    return this.#version
+  #requireSharedSnapshot(): RocksdbSharedSnapshot {
+    if (this.#sharedSnapshot === undefined) throw new ClosedError('engine snapshot')
+    return this.#sharedSnapshot
   }
 }
 
@@ -234,12 +234,12 @@ class RocksdbEngineSnapshot implements EngineSnapshot, IteratorOwner {
  */
 async function readMany(
   path: string,
-  version: RocksdbVersion,
+  sharedSnapshot: RocksdbSharedSnapshot,
   cf: ColumnFamily,
   keys: readonly Uint8Array[],
 ): Promise<(Uint8Array | undefined)[]> {
   if (keys.length === 0) return []
-  const batch = version.session.read({ capacity: keys.length, autoDestroy: true })
+  const batch = sharedSnapshot.session.read({ capacity: keys.length, autoDestroy: true })
   const values = keys.map((key) => batch.get(toDiskKey(cf, key)))
   batch.tryFlush()
   try {
@@ -252,12 +252,12 @@ async function readMany(
 function createIterator(
   path: string,
   owner: IteratorOwner,
-  version: RocksdbVersion,
+  sharedSnapshot: RocksdbSharedSnapshot,
   cf: ColumnFamily,
   options: IterateOptions,
 ): RocksdbIterator {
   const onClose = (closed: RocksdbIterator) => void owner.iterators.delete(closed)
-  const iterator = new RocksdbIterator({ path, version, onClose }, cf, options)
+  const iterator = new RocksdbIterator({ path, sharedSnapshot, onClose }, cf, options)
   owner.iterators.add(iterator)
   return iterator
 }

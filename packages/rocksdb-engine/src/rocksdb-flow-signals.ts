@@ -27,7 +27,7 @@ export class RocksdbFlowSignals implements FlowSignals {
     this.stallThresholds = {
       // RocksDB slows writes down at one memtable below the limit and stops them at the limit. With a limit of 3 or
       // less, it has no slowdown stage.
-      waitingMemtables: {
+      immutableMemtables: {
         slow: maxMemtableCount > 3 ? maxMemtableCount - 1 : maxMemtableCount,
         stop: maxMemtableCount,
       },
@@ -48,7 +48,7 @@ export class RocksdbFlowSignals implements FlowSignals {
   backlogs(): readonly CompactionBacklog[] {
     if (this.#isClosed) return []
     const backlog = this.#backlog
-    void this.#read()
+    void this.#refreshBacklog()
     return [backlog]
   }
 
@@ -68,20 +68,20 @@ export class RocksdbFlowSignals implements FlowSignals {
   }
 
   /** Cannot fail while the database is open, because RocksDB reads these properties from memory. */
-  async #read(): Promise<void> {
+  async #refreshBacklog(): Promise<void> {
     this.#backlog = await readBacklog(this.#db)
   }
 }
 
 async function readBacklog(db: RocksdbDatabase): Promise<CompactionBacklog> {
-  const [waitingMemtables, level0Files, pendingCompactionBytes] = await Promise.all([
+  const [immutableMemtables, level0Files, pendingCompactionBytes] = await Promise.all([
     db.getProperty('rocksdb.num-immutable-mem-table'),
     db.getProperty('rocksdb.num-files-at-level0'),
     db.getProperty('rocksdb.estimate-pending-compaction-bytes'),
   ])
   return {
     columnFamilies,
-    waitingMemtables: Number(waitingMemtables),
+    immutableMemtables: Number(immutableMemtables),
     level0Files: Number(level0Files),
     pendingCompactionBytes: Number(pendingCompactionBytes),
   }

@@ -14,7 +14,7 @@ import { fromDiskKey, maxKey, toDiskKey, toDiskLowerBound, toDiskUpperBound } fr
 import { type Entry, RangeRead } from './range-read.ts'
 import type { RocksdbRange } from './rocksdb-binding.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
-import type { RocksdbVersion } from './rocksdb-version.ts'
+import type { RocksdbSharedSnapshot } from './rocksdb-shared-snapshot.ts'
 
 type Direction = 'forward' | 'backward'
 
@@ -22,15 +22,15 @@ type Direction = 'forward' | 'backward'
  * Default number of entries in the first read after a seek. The fixed overhead of a read equals the cost of about 100
  * entries.
  */
-const firstReadCount = 64
+const initialReadLimit = 64
 
 /**
  * Growth factor of the read size between consecutive reads after a seek, so that long scans quickly reach full speed.
  */
-const readGrowth = 4
+const readGrowthFactor = 4
 
 /** Maximum entries per read. Receiving this many blocks the event loop for about 2 ms. */
-const maxReadCount = 1000
+const maxReadLimit = 1000
 
 /** Target size of subsequent reads. Their entry count is derived from the average size of the previous entries. */
 const readBytesTarget = KiB(256)
@@ -38,7 +38,7 @@ const readBytesTarget = KiB(256)
 export interface RocksdbIteratorDeps {
   readonly path: string
   /** The snapshot to read from. The caller has acquired it, and the iterator releases it. */
-  readonly version: RocksdbVersion
+  readonly sharedSnapshot: RocksdbSharedSnapshot
   onClose(iterator: RocksdbIterator): void
 }
 
@@ -55,7 +55,7 @@ export class RocksdbIterator implements EngineIterator {
   readonly #end: Uint8Array
   readonly #options: IterateOptions
   #closed = false
-  #reading: RangeRead | undefined
+  #pendingRead: RangeRead | undefined
   /** The entries of the last read, in the order of `#direction`. */
   #entries: Entry[] = []
   #direction: Direction = 'forward'
@@ -63,7 +63,7 @@ export class RocksdbIterator implements EngineIterator {
   #exhausted = false
   #index = -1
   #valid = false
-  #readCount = 0
+  #readLimit = 0
 
   constructor(deps: RocksdbIteratorDeps, cf: ColumnFamily, options: IterateOptions) {
     this.#deps = deps
@@ -89,7 +89,7 @@ export class RocksdbIterator implements EngineIterator {
     checkBytes('key', key)
     this.#checkOpen()
     const target = maxKey(toDiskKey(this.#cf, key), this.#start)
-    return this.#seekWithin(target) || this.#restart('forward', { gte: target, lt: this.#end })
+    return this.#seekInBuffer(target) || this.#restart('forward', { gte: target, lt: this.#end })
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
@@ -123,8 +123,8 @@ export class RocksdbIterator implements EngineIterator {
     this.#closed = true
     this.#valid = false
     this.#entries = []
-    this.#reading?.cancel()
-    this.#deps.version.release()
+    this.#pendingRead?.cancel()
+    this.#deps.sharedSnapshot.release()
     this.#deps.onClose(this)
   }
 
@@ -155,7 +155,7 @@ export class RocksdbIterator implements EngineIterator {
    * Seeks within the prefetched entries, if they were read in the forward direction. This helps MVCC readers, which
    * often seek only a few entries ahead. Returns false if the target is outside the prefetched entries.
    */
-  #seekWithin(target: Uint8Array): boolean {
+  #seekInBuffer(target: Uint8Array): boolean {
     const entries = this.#entries
     if (this.#direction !== 'forward' || entries.length === 0) return false
     if (compareBytes(entries[0]![0], target) > 0 || compareBytes(entries.at(-1)![0], target) < 0) return false
@@ -173,7 +173,7 @@ export class RocksdbIterator implements EngineIterator {
 
   #restart(direction: Direction, range: RocksdbRange): MaybePromise<boolean> {
     this.#direction = direction
-    this.#readCount = 0
+    this.#readLimit = 0
     this.#valid = false
     this.#entries = []
     const start = range.gte ?? range.gt!
@@ -185,36 +185,37 @@ export class RocksdbIterator implements EngineIterator {
 
   /** Reads entries of `range` and moves to the first one. */
   async #read(range: RocksdbRange): Promise<boolean> {
-    this.#readCount = this.#nextReadCount()
+    this.#readLimit = this.#nextReadLimit()
     this.#valid = false
     this.#entries = []
     this.#index = 0
     const reverse = this.#direction === 'backward'
     const values = this.#options.keysOnly !== true
-    const reading = new RangeRead(this.#deps.version.session, { ...range, reverse, values }, this.#readCount)
-    this.#reading = reading
+    const pendingRead = new RangeRead(this.#deps.sharedSnapshot.session, { ...range, reverse, values }, this.#readLimit)
+    this.#pendingRead = pendingRead
     let entries: Entry[]
     try {
-      entries = await reading.entries
+      entries = await pendingRead.entries
     } catch (thrown) {
       this.#checkOpen()
       throw fromRocksdbError(this.#deps.path, 'read', thrown)
     } finally {
-      this.#reading = undefined
+      this.#pendingRead = undefined
     }
     this.#checkOpen()
     this.#entries = entries
-    this.#exhausted = entries.length < this.#readCount
+    this.#exhausted = entries.length < this.#readLimit
     this.#valid = entries.length > 0
     return this.#valid
   }
 
-  #nextReadCount(): number {
-    if (this.#readCount === 0) return Math.min(Math.max(this.#options.expectedCount ?? firstReadCount, 1), maxReadCount)
+  #nextReadLimit(): number {
+    if (this.#readLimit === 0)
+      return Math.min(Math.max(this.#options.expectedCount ?? initialReadLimit, 1), maxReadLimit)
     let bytes = 0
     for (const [key, value] of this.#entries) bytes += key.length + (value?.length ?? 0)
     const countForTargetBytes = Math.floor((readBytesTarget * this.#entries.length) / Math.max(bytes, 1))
-    return Math.max(Math.min(this.#readCount * readGrowth, maxReadCount, countForTargetBytes), 1)
+    return Math.max(Math.min(this.#readLimit * readGrowthFactor, maxReadLimit, countForTargetBytes), 1)
   }
 
   #current(): Entry {

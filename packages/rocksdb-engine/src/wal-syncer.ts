@@ -19,9 +19,9 @@ import { join } from 'node:path'
  */
 export class WalSyncer {
   readonly #directory: string
-  #newest: FileHandle | undefined
+  #newestWal: FileHandle | undefined
   #sizeBytes = 0
-  #switched = false
+  #hasSwitchedWal = false
 
   private constructor(directory: string) {
     this.#directory = directory
@@ -36,42 +36,42 @@ export class WalSyncer {
 
   /** Must be called after each write to RocksDB, with no other write in flight. */
   onWrite(): void {
-    if (this.#newest === undefined) return
-    const { size } = fstatSync(this.#newest.fd)
-    if (size === this.#sizeBytes) this.#switched = true
+    if (this.#newestWal === undefined) return
+    const { size } = fstatSync(this.#newestWal.fd)
+    if (size === this.#sizeBytes) this.#hasSwitchedWal = true
     this.#sizeBytes = size
   }
 
   /** Makes all previous writes durable. No write may be in flight. */
   async makeDurable(): Promise<void> {
-    if (this.#switched) await this.#syncAll()
-    else await this.#newest?.datasync()
+    if (this.#hasSwitchedWal) await this.#syncAll()
+    else await this.#newestWal?.datasync()
   }
 
   async close(): Promise<void> {
-    await this.#newest?.close()
-    this.#newest = undefined
+    await this.#newestWal?.close()
+    this.#newestWal = undefined
   }
 
   /** Syncs all WAL files, and the directory, because the entries of new files may not be durable yet. */
   async #syncAll(): Promise<void> {
-    const numbers = (await readdir(this.#directory))
+    const fileNumbers = (await readdir(this.#directory))
       .map((name) => /^(\d+)\.log$/.exec(name)?.[1])
       .filter((digits) => digits !== undefined)
       .toSorted((left, right) => Number(left) - Number(right))
     // Sync the WAL that is already open first. It may have been unlinked, but it can have unsynced writes.
-    await this.#newest?.datasync()
-    for (const digits of numbers) {
+    await this.#newestWal?.datasync()
+    for (const fileNumber of fileNumbers) {
       // Opened for writing, because Windows cannot sync a file that was opened for reading.
-      const handle = await openIfExists(join(this.#directory, `${digits}.log`))
+      const handle = await openIfExists(join(this.#directory, `${fileNumber}.log`))
       if (handle === undefined) continue
-      await this.#newest?.close()
-      this.#newest = handle
+      await this.#newestWal?.close()
+      this.#newestWal = handle
       await handle.datasync()
     }
     await syncDirectory(this.#directory)
-    this.#sizeBytes = this.#newest === undefined ? 0 : (await this.#newest.stat()).size
-    this.#switched = false
+    this.#sizeBytes = this.#newestWal === undefined ? 0 : (await this.#newestWal.stat()).size
+    this.#hasSwitchedWal = false
   }
 }
 

@@ -37,7 +37,7 @@ interface EncodedChange {
 }
 
 /** Batches that are written to RocksDB together. */
-interface Group {
+interface WriteGroup {
   readonly kind: 'group'
   readonly changes: EncodedChange[]
   readonly waiters: Waiter[]
@@ -68,13 +68,13 @@ interface Waiter {
  */
 export class WriteQueue {
   readonly #deps: WriteQueueDeps
-  readonly #waiting: (Group | RangeDeletion)[] = []
+  readonly #pending: (WriteGroup | RangeDeletion)[] = []
   /** The last group in `#pending`, if it can accept more batches. */
-  #currentGroup: Group | undefined
+  #currentGroup: WriteGroup | undefined
   #running: Promise<void> | undefined
   /** True if there are writes that have not been synced yet. */
   #unsynced = false
-  #poison: StrataError | undefined
+  #fatalError: StrataError | undefined
 
   constructor(deps: WriteQueueDeps) {
     this.#deps = deps
@@ -104,7 +104,7 @@ export class WriteQueue {
       sync: options.sync,
       waiters: [],
     }
-    this.#waiting.push(deletion)
+    this.#pending.push(deletion)
     return this.#waitFor(deletion)
   }
 
@@ -113,7 +113,7 @@ export class WriteQueue {
     while (this.#running !== undefined) await this.#running
   }
 
-  #openGroup(): Group {
+  #openGroup(): WriteGroup {
     const currentGroup = this.#currentGroup
     if (
       currentGroup !== undefined &&
@@ -121,13 +121,13 @@ export class WriteQueue {
       currentGroup.bytes < maxGroupBytes
     )
       return currentGroup
-    const group: Group = { kind: 'group', changes: [], waiters: [], bytes: 0, sync: false }
+    const group: WriteGroup = { kind: 'group', changes: [], waiters: [], bytes: 0, sync: false }
     this.#currentGroup = group
-    this.#waiting.push(group)
+    this.#pending.push(group)
     return group
   }
 
-  #waitFor(item: Group | RangeDeletion): Promise<void> {
+  #waitFor(item: WriteGroup | RangeDeletion): Promise<void> {
     const settled = new Promise<void>((resolve, reject) => {
       item.waiters.push({ resolve, reject })
     })
@@ -137,10 +137,10 @@ export class WriteQueue {
   }
 
   async #run(): Promise<void> {
-    for (let item = this.#waiting.shift(); item !== undefined; item = this.#waiting.shift()) {
+    for (let item = this.#pending.shift(); item !== undefined; item = this.#pending.shift()) {
       if (item === this.#currentGroup) this.#currentGroup = undefined
       try {
-        if (this.#poison !== undefined) throw this.#poisonedError(this.#poison)
+        if (this.#fatalError !== undefined) throw this.#poisonedError(this.#fatalError)
         await (item.kind === 'group' ? this.#writeGroup(item) : this.#runDeletion(item))
         for (const waiter of item.waiters) waiter.resolve()
       } catch (thrown) {
@@ -150,7 +150,7 @@ export class WriteQueue {
     this.#running = undefined
   }
 
-  async #writeGroup(group: Group): Promise<void> {
+  async #writeGroup(group: WriteGroup): Promise<void> {
     if (group.changes.length > 0) {
       await this.#applyWrite('write', group.changes.length, (batch) => {
         for (const { key, value } of group.changes) {
@@ -201,7 +201,7 @@ export class WriteQueue {
    */
   #poisonWith(operation: string, thrown: unknown): StrataError {
     const error = fromRocksdbError(this.#deps.path, operation, thrown)
-    this.#poison = error
+    this.#fatalError = error
     return error
   }
 

@@ -22,7 +22,7 @@ describe('rocksdb engine', () => {
         return {
           signals: engine.flowSignals!,
           deleteRange,
-          async failToDeleteRange() {
+          async deleteRangeWithFault() {
             // Without its directory RocksDB cannot start a new WAL. After the first failed write, the engine rejects
             // all others.
             await rm(path, { recursive: true })

@@ -41,7 +41,7 @@ export class AbandonedLockResolver {
   readonly #deps: AbandonedLockResolverDeps
   readonly #abort = new AbortController()
   /** The start timestamps that the previous poll saw. */
-  #seen = new Map<RegionId, ReadonlySet<Timestamp>>()
+  #lastSeenStartTimestamps = new Map<RegionId, ReadonlySet<Timestamp>>()
   readonly #queue = new Map<RegionId, { readonly region: Region; readonly maxTs: Timestamp }>()
   readonly #inFlight = new Set<RegionId>()
   /** Regions whose failure has already been logged. An entry is removed when its region has no locks left. */
@@ -60,19 +60,19 @@ export class AbandonedLockResolver {
   }
 
   #poll(): void {
-    const previous = this.#seen
-    this.#seen = new Map()
+    const previous = this.#lastSeenStartTimestamps
+    this.#lastSeenStartTimestamps = new Map()
     // `startTimestamps` is undefined if the region has too many locks to track. It may then hold a lock of any
     // transaction, so `maxTimestamp` is used to cover them all.
     for (const { region, startTimestamps = new Set([maxTimestamp]) } of this.#deps.timestamps.lockedRegions()) {
-      this.#seen.set(region.id, startTimestamps)
+      this.#lastSeenStartTimestamps.set(region.id, startTimestamps)
       let maxTs = -1n
       for (const startTs of previous.get(region.id) ?? []) {
         if (startTs > maxTs && startTimestamps.has(startTs)) maxTs = startTs
       }
       if (maxTs >= 0n && !this.#inFlight.has(region.id)) this.#queue.set(region.id, { region, maxTs })
     }
-    for (const id of this.#failing) if (!this.#seen.has(id)) this.#failing.delete(id)
+    for (const id of this.#failing) if (!this.#lastSeenStartTimestamps.has(id)) this.#failing.delete(id)
     this.#timer = this.#deps.clock.after(pollIntervalMs, () => this.#poll())
     this.#dispatch()
   }

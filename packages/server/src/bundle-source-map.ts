@@ -14,9 +14,9 @@ export async function loadBundleSourceMap(file: string): Promise<LocateFrame | u
     throw error
   })
   if (bytes === undefined) return undefined
-  const namesEnd = bytes.indexOf(10)
-  const sources = JSON.parse(bytes.toString('utf8', 0, namesEnd)) as string[]
-  const table = bytes.subarray(namesEnd + 1)
+  const sourcesEnd = bytes.indexOf(10)
+  const sources = JSON.parse(bytes.toString('utf8', 0, sourcesEnd)) as string[]
+  const table = bytes.subarray(sourcesEnd + 1)
   return (frame) => {
     if (frame.file !== file || frame.line * 4 > table.length) return frame
     const location = table.readUInt32LE((frame.line - 1) * 4)

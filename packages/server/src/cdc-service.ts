@@ -31,10 +31,10 @@ export interface CdcServiceDeps {
   readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
   readonly store: Pick<RaftStore, 'observe'>
   readonly kv: Pick<RaftKv, 'snapshotWithIndex' | 'leaderOf'>
-  readonly resolved: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'resolvedTsOf'>
+  readonly resolvedTimestamps: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'resolvedTsOf'>
   /** Starts resolved-ts tracking for the store's regions. Idempotent. */
   trackRegions(): void
-  readonly pdLog: Pick<PdErrorLog, 'failed'>
+  readonly pdLog: Pick<PdErrorLog, 'recordFailure'>
 }
 
 /** The change data capture (CDC) service, `cdcpb.ChangeData`. */
@@ -46,13 +46,14 @@ export interface CdcService {
 
 /** Sets up CDC for a store's regions. It is idle while there are no subscribers. */
 export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService {
-  const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolved, pdLog } = deps
-  const memory = new ByteQuota(config['cdc.sink-memory-quota'])
+  const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolvedTimestamps, pdLog } =
+    deps
+  const memoryQuota = new ByteQuota(config['cdc.sink-memory-quota'])
   const advancer = new ResolvedTsAdvancer(clock, {
     idleIntervalMs: config['cdc.min-ts-interval'],
     regionCount: () => capture.regionCount,
-    step: () => resolved.advance(capture.regionIds),
-    onError: (error) => pdLog.failed('failed to advance the resolved timestamp for CDC', error),
+    advance: () => resolvedTimestamps.advance(capture.regionIds),
+    onError: (error) => pdLog.recordFailure('failed to advance the resolved timestamp for CDC', error),
   })
   const capture = new ChangeCapture(
     {
@@ -62,7 +63,7 @@ export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService
       snapshot: (context) => kv.snapshotWithIndex(context),
       safePoint: () => placementDriver.gcSafePoint(),
       leaderOf: (regionId) => kv.leaderOf(regionId),
-      resolvedTs: (regionId) => resolved.resolvedTsOf(regionId),
+      resolvedTs: (regionId) => resolvedTimestamps.resolvedTsOf(regionId),
       requestResolvedTs: () => advancer.expedite(),
       observe(observer) {
         deps.trackRegions()
@@ -80,12 +81,12 @@ export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService
       scanBytesPerSecond: config['cdc.incremental-scan-speed-limit'],
     },
   )
-  const metrics = new SinkMetrics(telemetry, memory)
-  const stopListening = resolved.onAdvance((regions) => {
+  const metrics = new SinkMetrics(telemetry, memoryQuota)
+  const stopListening = resolvedTimestamps.onAdvance((regions) => {
     for (const { region, resolvedTs } of regions) capture.resolve(region.id, resolvedTs)
-    metrics.update(capture.regionIds, (regionId) => resolved.resolvedTsOf(regionId))
+    metrics.update(capture.regionIds, (regionId) => resolvedTimestamps.resolvedTsOf(regionId))
   })
-  const onEnded = (regionId: RegionId, error: StrataError, peer: string) => {
+  const onSubscriptionEnded = (regionId: RegionId, error: StrataError, peer: string) => {
     // Region errors are not logged: they are routine, and clients retry after them.
     if (error instanceof RegionError) return
     logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
@@ -96,9 +97,9 @@ export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService
       clusterId,
       apiVersion,
       capture,
-      memory,
-      onEnded,
-      onWaiting: () => advancer.expedite(),
+      memoryQuota,
+      onSubscriptionError: onSubscriptionEnded,
+      onResolvedTsRequested: () => advancer.expedite(),
     }),
     close() {
       advancer.stop()
@@ -109,17 +110,17 @@ export function openCdcService(deps: CdcServiceDeps, config: Config): CdcService
 
 /** TiKV's CDC sink and resolved-ts metrics. */
 class SinkMetrics {
-  readonly #memory: ByteQuota
-  readonly #bytes: Gauge
+  readonly #memoryQuota: ByteQuota
+  readonly #memoryBytes: Gauge
   readonly #minResolvedTs: Gauge
   readonly #minResolvedTsRegion: Gauge
 
-  constructor(telemetry: Telemetry, memory: ByteQuota) {
-    this.#memory = memory
-    this.#bytes = telemetry.gauge({ name: 'tikv_cdc_sink_memory_bytes', help: 'Bytes of unsent CDC events' })
+  constructor(telemetry: Telemetry, memoryQuota: ByteQuota) {
+    this.#memoryQuota = memoryQuota
+    this.#memoryBytes = telemetry.gauge({ name: 'tikv_cdc_sink_memory_bytes', help: 'Bytes of unsent CDC events' })
     telemetry
       .gauge({ name: 'tikv_cdc_sink_memory_capacity', help: 'Memory quota for unsent CDC events, in bytes' })
-      .set(memory.limitBytes)
+      .set(memoryQuota.limitBytes)
     this.#minResolvedTs = telemetry.gauge({
       name: 'tikv_cdc_min_resolved_ts',
       help: 'Minimum resolved timestamp of the subscribed regions (physical part, in ms)',
@@ -130,11 +131,11 @@ class SinkMetrics {
     })
   }
 
-  update(regionIds: Iterable<RegionId>, resolvedTs: (regionId: RegionId) => Timestamp | undefined): void {
-    this.#bytes.set(this.#memory.usedBytes)
+  update(regionIds: Iterable<RegionId>, resolvedTsOf: (regionId: RegionId) => Timestamp | undefined): void {
+    this.#memoryBytes.set(this.#memoryQuota.usedBytes)
     let minResolvedTs: { readonly regionId: RegionId; readonly timestamp: Timestamp } | undefined
     for (const regionId of regionIds) {
-      const timestamp = resolvedTs(regionId) ?? 0n
+      const timestamp = resolvedTsOf(regionId) ?? 0n
       if (minResolvedTs === undefined || timestamp < minResolvedTs.timestamp) minResolvedTs = { regionId, timestamp }
     }
     if (minResolvedTs === undefined) return

@@ -48,17 +48,17 @@ const profilesTimeoutMs = 60_000
 export function createClusterAccess({ requestPlacementDriver, token, security }: ClusterAccessDeps): NodeClusterAccess {
   const callStore = async (
     storeId: number,
-    call: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'signal'>,
+    request: Pick<HttpRequestOptions, 'method' | 'path' | 'body' | 'signal'>,
   ): Promise<HttpResponse> => {
-    const found = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, call.signal)
-    const text = bodyText(found)
-    if (found.status !== 200) throw new StoreNotFoundError(storeId, text)
+    const pdResponse = await requestPlacementDriver(`/pd/api/v1/store/${storeId}`, request.signal)
+    const text = bodyText(pdResponse)
+    if (pdResponse.status !== 200) throw new StoreNotFoundError(storeId, text)
     const { store } = JSON.parse(text) as { readonly store: { readonly status_address?: string } }
     if (!store.status_address) throw new NoStatusPortError(storeId)
     const headers = { authorization: `Bearer ${await token.current()}` }
-    const timeoutMs = call.path.startsWith('/profiles/') ? profilesTimeoutMs : requestTimeoutMs
-    const reply = await sendHttpRequest({ ...call, address: store.status_address, headers, security, timeoutMs })
-    return { status: reply.status, contentType: reply.contentType, body: reply.body }
+    const timeoutMs = request.path.startsWith('/profiles/') ? profilesTimeoutMs : requestTimeoutMs
+    const response = await sendHttpRequest({ ...request, address: store.status_address, headers, security, timeoutMs })
+    return { status: response.status, contentType: response.contentType, body: response.body }
   }
   return {
     requestPlacementDriver,

@@ -52,7 +52,7 @@ import { EmbeddedClient } from './embedded-client.ts'
 import { openFlowControl } from './flow-manager.ts'
 import { GcCoordinator } from './gc/gc-coordinator.ts'
 import { logGcEvent } from './gc/gc-log.ts'
-import { openTtlSweeper } from './gc/ttl-sweeper.ts'
+import { openTtlChecker } from './gc/ttl-checker.ts'
 import { LockCfScanner } from './lock-cf-scanner.ts'
 import { openLockManager } from './lock-manager.ts'
 import { silentLogger, withComponent } from './log/logger.ts'
@@ -116,8 +116,8 @@ async function compose(
 ): Promise<ComposedNode> {
   const { logEngine, placementDriver } = parts
   const liveConfig = new LiveConfig(config, parts.saveConfig, parts.loadConfig)
-  const memory = memoryBudgets(config, machineMemoryBytes())
-  const responseQuota = new ByteQuota(memory.maxResponseBytes)
+  const budgets = memoryBudgets(config, machineMemoryBytes())
+  const responseQuota = new ByteQuota(budgets.maxResponseBytes)
   const clock = parts.clock ?? systemClock()
   const random = parts.random ?? systemRandom()
   const telemetry = parts.telemetry ?? noTelemetry()
@@ -129,11 +129,11 @@ async function compose(
     parts.apiVersion ?? apiVersionFromConfig(config),
   )
   const recordCache =
-    memory.maxRecordCacheBytes === 0
+    budgets.maxRecordCacheBytes === 0
       ? undefined
       : openRecordCache(
           { engine: parts.engine, telemetry },
-          { maxBytes: memory.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) },
+          { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) },
         )
   const engine = recordCache ?? parts.engine
   const checksum = parts.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })
@@ -157,14 +157,14 @@ async function compose(
   const { storeId } = identity
   const transport = parts.transport?.(identity)
   if (transport !== undefined) cleanupSteps.push(() => transport.close())
-  const messages =
+  const storeTransport =
     transport &&
     new StoreTransport(transport, {
       onRejected: (from, error) =>
         raftLogger.warn('rejected a message from another store', { from, error: String(error) }),
     })
   const isMemoryEngine = config['storage.engine'] === 'memory'
-  const diskSpaceGate = new DiskSpaceGuard({
+  const diskSpaceGuard = new DiskSpaceGuard({
     reserveBytes: () => liveConfig.current['storage.reserve-space'],
     // The memory engine stores each key and value only once, so it has no write amplification.
     ...(isMemoryEngine ? { writeAmplification: 1 } : {}),
@@ -173,14 +173,14 @@ async function compose(
     {
       engine,
       logEngine,
-      transport: messages ?? noTransport,
+      transport: storeTransport ?? noTransport,
       clock,
       random,
       checksum,
       fileSystem: snapshots.fileSystem,
       // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
       // while applying it.
-      canAckEarly: () => diskSpaceGate.hasDiskHeadroom,
+      canAckEarly: () => diskSpaceGuard.hasDiskHeadroom,
       onSnapshotCorrupted: (regionId, error) =>
         raftLogger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
           regionId,
@@ -191,15 +191,15 @@ async function compose(
     raftStoreOptions(config, { storeId, snapshotDirectory: snapshots.directory }),
   )
   cleanupSteps.push(() => raftStore.close())
-  messages?.deliverTo(raftStore)
+  storeTransport?.deliverTo(raftStore)
   const lockManager = openLockManager({ clock, telemetry, placementDriver, rpc: parts.rpc, config: liveConfig })
   const memoryLocks = parts.memoryLocks ?? lockManager.table
   const raftKv = new RaftKv(
     {
       store: raftStore,
-      diskSpace: diskSpaceGate,
+      diskSpace: diskSpaceGuard,
       locks: memoryLocks,
-      safeTs: (regionId, appliedIndex) => resolvedTs.safe.getSafeTs(regionId, appliedIndex),
+      safeTs: (regionId, appliedIndex) => resolvedTs.safeTimestamps.getSafeTs(regionId, appliedIndex),
     },
     { raftEntryMaxBytes: config['raftstore.raft-entry-max-size'] },
   )
@@ -234,7 +234,7 @@ async function compose(
       admission: parts.admission ?? flowControl?.controller ?? unlimitedAdmission(),
       checksum,
       responseQuota,
-      lockWaits: parts.lockWaits ?? lockManager.waits,
+      lockWaits: parts.lockWaits ?? lockManager.waiterManager,
       destroyRange: async (cf, start, end) => {
         if (apiMigration?.isMigrating) checkRangeDeletion({ start, end })
         await raftStore.awaitApplied()
@@ -296,9 +296,9 @@ async function compose(
   cleanupSteps.push(async () => resolvedTs.close())
   const readIndex: ReadIndex = (context, read) => raftKv.readIndex(context, read)
   const diskSpace =
-    parts.diskSpace ?? (isMemoryEngine ? memoryEngineSpace(engine, memory.maxMemoryEngineBytes) : undefined)
+    parts.diskSpace ?? (isMemoryEngine ? memoryEngineSpace(engine, budgets.maxMemoryEngineBytes) : undefined)
   const pdLog = new PdErrorLog(withComponent(logger, 'pd-client'))
-  const changeData = openCdcService(
+  const cdcService = openCdcService(
     {
       ...{
         clock,
@@ -311,15 +311,15 @@ async function compose(
       },
       apiVersion: () => (apiMigration?.isCommitted ? v2() : apiVersion),
       store: raftStore,
-      resolved: resolvedTs.timestamps,
+      resolvedTimestamps: resolvedTs.timestamps,
       trackRegions: () => resolvedTs.trackRegions(),
     },
     config,
   )
-  cleanupSteps.push(async () => changeData.close())
-  const heartbeats = new StoreHeartbeater(
+  cleanupSteps.push(async () => cdcService.close())
+  const heartbeater = new StoreHeartbeater(
     {
-      ...{ clock, telemetry, placementDriver, store: raftStore, kv: raftKv, engine, diskSpaceGate, diskSpace },
+      ...{ clock, telemetry, placementDriver, store: raftStore, kv: raftKv, engine, diskSpaceGuard, diskSpace },
       logAvailableBytes: parts.logAvailableBytes,
       ...{ logger: raftLogger, pdLog },
       openLoopDelay: parts.openLoopDelay,
@@ -335,7 +335,7 @@ async function compose(
       .views()
       .filter(({ isLeader }) => isLeader)
       .map(({ region }) => region)
-  const ttlSweeper = openTtlSweeper(
+  const ttlSweeper = openTtlChecker(
     {
       storage,
       kv,
@@ -366,7 +366,7 @@ async function compose(
   let ownAddress = description.address
   const createClient = (apiVersion: () => ApiVersionName, options: ClientOptions = {}) =>
     new EmbeddedClient({
-      changeDataMethods: changeData.methods,
+      changeDataMethods: cdcService.methods,
       rpcFaultInjector,
       store: {
         clock,
@@ -441,7 +441,7 @@ async function compose(
   // The observer is registered only after the single-voter regions have elected their leaders, so that all current
   // leaders share one TSO request to update `max_ts`.
   raftStore.observe(storage.observer)
-  await Promise.all([storage.awaitMaxTs(), safePointGuard.start()])
+  await Promise.all([storage.awaitMaxTsSync(), safePointGuard.start()])
   if (recordCache !== undefined && apiVersion.rawVersions !== undefined)
     enableRawWriteCaching(recordCache, placementDriver)
   resolvedTs.start()
@@ -450,7 +450,7 @@ async function compose(
       store: raftStore,
       placementDriver,
       clock,
-      onError: (error, regionId) => pdLog.failed('failed to report to PD', error, { regionId }),
+      onError: (error, regionId) => pdLog.recordFailure('failed to report to PD', error, { regionId }),
     },
     workerOptions,
   )
@@ -458,8 +458,8 @@ async function compose(
   if (apiMigration !== undefined) await apiMigration.start()
   // Once the regions are reported, PD can route clients to them.
   await pdWorker.reportAll()
-  cleanupSteps.push(() => heartbeats.close())
-  await heartbeats.start()
+  cleanupSteps.push(() => heartbeater.close())
+  await heartbeater.start()
   gcWorker.start()
   ttlSweeper?.start()
   if (config['gc.enable']) gcCoordinator.start()
@@ -485,11 +485,11 @@ async function compose(
         faults?.close()
         rpcFaultInjector?.close()
       },
-      async () => heartbeats.reportShutdown(),
+      async () => heartbeater.reportShutdown(),
       // Leader transfer gets half of the timeout, and in-flight commands get the rest.
       () => raftStore.evictLeaders(timeoutMs / 2),
       async () => gcCoordinator.close(),
-      async () => changeData.close(),
+      async () => cdcService.close(),
       async () => resolvedTs.close(),
       async () => apiMigration?.close(),
       () => client.close(),
@@ -506,7 +506,7 @@ async function compose(
     shutDown([
       () => node.drain(),
       () => pdWorker.close(),
-      () => heartbeats.close(),
+      () => heartbeater.close(),
       async () => transport?.close(),
       () => raftStore.close(),
       () => logEngine.close(),
@@ -526,7 +526,7 @@ async function compose(
       return leaderRegions().length
     },
     get diskSpace() {
-      return heartbeats.diskSpace
+      return heartbeater.diskSpace
     },
     clock,
     telemetry,
@@ -538,7 +538,7 @@ async function compose(
     lockManager,
     lockScanner: new LockCfScanner({ engine, clock, regions: () => raftStore.views() }),
     resolvedTs,
-    changeData,
+    changeData: cdcService,
     flowControl,
     slowCommands,
     apiMigration,

@@ -22,18 +22,23 @@ export function createDashboardHandler(
   { requestPlacementDriver, token, clock, data }: DashboardHandlerDeps,
   config: Config,
 ): HttpHandler {
-  const signIn = createSignInHandler({ token, clock, isEncrypted: isTlsEnabled(config) })
-  const access = createClusterAccess({ requestPlacementDriver, token, ...clientTlsOptions(config) })
-  const pages = dashboardHttp(access)
-  const cluster = createClusterStatusHandler(clock, requestPlacementDriver)
-  const profiles = createClusterProfilesHandler(access, clock)
+  const signInHandler = createSignInHandler({ token, clock, isEncrypted: isTlsEnabled(config) })
+  const clusterAccess = createClusterAccess({ requestPlacementDriver, token, ...clientTlsOptions(config) })
+  const pagesHandler = dashboardHttp(clusterAccess)
+  const clusterStatusHandler = createClusterStatusHandler(clock, requestPlacementDriver)
+  const profilesHandler = createClusterProfilesHandler(clusterAccess, clock)
   const isDisabled = createDashboardDisabledCheck({ clock, requestPlacementDriver })
   const handleDashboard = async (request: HttpRequest) => {
     if (await isDisabled())
       return textResponse(404, 'the dashboard is disabled: pd-server.dashboard-address is "none"\n')
-    return (await signIn(request)) ?? (await data?.(request)) ?? (await cluster(request)) ?? pages(request)
+    return (
+      (await signInHandler(request)) ??
+      (await data?.(request)) ??
+      (await clusterStatusHandler(request)) ??
+      pagesHandler(request)
+    )
   }
-  return (request) => profiles(request) ?? (isDashboardPath(request) ? handleDashboard(request) : undefined)
+  return (request) => profilesHandler(request) ?? (isDashboardPath(request) ? handleDashboard(request) : undefined)
 }
 
 function isDashboardPath({ path }: HttpRequest): boolean {
@@ -52,18 +57,18 @@ export function withDashboard(
   deps: Omit<DashboardHandlerDeps, 'requestPlacementDriver'>,
   config: Config,
 ): HttpHandler {
-  const pages = createDashboardHandler({ ...deps, requestPlacementDriver: createLocalPdQuery(next) }, config)
+  const dashboardHandler = createDashboardHandler({ ...deps, requestPlacementDriver: createLocalPdQuery(next) }, config)
   return (request) => {
-    if (request.path === '/config') return pages({ ...request, path: '/continuous_profiling/config' })
-    return /^\/(dashboard|continuous_profiling)(\/|$)/.test(request.path) ? pages(request) : next(request)
+    if (request.path === '/config') return dashboardHandler({ ...request, path: '/continuous_profiling/config' })
+    return /^\/(dashboard|continuous_profiling)(\/|$)/.test(request.path) ? dashboardHandler(request) : next(request)
   }
 }
 
 /** Returns a function that queries the PD running in this process by calling its HTTP handler directly. */
-function createLocalPdQuery(handle: HttpHandler): ClusterAccess['requestPlacementDriver'] {
+function createLocalPdQuery(handler: HttpHandler): ClusterAccess['requestPlacementDriver'] {
   return async (target, signal) => {
     const { pathname: path, searchParams: query, search } = new URL(target, 'http://node')
     const request = { method: 'GET', path, query, search, body: '', ...(signal === undefined ? {} : { signal }) }
-    return (await handle(request)) ?? { status: 404, contentType: 'text/plain; charset=utf-8', body: 'no such path\n' }
+    return (await handler(request)) ?? { status: 404, contentType: 'text/plain; charset=utf-8', body: 'no such path\n' }
   }
 }

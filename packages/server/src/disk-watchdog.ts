@@ -45,8 +45,11 @@ export function watchDisks(
         if (pending === undefined) {
           // A probe that fails is not treated as a hang: a store with a full disk must keep serving reads, and the
           // engines report their own I/O errors.
-          const end = () => inFlight.delete(directory)
-          inFlight.set(directory, { ticks: 0, done: probe(fs, `${directory}/disk-probe.tmp`).then(end, end) })
+          const onSettled = () => inFlight.delete(directory)
+          inFlight.set(directory, {
+            ticks: 0,
+            done: probe(fs, `${directory}/disk-probe.tmp`).then(onSettled, onSettled),
+          })
         } else if (++pending.ticks >= ticksPerTimeout) return resolve(new DiskHangError(directory, timeoutMs))
       }
       schedule()

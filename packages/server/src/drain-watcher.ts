@@ -36,7 +36,7 @@ export class DrainWatcher {
    * The label value of the current drain, and when this store first saw it. The timeout is measured from that local
    * time, so it does not depend on other machines' clocks.
    */
-  #seen: { readonly text: string; readonly at: Instant } | undefined
+  #observedDrain: { readonly text: string; readonly at: Instant } | undefined
   #timer: Timer | undefined
 
   constructor(deps: DrainWatcherDeps, options: DrainWatcherOptions) {
@@ -52,7 +52,7 @@ export class DrainWatcher {
   }
 
   async #poll(): Promise<void> {
-    const isDone = await this.#endIfDue().then(
+    const isSuccess = await this.#endDrainIfDue().then(
       () => true,
       (error) => {
         this.#deps.logger.debug('failed to read the drain state of this store from PD', {
@@ -62,19 +62,19 @@ export class DrainWatcher {
       },
     )
     if (this.#closing.signal.aborted) return
-    this.#timer = this.#deps.clock.after(isDone ? pollIntervalMs : retryDelayMs, () => void this.#poll())
+    this.#timer = this.#deps.clock.after(isSuccess ? pollIntervalMs : retryDelayMs, () => void this.#poll())
   }
 
-  async #endIfDue(): Promise<void> {
+  async #endDrainIfDue(): Promise<void> {
     const { clock, pd, logger } = this.#deps
     const { storeId, startTimestamp } = this.#options
     const { signal } = this.#closing
     const drain = getStoreDrain(await pd.get<PdStore>(`/store/${storeId}`, signal))
     if (drain === undefined) return
     const now = clock.now()
-    if (this.#seen?.text !== drain.labelValue) this.#seen = { text: drain.labelValue, at: now }
+    if (this.#observedDrain?.text !== drain.labelValue) this.#observedDrain = { text: drain.labelValue, at: now }
     const isRestarted = drain.startTimestamp !== startTimestamp
-    if (!isRestarted && now - this.#seen.at < drain.timeoutSeconds * 1000) return
+    if (!isRestarted && now - this.#observedDrain.at < drain.timeoutSeconds * 1000) return
     await new StoreDrainClient(pd).end(storeId, signal)
     const reason = isRestarted ? 'the store has restarted' : 'the store did not restart in time'
     logger.info(`drain ended, accepting leaders again: ${reason}`)

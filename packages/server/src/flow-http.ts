@@ -16,7 +16,7 @@ export interface TreeBacklogReport {
   readonly pending_compaction_bytes: number
 }
 
-export interface FlowStepReport extends FlowLimitsReport {
+export interface FlowActionReport extends FlowLimitsReport {
   readonly time: string
   readonly action: string
   readonly cause: string
@@ -30,7 +30,7 @@ export interface FlowReport extends FlowLimitsReport {
   readonly policy: string | null
   readonly backlogs: readonly TreeBacklogReport[]
   /** The last 1,000 adjustments of the limits, oldest first. */
-  readonly steps: readonly FlowStepReport[]
+  readonly steps: readonly FlowActionReport[]
 }
 
 /**
@@ -52,11 +52,11 @@ function toFlowReport(controller: FlowController | undefined): FlowReport {
     policy: controller.policy?.name ?? null,
     ...limitsReport(controller.limits),
     backlogs: controller.backlogs.map(backlogReport),
-    steps: controller.actions.map(stepReport),
+    steps: controller.actions.map(actionReport),
   }
 }
 
-function stepReport({ unixMs, action, cause, cf, limits, backlogs }: RecordedFlowAction): FlowStepReport {
+function actionReport({ unixMs, action, cause, cf, limits, backlogs }: RecordedFlowAction): FlowActionReport {
   const time = new Date(unixMs).toISOString()
   return { time, action, cause, column_family: cf, ...limitsReport(limits), backlogs: backlogs.map(backlogReport) }
 }
@@ -69,7 +69,7 @@ function limitsReport({ bytesPerSecond, discardRatio }: FlowLimits): FlowLimitsR
 function backlogReport(backlog: CompactionBacklog): TreeBacklogReport {
   return {
     column_families: backlog.columnFamilies,
-    waiting_memtables: backlog.waitingMemtables,
+    waiting_memtables: backlog.immutableMemtables,
     level0_files: backlog.level0Files,
     pending_compaction_bytes: backlog.pendingCompactionBytes,
   }

@@ -33,10 +33,13 @@ export function openFlowControl(deps: FlowManagerDeps): FlowManager {
   const { signals, clock, logger, config } = deps
   const throttleLogger = new ThrottleLogger(clock, logger)
   let active = createPolicy(config.current, signals.stallThresholds, logger)
-  const controller = new FlowController({ ...deps, onAction: (step) => throttleLogger.record(step) }, active?.policy)
+  const controller = new FlowController(
+    { ...deps, onAction: (action) => throttleLogger.record(action) },
+    active?.policy,
+  )
   config.onChange((values) => {
-    const isSame = active?.name === policyName(values)
-    if (isSame) active?.update(values)
+    const isSamePolicy = active?.name === policyName(values)
+    if (isSamePolicy) active?.update(values)
     else {
       active = createPolicy(values, signals.stallThresholds, logger)
       controller.policy = active?.policy
@@ -66,8 +69,8 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
   const name = policyName(values)
   if (name === undefined) return undefined
   if (name === 'adaptive') {
-    const thresholdsFor = (from: Config) =>
-      adaptiveThresholds(from['storage.flow-control.l0-files-threshold'], stallThresholds)
+    const thresholdsFor = (values: Config) =>
+      adaptiveThresholds(values['storage.flow-control.l0-files-threshold'], stallThresholds)
     const policy = new AdaptivePolicy(thresholdsFor(values))
     logger.debug('flow control', { policy: name, ...policy.thresholds })
     return {
@@ -78,8 +81,8 @@ function createPolicy(values: Config, stallThresholds: WriteStallThresholds, log
       },
     }
   }
-  const thresholdsFor = (from: Config): FlowThresholds => {
-    const { thresholds, notes } = thresholdsBelowWriteStall(tikvThresholds(from), stallThresholds)
+  const thresholdsFor = (values: Config): FlowThresholds => {
+    const { thresholds, notes } = thresholdsBelowWriteStall(tikvThresholds(values), stallThresholds)
     for (const note of notes) logger.info(note)
     return thresholds
   }

@@ -19,9 +19,9 @@ export function createHttpListener(deps: HttpListenerDeps): RequestListener {
   return async (request, response) => {
     const reply = await handleRequest(request, deps, disconnectSignal(response))
     // Close the connection, so that the unread rest of an oversized body is not parsed as the next request.
-    const end = request.complete ? {} : { connection: 'close' }
-    const type = { 'content-type': reply.contentType, 'x-content-type-options': 'nosniff' }
-    response.writeHead(reply.status, { ...type, ...reply.headers, ...end }).end(reply.body)
+    const connectionHeaders = request.complete ? {} : { connection: 'close' }
+    const contentTypeHeaders = { 'content-type': reply.contentType, 'x-content-type-options': 'nosniff' }
+    response.writeHead(reply.status, { ...contentTypeHeaders, ...reply.headers, ...connectionHeaders }).end(reply.body)
   }
 }
 

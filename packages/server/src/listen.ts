@@ -49,7 +49,7 @@ export const closeGracePeriodMs = 500
 export async function listen(
   key: 'server.addr' | 'embedded-pd.addr' | 'server.status-addr',
   config: Config,
-  start: (at: HostPort) => Promise<RpcServer>,
+  start: (address: HostPort) => Promise<RpcServer>,
 ): Promise<RpcServer> {
   try {
     return await start(parseAddress(config[key])!)

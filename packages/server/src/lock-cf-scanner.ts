@@ -54,8 +54,8 @@ export class LockCfScanner {
         const page: LockRecord[] = []
         while (isValid && page.length < maxPageSize) {
           page.push({ key: logicalKey(cursor.key), record: cursor.value })
-          const moved = cursor.next()
-          isValid = isPromise(moved) ? await moved : moved
+          const nextResult = cursor.next()
+          isValid = isPromise(nextResult) ? await nextResult : nextResult
         }
         const found = this.#filterLeaderLocks(page)
         foundCount += found.length
@@ -75,13 +75,13 @@ export class LockCfScanner {
       .regions()
       .filter(({ isLeader, region }) => isLeader && overlaps(region, page))
       .flatMap(({ region }) => {
-        const inside: ListedLock[] = []
-        for (let at = lowerBoundIndex(page, region.startKey); at < page.length; at++) {
-          const { key, record } = page[at]!
+        const regionLocks: ListedLock[] = []
+        for (let index = lowerBoundIndex(page, region.startKey); index < page.length; index++) {
+          const { key, record } = page[index]!
           if (!keyInRange(key, region.startKey, region.endKey)) break
-          inside.push({ regionId: region.id, key, lock: decodeLock(record), place: 'disk' })
+          regionLocks.push({ regionId: region.id, key, lock: decodeLock(record), place: 'disk' })
         }
-        return inside
+        return regionLocks
       })
   }
 }

@@ -9,7 +9,7 @@ import {
 } from '@stratakv/pessimistic-lock'
 import type { Config } from './config/keys.ts'
 import type { LiveConfig } from './config/live-config.ts'
-import { createDeadlockLink } from './service/deadlock-link.ts'
+import { createDeadlockClient } from './service/deadlock-client.ts'
 import { deadlockService } from './service/deadlock-service.ts'
 
 export interface LockManagerDeps {
@@ -34,7 +34,7 @@ const maxRecentDeadlocks = 100
 /** A store's pessimistic locking: the in-memory lock table, the lock waiters and the deadlock detector. */
 export interface LockManager {
   readonly table: LockTable
-  readonly waits: WaiterManager
+  readonly waiterManager: WaiterManager
   /** The most recent deadlocks, oldest first. */
   readonly recentDeadlocks: readonly RecentDeadlock[]
   /** RPC methods of the deadlock detection service. */
@@ -53,10 +53,10 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
   })
   const recentDeadlocks: RecentDeadlock[] = []
   const detector = createDeadlockDetector(
-    { clock, telemetry, link: createDeadlockLink({ placementDriver, rpc }) },
+    { clock, telemetry, client: createDeadlockClient({ placementDriver, rpc }) },
     { edgeTtlMs: timeoutOf(config.current) },
   )
-  const waits = createWaiterManager(
+  const waiterManager = createWaiterManager(
     {
       clock,
       telemetry,
@@ -74,18 +74,18 @@ export function openLockManager({ clock, telemetry, placementDriver, rpc, config
     waitOptions(config.current),
   )
   config.onChange((values) => {
-    waits.update(waitOptions(values))
+    waiterManager.update(waitOptions(values))
     detector.update({ edgeTtlMs: timeoutOf(values) })
   })
   const table = createLockTable({ telemetry })
   return {
     table,
-    waits,
+    waiterManager,
     recentDeadlocks,
-    methods: deadlockService(clock, detector, waits),
+    methods: deadlockService(clock, detector, waiterManager),
     observers: [table.observer, detector.observer],
     close() {
-      waits.close()
+      waiterManager.close()
       detector.close()
     },
   }

@@ -18,13 +18,13 @@ export function createLocksHandler(clock: Clock, manager: LockManager, lockScann
   return ({ method, path }) => {
     if (path !== '/locks') return undefined
     if (method !== 'GET' && method !== 'HEAD') return textResponse(405, 'method not allowed: use GET\n')
-    return lockScanner.list().then((stored) => jsonResponse(200, toLocksReport(clock, manager, stored)))
+    return lockScanner.list().then((scanResult) => jsonResponse(200, toLocksReport(clock, manager, scanResult)))
   }
 }
 
 function toLocksReport(
   clock: Clock,
-  { table, waits, recentDeadlocks }: LockManager,
+  { table, waiterManager, recentDeadlocks }: LockManager,
   { locks: onDisk, foundCount, isComplete }: LockScanResult,
 ): LocksReport {
   const now = clock.unixMs()
@@ -32,10 +32,10 @@ function toLocksReport(
     .locks()
     .map(({ regionId, key, lock }): ListedLock => ({ regionId, key, lock: lockFromMemory(lock), place: 'memory' }))
   return {
-    locks: oldestLocks([...inMemory, ...onDisk]).map((found) => lockReport(found, now)),
+    locks: oldestLocks([...inMemory, ...onDisk]).map((lock) => lockReport(lock, now)),
     lock_count: inMemory.length + foundCount,
     is_complete: isComplete,
-    waits: waits.activeWaits.map(({ edge, startedAt }) => ({
+    waits: waiterManager.activeWaits.map(({ edge, startedAt }) => ({
       ...waitReport(edge),
       waited_ms: Math.round(clock.now() - startedAt),
     })),

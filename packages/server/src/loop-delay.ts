@@ -1,7 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 
 /** Measures event loop delay. */
-export interface LoopDelay {
+export interface LoopDelayMonitor {
   /** Returns the delay statistics since the previous call and resets them; `undefined` if there were no samples. */
   take(): { readonly p99Ms: number; readonly maxMs: number } | undefined
   close(): void
@@ -14,7 +14,7 @@ const nsPerMs = 1e6
 /**
  * Measures the event loop of this process. Each sample wakes the thread, which costs about half a percent of a core.
  */
-export function systemLoopDelay(): LoopDelay {
+export function createLoopDelayMonitor(): LoopDelayMonitor {
   const histogram = monitorEventLoopDelay({ resolution: sampleIntervalMs })
   histogram.enable()
   // Node.js reports the full time between samples, which is `sampleIntervalMs` on an idle loop. Subtract it to get the

@@ -57,11 +57,14 @@ export function memoryBudgets(config: Config, machineBytes: number): MemoryBudge
   // start.
   const limitBytes =
     configuredBytes === 0 ? Math.max(minLimitBytes, Math.floor(machineBytes * defaultFraction)) : configuredBytes
-  const restBytes = limitBytes - fixedBytes
+  const remainingBytes = limitBytes - fixedBytes
   return {
     limitBytes,
-    maxResponseBytes: Math.min(Math.max(Math.floor(restBytes / 4), minResponseBudgetBytes), maxResponseBudgetBytes),
-    maxMemoryEngineBytes: isMemoryEngine ? Math.floor(restBytes / 2) : 0,
-    maxRecordCacheBytes: isMemoryEngine ? 0 : Math.min(Math.floor(restBytes / 8), maxRecordCacheBudgetBytes),
+    maxResponseBytes: Math.min(
+      Math.max(Math.floor(remainingBytes / 4), minResponseBudgetBytes),
+      maxResponseBudgetBytes,
+    ),
+    maxMemoryEngineBytes: isMemoryEngine ? Math.floor(remainingBytes / 2) : 0,
+    maxRecordCacheBytes: isMemoryEngine ? 0 : Math.min(Math.floor(remainingBytes / 8), maxRecordCacheBudgetBytes),
   }
 }

@@ -4,7 +4,7 @@ import { updateClusterMetrics } from '@stratakv/pd-scheduler/service'
 import { type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'
 
 /** Prometheus 3 rejects metrics without this content type. TiKV 6.1 does not send it. */
-const expositionType = 'text/plain; version=0.0.4; charset=utf-8'
+const expositionContentType = 'text/plain; version=0.0.4; charset=utf-8'
 
 export interface MetricsHttpDeps {
   readonly clock: Clock
@@ -20,10 +20,14 @@ export interface MetricsHttpDeps {
 export function createMetricsHandler({ clock, telemetry, placementDriver }: MetricsHttpDeps): HttpHandler {
   const render = async (): Promise<HttpResponse> => {
     const pd = placementDriver()
-    const cluster = prometheusTelemetry({ clock }, { processMetrics: false })
-    if (pd?.bootstrapped) await updateClusterMetrics(pd, cluster)
-    const texts = [await telemetry.exposition(), await cluster.exposition()]
-    return { status: 200, contentType: expositionType, body: texts.filter((text) => text.trim() !== '').join('\n') }
+    const clusterTelemetry = prometheusTelemetry({ clock }, { processMetrics: false })
+    if (pd?.bootstrapped) await updateClusterMetrics(pd, clusterTelemetry)
+    const texts = [await telemetry.exposition(), await clusterTelemetry.exposition()]
+    return {
+      status: 200,
+      contentType: expositionContentType,
+      body: texts.filter((text) => text.trim() !== '').join('\n'),
+    }
   }
   return ({ method, path }) => {
     if (path !== '/metrics') return undefined

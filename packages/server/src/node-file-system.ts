@@ -46,7 +46,7 @@ export interface LoadedNativeBackend {
   /** The backend that is actually in use. */
   readonly backend: string
   /** Why a different backend than the requested one is in use, if so. */
-  readonly fallback: string | undefined
+  readonly fallbackReason: string | undefined
 }
 
 /**
@@ -60,15 +60,15 @@ export async function openNodeFileSystem(
 ): Promise<NodeFileSystem> {
   const { logger, loadNativeBackend = loadInstalledBackend } = deps
   if (backend === 'node') return openDefaultBackend(logger, 'configured explicitly')
-  const found = await loadNativeBackend(backend === 'auto' ? 'native' : backend)
-  if ('unavailableReason' in found) {
-    if (backend !== 'auto') throw new IoBackendUnavailableError(backend, found.unavailableReason)
-    return openDefaultBackend(logger, found.unavailableReason)
+  const loadResult = await loadNativeBackend(backend === 'auto' ? 'native' : backend)
+  if ('unavailableReason' in loadResult) {
+    if (backend !== 'auto') throw new IoBackendUnavailableError(backend, loadResult.unavailableReason)
+    return openDefaultBackend(logger, loadResult.unavailableReason)
   }
-  const { fs, fallback } = found
+  const { fs, fallbackReason } = loadResult
   const logBackend = (): void => {
-    if (fallback === undefined) logger.info('file I/O backend', { backend: found.backend })
-    else logger.warn('file I/O backend', { backend: found.backend, reason: fallback })
+    if (fallbackReason === undefined) logger.info('file I/O backend', { backend: loadResult.backend })
+    else logger.warn('file I/O backend', { backend: loadResult.backend, reason: fallbackReason })
   }
   return { fs, logBackend, close: () => fs.close() }
 }
@@ -92,7 +92,7 @@ const loadInstalledBackend: NativeBackendLoader = async (backend) => {
   }
   try {
     const fs = native.openNativeFileSystem({ backend })
-    return { fs, backend: fs.backend, fallback: fs.fallback }
+    return { fs, backend: fs.backend, fallbackReason: fs.fallback }
   } catch (error) {
     if (error instanceof native.NativeUnavailableError) return { unavailableReason: error.reason }
     throw error

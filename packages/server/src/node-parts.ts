@@ -22,7 +22,7 @@ import {
 import type { LoadConfig, SaveConfig } from './config/live-config.ts'
 import type { NodeFaults } from './faults/node-faults.ts'
 import { type Logger, validLogger } from './log/logger.ts'
-import type { LoopDelay } from './loop-delay.ts'
+import type { LoopDelayMonitor } from './loop-delay.ts'
 
 /** Ids of a store and of its cluster. They are fixed at the store's first start. */
 export interface NodeIdentity {
@@ -110,7 +110,7 @@ export interface NodeParts {
   /**
    * Creates the event loop delay monitor for store heartbeats. The node closes it. Default: the delay is not measured.
    */
-  readonly openLoopDelay?: () => LoopDelay
+  readonly openLoopDelay?: () => LoopDelayMonitor
   /** Persists online config changes. Default: they are lost at restart. */
   readonly saveConfig?: SaveConfig
   /** Reloads the config on an operator's request. Default: reloading is not supported. */

@@ -24,7 +24,7 @@ export interface NodeProfilerDeps {
   readonly logger: Logger
   readonly config: LiveConfig
   /** Returns the node's section of an `activity` profile. */
-  readonly describe: () => string | undefined
+  readonly describeActivity: () => string | undefined
 }
 
 /**
@@ -90,23 +90,26 @@ export function openNodeProfiler(deps: NodeProfilerDeps, directory: string | und
  * @param directory PD's directory; if `undefined`, profiles are kept in memory
  */
 export function openPdProfiler(
-  deps: Omit<NodeProfilerDeps, 'config' | 'describe'>,
+  deps: Omit<NodeProfilerDeps, 'config' | 'describeActivity'>,
   directory: string | undefined,
   config: Config,
 ): NodeProfiler {
   const profilesDirectory = directory === undefined ? undefined : `${directory}/profiles`
-  return openNodeProfiler({ ...deps, config: new LiveConfig(config), describe: () => undefined }, profilesDirectory)
+  return openNodeProfiler(
+    { ...deps, config: new LiveConfig(config), describeActivity: () => undefined },
+    profilesDirectory,
+  )
 }
 
 async function start(
-  { fs, clock, random, telemetry, logger, config, describe: describeActivity }: NodeProfilerDeps,
+  { fs, clock, random, telemetry, logger, config, describeActivity }: NodeProfilerDeps,
   options: AdjustableOptions,
   directory: string | undefined,
 ): Promise<AdjustableProfiler> {
   // Imported lazily to speed up startup.
   const { startProfiler } = await import('@stratakv/profiler')
   const locate = await loadBundleSourceMap(import.meta.filename)
-  const onStoreFailure = (reason: string | undefined) => {
+  const logStorageStatus = (reason: string | undefined) => {
     if (reason === undefined) logger.info('resumed storing profiles')
     else logger.warn('cannot store profiles', { reason })
   }
@@ -117,7 +120,7 @@ async function start(
       random,
       telemetry,
       describeActivity,
-      onErrorChange: onStoreFailure,
+      onErrorChange: logStorageStatus,
       ...(locate && { locate }),
     },
     {
@@ -143,5 +146,5 @@ function profilerOptions(config: Config, isInMemory: boolean): AdjustableOptions
 
 /** Formats the node's section of an `activity` profile. */
 export function formatActivity({ regions, lockManager }: ComposedNode): string {
-  return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waits.activeWaits.length}\n`
+  return `store\n  regions ${regions.length}\n  transactions waiting for a lock ${lockManager.waiterManager.activeWaits.length}\n`
 }

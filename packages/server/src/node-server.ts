@@ -127,8 +127,11 @@ export async function serveNode(deps: ServeNodeDeps, ...extraArgs: []): Promise<
     const security = await openNodeSecurity(config, logger)
     const services = createNodeServices(deps, onUnexpectedError)
     closers.push(services.close)
-    const store = await listen('server.addr', config, (at) =>
-      startRpcServer({ clock, methods: services.store, security, onUnexpectedError }, { ...at, ...limits }),
+    const store = await listen('server.addr', config, (bindAddress) =>
+      startRpcServer(
+        { clock, methods: services.storeMethods, security, onUnexpectedError },
+        { ...bindAddress, ...limits },
+      ),
     )
     closers.push(() => store.close(closeGracePeriodMs))
     const pd =
@@ -189,7 +192,7 @@ export async function serveNode(deps: ServeNodeDeps, ...extraArgs: []): Promise<
 }
 
 interface NodeServices {
-  readonly store: readonly MethodBinding[]
+  readonly storeMethods: readonly MethodBinding[]
   readonly faultInjection: PdListenerDeps['faultInjection']
   /** Clears injected faults, so that shutdown does not wait for RPCs that are blocked by a fault. */
   close(): Promise<void>
@@ -210,7 +213,7 @@ function createNodeServices(deps: ServeNodeDeps, onUnexpectedError: UnexpectedEr
         regionById: (id) => node.regions.find((region) => region.id === id),
       },
     })
-  const store = [
+  const methods = [
     ...tikvService({ node, rpcFaultInjector, onUnexpectedError }),
     ...healthService(),
     ...node.lockManager.methods,
@@ -218,8 +221,8 @@ function createNodeServices(deps: ServeNodeDeps, onUnexpectedError: UnexpectedEr
     ...node.changeData.methods,
   ]
   return {
-    store: [...(rpcFaultInjector?.wrapStoreMethods(store) ?? store), ...(deps.storeMethods ?? [])],
-    faultInjection: faults && rpcFaultInjector && { faults, calls: rpcFaultInjector },
+    storeMethods: [...(rpcFaultInjector?.wrapStoreMethods(methods) ?? methods), ...(deps.storeMethods ?? [])],
+    faultInjection: faults && rpcFaultInjector && { faults, injector: rpcFaultInjector },
     async close() {
       faults?.close()
       rpcFaultInjector?.close()
@@ -243,7 +246,7 @@ async function startStatusServer(
   const { clock, config, liveConfig, responseQuota } = node
   if (config['server.status-addr'] === '') return undefined
   const locks = createLocksHandler(clock, node.lockManager, node.lockScanner)
-  const flow = createFlowControlHandler(node.flowControl?.controller)
+  const flowControl = createFlowControlHandler(node.flowControl?.controller)
   const profiles =
     profilingStoreId === undefined
       ? createProfilesHandler(profiler && (async () => (await profiler.get()).profiles))
@@ -258,7 +261,7 @@ async function startStatusServer(
   )
   const extraRoutes: HttpHandler = (request) =>
     locks(request) ??
-    flow(request) ??
+    flowControl(request) ??
     slowLog.http(request) ??
     history?.http(request) ??
     profiles(request) ??
@@ -270,10 +273,10 @@ async function startStatusServer(
   const httpAuthorizer = createHttpAuthorizer({ token, clock, security }, config, 'status')
   const metrics = createMetricsHandler({ clock, telemetry, placementDriver: leaderPd ?? (() => placementDriver) })
   const http1 = createStatusListener({ metrics, config: liveConfig, httpAuthorizer, extraRoutes, onUnexpectedError })
-  return listen('server.status-addr', config, (at) =>
+  return listen('server.status-addr', config, (bindAddress) =>
     startRpcServer(
       { clock, methods: [], http1, http1AllowsUnauthenticated: true, security, onUnexpectedError },
-      { ...at, ...listenerLimits(config, responseQuota) },
+      { ...bindAddress, ...listenerLimits(config, responseQuota) },
     ),
   )
 }

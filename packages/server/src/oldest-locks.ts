@@ -18,11 +18,11 @@ const maxKeyBytes = KiB(512)
 
 /** Returns the locks sorted by ascending `start_ts`, truncated to the count and size limits of one response. */
 export function oldestLocks(locks: readonly ListedLock[]): readonly ListedLock[] {
-  const sorted = locks.toSorted(({ lock: one }, { lock: other }) => Number(one.startTs - other.startTs))
+  const sorted = locks.toSorted(({ lock: left }, { lock: right }) => Number(left.startTs - right.startTs))
   let keyBytes = 0
-  const end = sorted.findIndex(({ key, lock }, at) => {
+  const end = sorted.findIndex(({ key, lock }, index) => {
     keyBytes += key.length + lock.primary.length
-    return at >= maxCount || keyBytes > maxKeyBytes
+    return index >= maxCount || keyBytes > maxKeyBytes
   })
   return end < 0 ? sorted : sorted.slice(0, end)
 }

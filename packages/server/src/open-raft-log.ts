@@ -33,9 +33,9 @@ const levelCacheBytes = 8 * 1024 * 1024
 export async function openRaftLog(deps: RaftLogDeps, directory: DataDirectory, config: Config): Promise<RaftLogEngine> {
   const configured = raftLogDirectory(config)
   const other = configured === raftEngineDirectory ? levelLogDirectory : raftEngineDirectory
-  if (directory.parts.includes(other)) await migrateLog(deps, directory, config, other, configured)
-  else if (directory.parts.includes(configured)) await removeUnusedLog(deps, directory, other)
-  return openDirectory(deps, directory, config, configured)
+  if (directory.requiredDirectories.includes(other)) await migrateLog(deps, directory, config, other, configured)
+  else if (directory.requiredDirectories.includes(configured)) await removeUnusedLog(deps, directory, other)
+  return openLogOfKind(deps, directory, config, configured)
 }
 
 async function migrateLog(
@@ -46,9 +46,9 @@ async function migrateLog(
   to: RaftLogDirectory,
 ): Promise<void> {
   deps.logger.info('raft-engine.enable has changed; migrating the Raft log', { from, to })
-  const source = await openDirectory(deps, directory, config, from)
+  const source = await openLogOfKind(deps, directory, config, from)
   try {
-    const target = await openDirectory(deps, directory, config, to)
+    const target = await openLogOfKind(deps, directory, config, to)
     try {
       await copyRaftLogs(source, target)
     } finally {
@@ -57,7 +57,7 @@ async function migrateLog(
   } finally {
     await source.close()
   }
-  await directory.setRequiredDirectories(directory.parts.map((part) => (part === from ? to : part)))
+  await directory.setRequiredDirectories(directory.requiredDirectories.map((part) => (part === from ? to : part)))
   await removeUnusedLog(deps, directory, from)
 }
 
@@ -65,7 +65,7 @@ function pathOf(directory: DataDirectory, kind: RaftLogDirectory): string {
   return kind === raftEngineDirectory ? directory.raftEnginePath : directory.levelLogPath
 }
 
-function openDirectory(
+function openLogOfKind(
   deps: RaftLogDeps,
   directory: DataDirectory,
   config: Config,
@@ -79,9 +79,9 @@ export async function openRaftLogAt(
   { fs, clock, telemetry }: Omit<RaftLogDeps, 'logger'>,
   path: string,
   config: Config,
-  directory: RaftLogDirectory,
+  kind: RaftLogDirectory,
 ): Promise<RaftLogEngine> {
-  if (directory === raftEngineDirectory) {
+  if (kind === raftEngineDirectory) {
     await fs.createDirectory(path)
     const { capacityBytes } = await fs.diskSpace(path)
     return openRaftEngine({ fileSystem: fs, clock, telemetry }, raftEngineOptions(config, path, capacityBytes))

@@ -14,7 +14,7 @@ export class PdErrorLog {
   }
 
   /** @param message log message for errors other than an outage */
-  failed(message: string, error: unknown, fields: LogFields = {}): void {
+  recordFailure(message: string, error: unknown, fields: LogFields = {}): void {
     if (!(error instanceof PdUnavailableError)) {
       this.#logger.warn(message, { ...fields, error: String(error) })
       return
@@ -28,7 +28,7 @@ export class PdErrorLog {
     this.#failedRequests++
   }
 
-  succeeded(): void {
+  recordSuccess(): void {
     if (this.#failedRequests === 0) return
     this.#logger.info('reconnected to PD', { failedRequests: this.#failedRequests })
     this.#failedRequests = 0

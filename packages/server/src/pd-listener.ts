@@ -36,7 +36,7 @@ export interface PdListenerDeps {
   readonly onUnexpectedError: UnexpectedErrorHandler
   readonly logger: Logger
   /** If omitted, no faults are injected. */
-  readonly faultInjection?: { readonly faults: NodeFaults; readonly calls: RpcFaultInjector } | undefined
+  readonly faultInjection?: { readonly faults: NodeFaults; readonly injector: RpcFaultInjector } | undefined
 }
 
 /** A listening port. */
@@ -53,8 +53,8 @@ export async function openPdListener(
   limits: ListenerLimits,
 ): Promise<PortListener> {
   const { clock, security, onUnexpectedError, placementDriver } = deps
-  const server = await listen('embedded-pd.addr', config, (at) =>
-    startRpcServer({ clock, security, onUnexpectedError, ...pdService(deps, config) }, { ...at, ...limits }),
+  const server = await listen('embedded-pd.addr', config, (bindAddress) =>
+    startRpcServer({ clock, security, onUnexpectedError, ...pdService(deps, config) }, { ...bindAddress, ...limits }),
   )
   const address = boundAddress(config['embedded-pd.addr'], server.port)
   const scheme = security === undefined ? 'http' : 'https'
@@ -62,7 +62,7 @@ export async function openPdListener(
   return { address, close: () => server.close(closeGracePeriodMs) }
 }
 
-export interface MemberListenerDeps extends Omit<PdListenerDeps, 'placementDriver' | 'failing'> {
+export interface MemberListenerDeps extends Omit<PdListenerDeps, 'placementDriver' | 'faultInjection'> {
   readonly member: PlacementDriverMember
   /** Used to reach the other members. */
   readonly rpc: Rpc
@@ -85,8 +85,8 @@ export async function openMemberListener(
     httpAuthorizer: createHttpAuthorizer(deps, config, 'pd'),
     onUnexpectedError,
   })
-  const server = await listen('embedded-pd.addr', config, (at) =>
-    startRpcServer({ clock, security, onUnexpectedError, methods, http1 }, { ...at, ...limits }),
+  const server = await listen('embedded-pd.addr', config, (bindAddress) =>
+    startRpcServer({ clock, security, onUnexpectedError, methods, http1 }, { ...bindAddress, ...limits }),
   )
   return {
     address: boundAddress(config['embedded-pd.addr'], server.port),
@@ -103,7 +103,7 @@ function pdService(deps: PdListenerDeps, config: Config): Pick<RpcServerDeps, 'm
   const dashboard = withDashboard(http, deps, config)
   const pprof = createPdPprofHandler(deps)
   return {
-    methods: faultInjection?.calls.wrapPdMethods(methods) ?? methods,
+    methods: faultInjection?.injector.wrapPdMethods(methods) ?? methods,
     http1: createHttpListener({
       handle: (request) => metrics(request) ?? pprof(request) ?? dashboard(request),
       httpAuthorizer: createHttpAuthorizer(deps, config, 'pd'),

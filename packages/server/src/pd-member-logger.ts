@@ -20,7 +20,9 @@ export class PdMemberLogger {
   #waitingFor: string | undefined
   #leaderName: string | undefined
   #memberNames = ''
-  #leaderState: { readonly driver: EmbeddedPlacementDriver; readonly reporter: ReplicationReporter } | undefined
+  #leaderState:
+    | { readonly placementDriver: EmbeddedPlacementDriver; readonly reporter: ReplicationReporter }
+    | undefined
 
   constructor(deps: PdMemberLoggerDeps) {
     this.#deps = deps
@@ -56,11 +58,11 @@ export class PdMemberLogger {
   #updateLeaderReporting(): void {
     const { member, clock, logger } = this.#deps
     const { current } = member
-    if (current === this.#leaderState?.driver) return
+    if (current === this.#leaderState?.placementDriver) return
     this.#leaderState?.reporter.close()
     if (current !== undefined) logPlacementSettings(current, logger)
     this.#leaderState = current && {
-      driver: current,
+      placementDriver: current,
       reporter: new ReplicationReporter({ placementDriver: current, clock, logger }),
     }
   }

@@ -84,11 +84,11 @@ const maxLogBytes = MiB(4)
  */
 export async function openPdMember(deps: PdMemberDeps, directory: string, config: Config): Promise<PdMemberHandle> {
   const { clock, logger, rpc, telemetry, profiler } = deps
-  const steps: ShutdownStep[] = []
-  const close = () => shutDown([...steps].reverse())
+  const shutdownSteps: ShutdownStep[] = []
+  const close = () => shutDown([...shutdownSteps].reverse())
   try {
     const logEngine = await openLog(deps, directory, config)
-    steps.push(() => logEngine.close())
+    shutdownSteps.push(() => logEngine.close())
     const scheme = isTlsEnabled(config) ? 'https' : 'http'
     const member = await PlacementDriverMember.open(
       { ...deps, logEngine },
@@ -100,14 +100,14 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
         keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
       },
     )
-    steps.push(() => member.close())
-    const memberLog = new PdMemberLogger({ member, clock, logger: withComponent(logger, 'pd') })
-    steps.push(async () => memberLog.close())
+    shutdownSteps.push(() => member.close())
+    const memberLogger = new PdMemberLogger({ member, clock, logger: withComponent(logger, 'pd') })
+    shutdownSteps.push(async () => memberLogger.close())
     // Any member can receive dashboard requests, but only the leader has the cluster records that hold the token, so
     // they are read through a PD client.
     const connection = new PdConnection(deps, { endpoints: config['embedded-pd.join'], clusterId: member.clusterId })
     const { client } = connection
-    steps.push(async () => client.close())
+    shutdownSteps.push(async () => client.close())
     // The token must be unpredictable, so `deps.random` is not used.
     const token = new ClusterToken(
       { records: client.records, clock, random: systemRandom() },
@@ -128,7 +128,7 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
       config,
       listenerLimits(config, new ByteQuota(memoryBudgets(config, machineMemoryBytes()).maxResponseBytes)),
     )
-    steps.push(() => listener.close())
+    shutdownSteps.push(() => listener.close())
     const diskFailed = new Promise<Error>((resolve) => {
       void member.failed.then((error) => {
         if (error instanceof MemberRemovedError) logger.warn(error.message)
@@ -153,7 +153,7 @@ export async function openPdMember(deps: PdMemberDeps, directory: string, config
 
 async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSignal | undefined): Promise<ClusterId> {
   let check = () => {}
-  const outcome = new Promise<ClusterId>((resolve, reject) => {
+  const joined = new Promise<ClusterId>((resolve, reject) => {
     check = () => {
       if (member.members.length > 0) resolve(member.clusterId!)
       else if (signal?.aborted) reject(new RpcStatusError(rpcStatus.cancelled, 'aborted while joining the PD cluster'))
@@ -164,7 +164,7 @@ async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSigna
   signal?.addEventListener('abort', check)
   check()
   try {
-    return await outcome
+    return await joined
   } finally {
     unsubscribe()
     signal?.removeEventListener('abort', check)

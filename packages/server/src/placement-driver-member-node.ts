@@ -25,21 +25,21 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
   readonly #config: Config
   readonly #dashboardUrl: (signal?: AbortSignal) => Promise<string>
   readonly #awaitLeader: (signal?: AbortSignal) => Promise<ClusterId>
-  readonly #steps: readonly ShutdownStep[]
+  readonly #shutdownSteps: readonly ShutdownStep[]
   #closing: Promise<void> | undefined
 
   private constructor(
     config: Config,
-    opened: PdMemberHandle,
+    handle: PdMemberHandle,
     awaitLeader: (signal?: AbortSignal) => Promise<ClusterId>,
-    steps: readonly ShutdownStep[],
+    shutdownSteps: readonly ShutdownStep[],
   ) {
-    this.address = opened.address
-    this.failed = opened.member.failed
+    this.address = handle.address
+    this.failed = handle.member.failed
     this.#config = config
-    this.#dashboardUrl = opened.dashboardUrl
+    this.#dashboardUrl = handle.dashboardUrl
     this.#awaitLeader = awaitLeader
-    this.#steps = steps
+    this.#shutdownSteps = shutdownSteps
   }
 
   /**
@@ -58,25 +58,25 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
     const isMemory = config['storage.engine'] === 'memory'
     if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
     const disk = isMemory ? undefined : await openNodeFileSystem(config['storage.io-backend'], { logger })
-    const steps: ShutdownStep[] = [async () => disk?.close()]
+    const shutdownSteps: ShutdownStep[] = [async () => disk?.close()]
     try {
       const directory = isMemory ? '/pd' : options.directory
       const fs = disk?.fs ?? createMemoryDisk({ random })
       await fs.createDirectory(directory)
       const rpc = grpcRpc({ clock, random }, { ...clientTlsOptions(config) })
-      steps.push(() => rpc.close())
+      shutdownSteps.push(() => rpc.close())
       const deps = { fs, clock, random, telemetry, logger, rpc }
       const profiler = options.profiling ? openPdProfiler(deps, isMemory ? undefined : directory, config) : undefined
-      if (profiler !== undefined) steps.push(() => profiler.close())
-      const opened = await openPdMember({ ...deps, profiler: () => profiler }, directory, config)
-      steps.push(opened.close, opened.transferLeadership)
+      if (profiler !== undefined) shutdownSteps.push(() => profiler.close())
+      const handle = await openPdMember({ ...deps, profiler: () => profiler }, directory, config)
+      shutdownSteps.push(handle.close, handle.transferLeadership)
       const awaitLeader = async (signal?: AbortSignal) => {
-        const clusterId = await opened.waitUntilJoined(signal)
+        const clusterId = await handle.waitUntilJoined(signal)
         return awaitPlacementDriver(deps, config['embedded-pd.join'], signal, clusterId)
       }
-      return new PlacementDriverMemberNode(config, opened, awaitLeader, steps)
+      return new PlacementDriverMemberNode(config, handle, awaitLeader, shutdownSteps)
     } catch (error) {
-      await shutDown(steps.reverse()).catch(() => {})
+      await shutDown(shutdownSteps.reverse()).catch(() => {})
       throw error
     }
   }
@@ -104,7 +104,7 @@ export class PlacementDriverMemberNode implements AsyncDisposable {
 
   /** Transfers leadership, terminates in-flight RPCs and releases the directory. Idempotent. */
   close(): Promise<void> {
-    this.#closing ??= shutDown([...this.#steps].reverse())
+    this.#closing ??= shutDown([...this.#shutdownSteps].reverse())
     return this.#closing
   }
 

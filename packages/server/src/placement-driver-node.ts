@@ -57,31 +57,31 @@ export class PlacementDriverNode implements AsyncDisposable {
   readonly #telemetry: PrometheusTelemetry
   readonly #profiler: NodeProfiler | undefined
   readonly #logger: Logger
-  readonly #steps: ShutdownStep[]
+  readonly #shutdownSteps: ShutdownStep[]
   readonly #token: ClusterToken
   #listener: PortListener | undefined
   #closing: Promise<void> | undefined
 
   private constructor(
     placementDriver: EmbeddedPlacementDriver,
-    parts: {
+    deps: {
       readonly config: Config
       readonly telemetry: PrometheusTelemetry
       readonly profiler: NodeProfiler | undefined
       readonly logger: Logger
     },
-    steps: ShutdownStep[],
+    shutdownSteps: ShutdownStep[],
   ) {
     this.placementDriver = placementDriver
-    this.#config = parts.config
-    this.#telemetry = parts.telemetry
-    this.#profiler = parts.profiler
-    this.#logger = parts.logger
-    this.#steps = steps
+    this.#config = deps.config
+    this.#telemetry = deps.telemetry
+    this.#profiler = deps.profiler
+    this.#logger = deps.logger
+    this.#shutdownSteps = shutdownSteps
     const records = etcdRecords(placementDriver.etcd)
     this.#token = new ClusterToken(
       { records, clock: systemClock(), random: systemRandom() },
-      parts.config['dashboard.token'],
+      deps.config['dashboard.token'],
     )
   }
 
@@ -99,7 +99,7 @@ export class PlacementDriverNode implements AsyncDisposable {
     const isMemory = config['storage.engine'] === 'memory'
     if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
     const disk = isMemory ? undefined : await openNodeFileSystem(config['storage.io-backend'], { logger })
-    const steps: ShutdownStep[] = [async () => disk?.close()]
+    const shutdownSteps: ShutdownStep[] = [async () => disk?.close()]
     try {
       const directory = isMemory ? '/pd' : options.directory
       const fs = disk?.fs ?? createMemoryDisk({ random })
@@ -109,7 +109,7 @@ export class PlacementDriverNode implements AsyncDisposable {
         directory,
         config,
       )
-      steps.push(close)
+      shutdownSteps.push(close)
       const profiler = options.profiling
         ? openPdProfiler(
             { fs, clock, random, telemetry, logger: withComponent(logger, 'profiler') },
@@ -117,10 +117,10 @@ export class PlacementDriverNode implements AsyncDisposable {
             config,
           )
         : undefined
-      if (profiler !== undefined) steps.push(() => profiler.close())
-      return new PlacementDriverNode(placementDriver, { config, telemetry, profiler, logger }, steps)
+      if (profiler !== undefined) shutdownSteps.push(() => profiler.close())
+      return new PlacementDriverNode(placementDriver, { config, telemetry, profiler, logger }, shutdownSteps)
     } catch (error) {
-      await shutDown(steps.reverse()).catch(() => {})
+      await shutDown(shutdownSteps.reverse()).catch(() => {})
       throw error
     }
   }
@@ -146,7 +146,7 @@ export class PlacementDriverNode implements AsyncDisposable {
       listenerLimits(this.#config, new ByteQuota(memoryBudgets(this.#config, machineMemoryBytes()).maxResponseBytes)),
     )
     this.#listener = listener
-    this.#steps.push(() => listener.close())
+    this.#shutdownSteps.push(() => listener.close())
     return listener.address
   }
 
@@ -160,7 +160,7 @@ export class PlacementDriverNode implements AsyncDisposable {
 
   /** Terminates in-flight RPCs and releases the directory. Idempotent. */
   close(): Promise<void> {
-    this.#closing ??= shutDown([...this.#steps].reverse())
+    this.#closing ??= shutDown([...this.#shutdownSteps].reverse())
     return this.#closing
   }
 

@@ -32,8 +32,8 @@ export function createProfilesHandler(getProfiles: (() => Promise<Profiles>) | u
         'this store keeps no profiles: it is embedded in an application, which may have its own profiler\n',
       )
     }
-    const problem = validateParameters(query)
-    if (problem !== undefined) return textResponse(400, `${problem}\n`)
+    const errorMessage = validateParameters(query)
+    if (errorMessage !== undefined) return textResponse(400, `${errorMessage}\n`)
     return handler(getProfiles, query)
   }
 }
@@ -83,19 +83,19 @@ async function handleData(getProfiles: () => Promise<Profiles>, query: URLSearch
 }
 
 async function handleMerged(getProfiles: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
-  const mergedQuery = parseMergedQuery(query)
-  if (typeof mergedQuery === 'string') return textResponse(400, `${mergedQuery}\n`)
-  const data = await (await getProfiles()).merged(mergedQuery)
+  const mergeQuery = parseMergeQuery(query)
+  if (typeof mergeQuery === 'string') return textResponse(400, `${mergeQuery}\n`)
+  const data = await (await getProfiles()).merged(mergeQuery)
   return data === undefined
     ? textResponse(404, 'no profiles in this time range\n')
-    : fileResponse(data, `${mergedQuery.kind}-${mergedQuery.from}-${mergedQuery.to}.pb.gz`)
+    : fileResponse(data, `${mergeQuery.kind}-${mergeQuery.from}-${mergeQuery.to}.pb.gz`)
 }
 
 async function handleFiles(getProfiles: () => Promise<Profiles>, query: URLSearchParams): Promise<HttpResponse> {
-  const mergedQuery = parseMergedQuery(query)
-  if (typeof mergedQuery === 'string') return textResponse(400, `${mergedQuery}\n`)
+  const mergeQuery = parseMergeQuery(query)
+  if (typeof mergeQuery === 'string') return textResponse(400, `${mergeQuery}\n`)
   const profiles = await getProfiles()
-  const files = await Promise.all(profiles.covering(mergedQuery).map((entry) => profiles.read(entry)))
+  const files = await Promise.all(profiles.covering(mergeQuery).map((entry) => profiles.read(entry)))
   const parts = files.filter((file) => file !== undefined).flatMap((file) => [encodeLengthPrefix(file), file])
   return { status: 200, contentType: 'application/octet-stream', body: concatBytes(...parts) }
 }
@@ -107,7 +107,7 @@ function encodeLengthPrefix({ length }: Uint8Array): Uint8Array {
 }
 
 /** Parses the parameters of a time range query, or returns an error message. */
-function parseMergedQuery(query: URLSearchParams): MergeQuery | string {
+function parseMergeQuery(query: URLSearchParams): MergeQuery | string {
   const [kind = 'cpu', thread, from, to] = ['kind', 'thread', 'from', 'to'].map((name) => query.get(name) ?? undefined)
   if (from === undefined || to === undefined) return 'from and to are required, in Unix milliseconds'
   if (kind !== 'cpu' && kind !== 'heap') return `only cpu and heap can be merged, not ${kind}`

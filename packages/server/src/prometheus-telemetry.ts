@@ -28,7 +28,7 @@ export interface PrometheusTelemetry extends Telemetry {
   /** Returns a histogram's distributions, keyed by comma-joined label values. Empty if there is no such metric. */
   distributions(name: string): ReadonlyMap<string, MetricDistribution>
   /** Returns a counter's or gauge's values, keyed by comma-joined label values. Empty if there is no such metric. */
-  numbers(name: string): ReadonlyMap<string, number>
+  scalarValues(name: string): ReadonlyMap<string, number>
 }
 
 /** A snapshot of a histogram for one combination of label values. */
@@ -59,8 +59,8 @@ export function prometheusTelemetry(
    * prom-client is loaded on the first `exposition`: loading it eagerly would increase startup time by one sixth, and
    * many nodes are never scraped.
    */
-  let opening: Promise<Registry> | undefined
-  const open = async () => {
+  let registryPromise: Promise<Registry> | undefined
+  const createRegistry = async () => {
     const { collectDefaultMetrics, Registry } = await import('prom-client')
     const registry = new Registry()
     if (options.processMetrics) {
@@ -73,24 +73,24 @@ export function prometheusTelemetry(
   let unregistered: Series<unknown>[] = []
   const byName = new Map<string, Series<unknown>>()
   const getOrRegister = <S extends Series<unknown>>(definition: MetricDefinition, create: () => S): S => {
-    const known = byName.get(definition.name)
-    if (known !== undefined) return known as S
+    const existing = byName.get(definition.name)
+    if (existing !== undefined) return existing as S
     const series = create()
     byName.set(definition.name, series)
     unregistered.push(series)
     return series
   }
-  const spans = () =>
+  const spanHistogram = () =>
     getOrRegister(spanDefinition, () => new HistogramSeries({ ...spanDefinition, buckets: defaultBuckets }))
   return {
-    counter: (definition) => getOrRegister(definition, () => new NumberSeries(definition, 'counter')),
-    gauge: (definition) => getOrRegister(definition, () => new NumberSeries(definition, 'gauge')),
+    counter: (definition) => getOrRegister(definition, () => new ScalarSeries(definition, 'counter')),
+    gauge: (definition) => getOrRegister(definition, () => new ScalarSeries(definition, 'gauge')),
     histogram: (definition) => getOrRegister(definition, () => new HistogramSeries(definition)),
     span(name): Span {
-      const started = deps.clock.now()
+      const startedAt = deps.clock.now()
       return {
         end(error) {
-          spans().observe((deps.clock.now() - started) / 1000, name, error === undefined ? 'ok' : 'error')
+          spanHistogram().observe((deps.clock.now() - startedAt) / 1000, name, error === undefined ? 'ok' : 'error')
         },
       }
     },
@@ -98,13 +98,13 @@ export function prometheusTelemetry(
       const series = byName.get(name)
       return series instanceof HistogramSeries ? series.distributions() : new Map()
     },
-    numbers(name) {
+    scalarValues(name) {
       const series = byName.get(name)
-      return series instanceof NumberSeries ? series.numbers() : new Map()
+      return series instanceof ScalarSeries ? series.scalarValues() : new Map()
     },
     async exposition() {
-      opening ??= open()
-      const registry = await opening
+      registryPromise ??= createRegistry()
+      const registry = await registryPromise
       for (const series of unregistered) registry.registerMetric(series as unknown as Metric)
       unregistered = []
       return registry.metrics()
@@ -160,16 +160,16 @@ abstract class Series<T> {
   }
 
   /** Every value with its labels. */
-  protected all(): readonly (readonly [Record<string, string>, T])[] {
-    const found: (readonly [Record<string, string>, T])[] = []
+  protected entries(): readonly (readonly [Record<string, string>, T])[] {
+    const result: (readonly [Record<string, string>, T])[] = []
     const visit = (node: SeriesNode<T>, labelValues: readonly string[]) => {
       if (node.value !== undefined) {
-        found.push([Object.fromEntries(this.labels.map((label, index) => [label, labelValues[index]!])), node.value])
+        result.push([Object.fromEntries(this.labels.map((label, index) => [label, labelValues[index]!])), node.value])
       }
       for (const [labelValue, child] of node.children) visit(child, [...labelValues, labelValue])
     }
     visit(this.#root, [])
-    return found
+    return result
   }
 
   reset(): void {
@@ -184,7 +184,7 @@ abstract class Series<T> {
   protected abstract samples(): SampleValue[]
 }
 
-class NumberSeries extends Series<{ value: number }> implements Counter, Gauge {
+class ScalarSeries extends Series<{ value: number }> implements Counter, Gauge {
   readonly type: 'counter' | 'gauge'
 
   constructor(definition: MetricDefinition, type: 'counter' | 'gauge') {
@@ -204,12 +204,12 @@ class NumberSeries extends Series<{ value: number }> implements Counter, Gauge {
     this.getOrCreate(labelValues, () => ({ value: 0 })).value = value
   }
 
-  numbers(): ReadonlyMap<string, number> {
-    return new Map(this.all().map(([labels, { value }]) => [Object.values(labels).join(','), value]))
+  scalarValues(): ReadonlyMap<string, number> {
+    return new Map(this.entries().map(([labels, { value }]) => [Object.values(labels).join(','), value]))
   }
 
   protected samples(): SampleValue[] {
-    return this.all().map(([labels, { value }]) => ({ value, labels }))
+    return this.entries().map(([labels, { value }]) => ({ value, labels }))
   }
 }
 
@@ -241,7 +241,7 @@ class HistogramSeries extends Series<Distribution> implements Histogram {
 
   distributions(): ReadonlyMap<string, MetricDistribution> {
     return new Map(
-      this.all().map(([labels, { counts, sum }]) => [
+      this.entries().map(([labels, { counts, sum }]) => [
         Object.values(labels).join(','),
         { bounds: this.#buckets, counts: counts.slice(), sum },
       ]),
@@ -250,7 +250,7 @@ class HistogramSeries extends Series<Distribution> implements Histogram {
 
   protected samples(): SampleValue[] {
     const samples: SampleValue[] = []
-    for (const [labels, { counts, sum }] of this.all()) {
+    for (const [labels, { counts, sum }] of this.entries()) {
       let cumulative = 0
       for (const [index, count] of counts.entries()) {
         cumulative += count

@@ -5,7 +5,7 @@ import type { Logger } from './log/logger.ts'
 /** Produces log messages about the progress of replication and store removal. Each change is reported once. */
 export class ReplicationMessages {
   #lastReplicaMessage = ''
-  readonly #removing = new Map<StoreId, number>()
+  readonly #remainingReplicasByStore = new Map<StoreId, number>()
 
   /** Returns log messages for everything that has changed since the last call. */
   next(progress: ReplicationProgress): string[] {
@@ -25,14 +25,14 @@ export class ReplicationMessages {
 
   #storeRemovalMessages({ draining }: ReplicationProgress): string[] {
     const messages: string[] = []
-    for (const storeId of [...this.#removing.keys()]) {
+    for (const storeId of [...this.#remainingReplicasByStore.keys()]) {
       if (draining.some((store) => store.storeId === storeId)) continue
-      this.#removing.delete(storeId)
+      this.#remainingReplicasByStore.delete(storeId)
       messages.push(`store ${storeId} is no longer being removed: the removal has finished or was canceled`)
     }
     for (const { storeId, replicaCount } of draining) {
-      if (this.#removing.get(storeId) === replicaCount) continue
-      this.#removing.set(storeId, replicaCount)
+      if (this.#remainingReplicasByStore.get(storeId) === replicaCount) continue
+      this.#remainingReplicasByStore.set(storeId, replicaCount)
       messages.push(`removing store ${storeId}, remaining replicas: ${replicaCount}`)
     }
     return messages

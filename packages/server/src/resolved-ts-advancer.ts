@@ -4,7 +4,7 @@ import type { Clock, Instant, Timer } from '@stratakv/core'
  * Maximum number of per-region resolved timestamp updates per second. With many regions, each region advances less
  * often.
  */
-const maxResolvedPerSecond = 50_000
+const maxRegionUpdatesPerSecond = 50_000
 /**
  * Minimum interval between advances, used right after a write. A shorter interval would slow writes more than it would
  * help subscribers.
@@ -27,12 +27,12 @@ export interface AdvanceScheduleOptions {
 export class AdvanceSchedule {
   readonly #idleIntervalMs: number
   #delayMs: number
-  #endedAt: Instant
+  #lastAdvanceEndedAt: Instant
 
   constructor(now: Instant, { idleIntervalMs }: AdvanceScheduleOptions) {
     this.#idleIntervalMs = idleIntervalMs
     this.#delayMs = idleIntervalMs
-    this.#endedAt = now
+    this.#lastAdvanceEndedAt = now
   }
 
   /** Called when a subscriber is waiting for a resolved timestamp. */
@@ -40,23 +40,23 @@ export class AdvanceSchedule {
     this.#delayMs = Math.min(minIntervalMs, this.#idleIntervalMs)
   }
 
-  onStepStart(): void {
+  onAdvanceStart(): void {
     this.#delayMs = Math.min(this.#delayMs * 2, this.#idleIntervalMs)
   }
 
-  onStepEnd(now: Instant): void {
-    this.#endedAt = now
+  onAdvanceEnd(now: Instant): void {
+    this.#lastAdvanceEndedAt = now
   }
 
   /** Returns the time of the next advance, which can be in the past. */
   nextAt(regionCount: number): Instant {
-    return this.#endedAt + Math.max(this.#delayMs, (regionCount * 1000) / maxResolvedPerSecond)
+    return this.#lastAdvanceEndedAt + Math.max(this.#delayMs, (regionCount * 1000) / maxRegionUpdatesPerSecond)
   }
 }
 
 export interface ResolvedTsAdvancerOptions extends AdvanceScheduleOptions {
   regionCount(): number
-  step(): Promise<void>
+  advance(): Promise<void>
   onError(error: unknown): void
 }
 
@@ -66,9 +66,9 @@ export class ResolvedTsAdvancer {
   readonly #options: ResolvedTsAdvancerOptions
   readonly #schedule: AdvanceSchedule
   #isRunning = false
-  #isStepping = false
+  #isAdvancing = false
   #timer: Timer | undefined
-  #timerAt: Instant = 0
+  #timerDeadline: Instant = 0
 
   constructor(clock: Clock, options: ResolvedTsAdvancerOptions) {
     this.#clock = clock
@@ -98,27 +98,27 @@ export class ResolvedTsAdvancer {
    * timer is armed when the advance finishes.
    */
   #scheduleNext(): void {
-    if (!this.#isRunning || this.#isStepping) return
+    if (!this.#isRunning || this.#isAdvancing) return
     const at = this.#schedule.nextAt(this.#options.regionCount())
     if (this.#timer !== undefined) {
-      if (this.#timerAt <= at) return
+      if (this.#timerDeadline <= at) return
       this.#timer.cancel()
     }
-    this.#timerAt = at
-    this.#timer = this.#clock.after(Math.max(0, at - this.#clock.now()), () => void this.#step())
+    this.#timerDeadline = at
+    this.#timer = this.#clock.after(Math.max(0, at - this.#clock.now()), () => void this.#advance())
   }
 
-  async #step(): Promise<void> {
+  async #advance(): Promise<void> {
     this.#timer = undefined
-    this.#isStepping = true
-    this.#schedule.onStepStart()
+    this.#isAdvancing = true
+    this.#schedule.onAdvanceStart()
     try {
-      await this.#options.step()
+      await this.#options.advance()
     } catch (error) {
       this.#options.onError(error)
     }
-    this.#isStepping = false
-    this.#schedule.onStepEnd(this.#clock.now())
+    this.#isAdvancing = false
+    this.#schedule.onAdvanceEnd(this.#clock.now())
     this.#scheduleNext()
   }
 }

@@ -47,11 +47,11 @@ const maxLockBytes = MiB(64)
 export class ResolvedTsManager {
   readonly timestamps: ResolvedTimestamps
   /** The safe timestamps for stale reads. All are 0 when `resolved-ts.enable` is false. */
-  readonly safe: Pick<SafeTimestamps, 'getSafeTs' | 'update'>
+  readonly safeTimestamps: Pick<SafeTimestamps, 'getSafeTs' | 'update'>
   /** RPC methods: `CheckLeader` and `GetStoreSafeTS`. */
   readonly methods: readonly MethodBinding[]
   readonly #deps: ResolvedTsManagerDeps
-  readonly #checkLeader: CheckLeaderClient
+  readonly #checkLeaderClient: CheckLeaderClient
   readonly #reporter: ResolvedTsReporter
   readonly #metrics: Readonly<Record<'lowest' | 'lag' | 'unknown' | 'lockBytes', Gauge>>
   #lockResolver: AbandonedLockResolver | undefined
@@ -61,7 +61,7 @@ export class ResolvedTsManager {
   constructor(deps: ResolvedTsManagerDeps) {
     const { store, kv, storage, clock, placementDriver, logger, telemetry } = deps
     this.#deps = deps
-    this.#checkLeader = new CheckLeaderClient({
+    this.#checkLeaderClient = new CheckLeaderClient({
       ...deps,
       advanceIntervalMs: deps.config.current['resolved-ts.advance-ts-interval'],
     })
@@ -78,7 +78,7 @@ export class ResolvedTsManager {
           },
           snapshot: (id) => kv.localSnapshot(id),
           awaitApplied: () => store.awaitApplied(),
-          confirm: (views) => this.#checkLeader.confirm(views),
+          confirm: (views) => this.#checkLeaderClient.confirm(views),
         },
         writes: writesInFlight(storage),
         onError: (error, regionId) =>
@@ -86,12 +86,14 @@ export class ResolvedTsManager {
       },
       { maxLockBytes },
     )
-    this.safe = deps.config.current['resolved-ts.enable'] ? this.timestamps.safe : { getSafeTs: () => 0n, update() {} }
+    this.safeTimestamps = deps.config.current['resolved-ts.enable']
+      ? this.timestamps.safeTimestamps
+      : { getSafeTs: () => 0n, update() {} }
     this.#reporter = new ResolvedTsReporter(
-      { ...deps, safe: this.safe },
+      { ...deps, safe: this.safeTimestamps },
       { intervalMs: deps.config.current['raftstore.report-min-resolved-ts-interval'] },
     )
-    this.methods = checkLeaderService({ store, safe: this.safe })
+    this.methods = checkLeaderService({ store, safe: this.safeTimestamps })
     const gauge = (name: string, help: string) => telemetry.gauge({ name: `tikv_resolved_ts_${name}`, help })
     this.#metrics = {
       lowest: gauge('min_resolved_ts', 'Minimum resolved timestamp of the regions that this store leads.'),
@@ -143,18 +145,18 @@ export class ResolvedTsManager {
     if (this.#isClosed || store.failure !== undefined) return
     const states = [...this.timestamps.states()]
     this.#updateMetrics(states.length)
-    this.timestamps.safe.retainRegions((id) => store.view(id) !== undefined)
+    this.timestamps.safeTimestamps.retainRegions((id) => store.view(id) !== undefined)
     this.#timer = clock.after(config.current['resolved-ts.advance-ts-interval'], () => void this.#run())
     // Not awaited, so that slow stores do not delay the next round.
-    void this.#checkLeader.broadcastSafeTs(states.filter(({ region }) => region.peers.length > 1))
+    void this.#checkLeaderClient.broadcastSafeTs(states.filter(({ region }) => region.peers.length > 1))
   }
 
-  #updateMetrics(knownCount: number): void {
+  #updateMetrics(resolvedRegionCount: number): void {
     const { lowest: minResolvedTs, lag, unknown, lockBytes } = this.#metrics
     const lowestTs = this.minResolvedTs
     minResolvedTs.set(Number(lowestTs))
     lag.set(lowestTs === 0n ? 0 : Math.max(0, this.#deps.clock.unixMs() - physicalMs(lowestTs)))
-    unknown.set(this.timestamps.leaderCount - knownCount)
+    unknown.set(this.timestamps.leaderCount - resolvedRegionCount)
     lockBytes.set(this.timestamps.lockBytes)
   }
 }

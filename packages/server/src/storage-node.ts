@@ -48,7 +48,7 @@ import { type DiskWatchdog, watchDisks } from './disk-watchdog.ts'
 import { FaultsDisabledError, FaultsExposedError } from './faults/errors.ts'
 import { type FaultOptions, type Faults, NodeFaults } from './faults/node-faults.ts'
 import { type Logger, silentLogger, validLogger, withComponent } from './log/logger.ts'
-import { systemLoopDelay } from './loop-delay.ts'
+import { createLoopDelayMonitor } from './loop-delay.ts'
 import { type NodeFileSystem, openNodeFileSystem } from './node-file-system.ts'
 import type { NodeIdentity } from './node-parts.ts'
 import { type NodePlacementDriver, openNodePd } from './node-pd.ts'
@@ -97,7 +97,7 @@ export interface StorageNodeOptions {
   readonly faults?: FaultOptions
 }
 
-const validOptions: Check = is.options<StorageNodeOptions>({
+const optionsCheck: Check = is.options<StorageNodeOptions>({
   dataDir: is.satisfying('a path', (value) => typeof value === 'string' && value !== '' && !value.includes('\0')),
   config: is.record,
   configFile: is.nonEmptyString,
@@ -111,7 +111,10 @@ const validOptions: Check = is.options<StorageNodeOptions>({
   faults: is.options<FaultOptions>({ seed: is.integer(0), exposed: is.boolean }),
 })
 
-const optionsObject = is.satisfying("an object such as { dataDir: './data' }", (value) => typeof value === 'object')
+const optionsObjectCheck = is.satisfying(
+  "an object such as { dataDir: './data' }",
+  (value) => typeof value === 'object',
+)
 
 interface NodeResources {
   readonly node: ComposedNode
@@ -156,8 +159,8 @@ export class StorageNode implements AsyncDisposable {
    * the engine, PD or composeNode. On failure, everything is closed and the directory is unlocked.
    */
   static async open(options: StorageNodeOptions = {}, ...extraArgs: []): Promise<StorageNode> {
-    checkArgument('options', options, optionsObject)
-    checkArgument('options', options, validOptions)
+    checkArgument('options', options, optionsObjectCheck)
+    checkArgument('options', options, optionsCheck)
     checkNoExtraArguments(1, extraArgs)
     const overrides = options.dataDir === undefined ? {} : { 'storage.data-dir': options.dataDir }
     const config = await resolveNodeConfig({ ...options.config, ...overrides })
@@ -204,7 +207,7 @@ export class StorageNode implements AsyncDisposable {
       )
       cleanupSteps.push(() => placementDriver.close())
       let storeMethods: readonly MethodBinding[] = []
-      const transport = (self: NodeIdentity) => {
+      const createTransport = (self: NodeIdentity) => {
         const created = createStoreTransport(
           { rpc, clock, random, logger: withComponent(logger, 'transport'), placementDriver: placementDriver.api },
           self,
@@ -227,7 +230,7 @@ export class StorageNode implements AsyncDisposable {
             faults,
             placementDriver: placementDriver.api,
             records: placementDriver.records,
-            transport,
+            transport: createTransport,
             rpc,
             clock,
             random,
@@ -235,7 +238,7 @@ export class StorageNode implements AsyncDisposable {
             schedule: (poll) => void setImmediate(poll),
             telemetry,
             logger,
-            openLoopDelay: systemLoopDelay,
+            openLoopDelay: createLoopDelayMonitor,
             ...(options.configFile === undefined
               ? {}
               : {
@@ -263,7 +266,7 @@ export class StorageNode implements AsyncDisposable {
                 telemetry,
                 logger: withComponent(logger, 'profiler'),
                 config: node.liveConfig,
-                describe: () => formatActivity(node),
+                describeActivity: () => formatActivity(node),
               },
               directory?.profilesPath,
             )

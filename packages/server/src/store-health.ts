@@ -1,5 +1,5 @@
 import type { Clock, Instant, StoreStats, Timer } from '@stratakv/core'
-import type { LoopDelay } from './loop-delay.ts'
+import type { LoopDelayMonitor } from './loop-delay.ts'
 import { inspectIntervalMs, SlowScore } from './slow-score.ts'
 
 /** The part of a store that the health check inspects. */
@@ -13,7 +13,7 @@ export interface StoreHealthDeps {
   readonly clock: Clock
   readonly store: InspectedStore
   /** Closed together with the StoreHealth. If `undefined`, event loop delay is not measured. */
-  readonly loopDelay: LoopDelay | undefined
+  readonly loopDelay: LoopDelayMonitor | undefined
 }
 
 export interface StoreHealthOptions {
@@ -44,7 +44,7 @@ export class StoreHealth {
   }
 
   /** Returns the stats since the last call. */
-  take(): HealthStats {
+  takeStats(): HealthStats {
     const { clock, store, loopDelay } = this.#deps
     const delays = loopDelay?.take()
     const proposeWaitMs = store.takeProposeWaitMs()

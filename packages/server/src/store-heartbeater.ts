@@ -1,7 +1,7 @@
 import type { Clock, DiskSpace, KvEngine, PlacementDriver, StoreStats, Telemetry, Timer } from '@stratakv/core'
 import type { DiskSpaceGuard, KvFlow, RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Logger } from './log/logger.ts'
-import type { LoopDelay } from './loop-delay.ts'
+import type { LoopDelayMonitor } from './loop-delay.ts'
 import type { PdErrorLog } from './pd-error-log.ts'
 import { StoreHealth } from './store-health.ts'
 import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
@@ -13,13 +13,13 @@ export interface StoreHeartbeaterDeps {
   readonly store: RaftStore
   readonly kv: RaftKv
   readonly engine: KvEngine
-  readonly diskSpaceGate: DiskSpaceGuard
+  readonly diskSpaceGuard: DiskSpaceGuard
   /** If `undefined`, heartbeats report a disk size of 0. */
   readonly diskSpace: (() => Promise<DiskSpace>) | undefined
   /** See `NodeParts.logAvailableBytes`. */
   readonly logAvailableBytes?: (() => Promise<number>) | undefined
   /** If `undefined`, event loop delay is not measured. */
-  readonly openLoopDelay: (() => LoopDelay) | undefined
+  readonly openLoopDelay: (() => LoopDelayMonitor) | undefined
   readonly logger: Logger
   readonly pdLog: PdErrorLog
 }
@@ -69,9 +69,9 @@ export class StoreHeartbeater {
   async start(): Promise<void> {
     this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
     await this.#checkDisk()
-    await this.#reportStore()
-    this.#repeat('disk space check', diskCheckIntervalMs, () => this.#checkDisk())
-    this.#repeat('store heartbeat', this.#options.storeIntervalMs, () => this.#reportStore())
+    await this.#sendHeartbeat()
+    this.#runPeriodically('disk space check', diskCheckIntervalMs, () => this.#checkDisk())
+    this.#runPeriodically('store heartbeat', this.#options.storeIntervalMs, () => this.#sendHeartbeat())
   }
 
   /**
@@ -80,7 +80,7 @@ export class StoreHeartbeater {
    */
   reportShutdown(): void {
     this.#isShuttingDown = true
-    this.#reportStore().catch(() => {})
+    this.#sendHeartbeat().catch(() => {})
   }
 
   /**
@@ -94,14 +94,14 @@ export class StoreHeartbeater {
     await Promise.allSettled(this.#running)
   }
 
-  #repeat(taskName: string, intervalMs: number, work: () => Promise<void>): void {
+  #runPeriodically(taskName: string, intervalMs: number, work: () => Promise<void>): void {
     if (this.#isClosed) return
     const timer = this.#deps.clock.after(intervalMs, () => {
       this.#timers.delete(timer)
       // Failures are only logged, because PD tolerates an occasional missed heartbeat.
       void work()
-        .catch((error) => this.#isClosed || this.#deps.pdLog.failed(`${taskName} failed`, error))
-        .then(() => this.#repeat(taskName, intervalMs, work))
+        .catch((error) => this.#isClosed || this.#deps.pdLog.recordFailure(`${taskName} failed`, error))
+        .then(() => this.#runPeriodically(taskName, intervalMs, work))
     })
     this.#timers.add(timer)
   }
@@ -116,17 +116,17 @@ export class StoreHeartbeater {
   }
 
   async #checkDisk(): Promise<void> {
-    const { diskSpace, diskSpaceGate, logAvailableBytes, logger, store } = this.#deps
+    const { diskSpace, diskSpaceGuard, logAvailableBytes, logger, store } = this.#deps
     if (diskSpace === undefined) return
-    const wasLow = diskSpaceGate.isLow
+    const wasLow = diskSpaceGuard.isLow
     this.#space = await this.#track(diskSpace())
     let { availableBytes } = this.#space
     if (logAvailableBytes !== undefined && !this.#isClosed)
       availableBytes = Math.min(availableBytes, await this.#track(logAvailableBytes()))
     if (this.#isClosed) return
-    diskSpaceGate.report(availableBytes)
-    if (diskSpaceGate.isLow && store.failure === undefined) this.#reclaimSpace()
-    if (diskSpaceGate.isLow === wasLow) return
+    diskSpaceGuard.report(availableBytes)
+    if (diskSpaceGuard.isLow && store.failure === undefined) this.#reclaimSpace()
+    if (diskSpaceGuard.isLow === wasLow) return
     const fields = { availableBytes }
     if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
     else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
@@ -145,7 +145,7 @@ export class StoreHeartbeater {
       })
   }
 
-  async #reportStore(): Promise<void> {
+  async #sendHeartbeat(): Promise<void> {
     const { kv, store, placementDriver, pdLog } = this.#deps
     if (store.failure !== undefined) return
     const { flow } = kv
@@ -154,13 +154,13 @@ export class StoreHeartbeater {
     const intervalEnd = this.#unixSeconds()
     const usedBytes = await this.#track(this.#usedBytes())
     if (this.#isClosed) return
-    const health = this.#health?.take()
+    const health = this.#health?.takeStats()
     const views = store.views()
     const stats: StoreStats = {
       storeId: store.storeId,
       capacityBytes: this.#space.capacityBytes,
       // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
-      availableBytes: this.#deps.diskSpaceGate.isLow ? 0 : this.#space.availableBytes,
+      availableBytes: this.#deps.diskSpaceGuard.isLow ? 0 : this.#space.availableBytes,
       usedBytes,
       regionCount: views.length,
       bytesWritten: flow.bytesWritten - reported.bytesWritten,
@@ -178,20 +178,20 @@ export class StoreHeartbeater {
       isBusy: this.#isShuttingDown || (health?.isBusy ?? false),
     }
     this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
-    this.#metrics.flow(flow)
+    this.#metrics.recordFlow(flow)
     this.#metrics.recordBacklog(this.#deps.engine.flowSignals)
     await placementDriver.storeHeartbeat(stats)
-    pdLog.succeeded()
+    pdLog.recordSuccess()
     this.#reportedFlow = flow
     this.#intervalStart = intervalEnd
   }
 
   async #usedBytes(): Promise<number> {
     const { engine } = this.#deps
-    const all = new Uint8Array(0)
+    const unbounded = new Uint8Array(0)
     const sizes = await Promise.all(
       (['default', 'lock', 'write', 'raft'] as const).map(
-        async (cf) => [cf, await engine.approximateSizeBytes(cf, all, all)] as const,
+        async (cf) => [cf, await engine.approximateSizeBytes(cf, unbounded, unbounded)] as const,
       ),
     )
     this.#metrics.recordSizes(sizes)

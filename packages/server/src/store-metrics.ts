@@ -3,11 +3,11 @@ import type { KvFlow } from '@stratakv/raftstore'
 
 export interface StoreMetrics {
   /** Records the size of each column family, in bytes. */
-  recordSizes(bytesOf: Iterable<readonly [ColumnFamily, number]>): void
+  recordSizes(cfSizes: Iterable<readonly [ColumnFamily, number]>): void
   /** Records the stats that the store reports to PD. */
   recordStats(stats: StoreStats, leaderCount: number): void
   /** Records the total bytes written and read since the store was opened. */
-  flow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
+  recordFlow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
   /** Records the engine's compaction backlog. */
   recordBacklog(signals: FlowSignals | undefined): void
 }
@@ -36,15 +36,15 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
     help: 'Bytes written to regions and read from them',
     labels: ['db', 'type'],
   })
-  let counted = { bytesWritten: 0, bytesRead: 0 }
+  let lastTotals = { bytesWritten: 0, bytesRead: 0 }
   return {
-    flow({ bytesWritten, bytesRead }) {
-      flow.add(bytesWritten - counted.bytesWritten, database, 'wal_file_bytes')
-      flow.add(bytesRead - counted.bytesRead, database, 'bytes_read')
-      counted = { bytesWritten, bytesRead }
+    recordFlow({ bytesWritten, bytesRead }) {
+      flow.add(bytesWritten - lastTotals.bytesWritten, database, 'wal_file_bytes')
+      flow.add(bytesRead - lastTotals.bytesRead, database, 'bytes_read')
+      lastTotals = { bytesWritten, bytesRead }
     },
-    recordSizes(bytesOf) {
-      for (const [cf, bytes] of bytesOf) engineSize.set(bytes, database, cf)
+    recordSizes(cfSizes) {
+      for (const [cf, bytes] of cfSizes) engineSize.set(bytes, database, cf)
     },
     recordStats(stats, leaderCount) {
       space.set(stats.capacityBytes, 'capacity')
@@ -56,10 +56,10 @@ export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
       if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
     },
     recordBacklog(signals) {
-      for (const tree of signals?.backlogs() ?? []) {
-        const cf = tree.columnFamilies[0]!
-        pendingBytes.set(tree.pendingCompactionBytes, database, cf)
-        files.set(tree.level0Files, database, cf, '0')
+      for (const backlog of signals?.backlogs() ?? []) {
+        const cf = backlog.columnFamilies[0]!
+        pendingBytes.set(backlog.pendingCompactionBytes, database, cf)
+        files.set(backlog.level0Files, database, cf, '0')
       }
     },
   }

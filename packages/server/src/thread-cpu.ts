@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import type { Metric } from 'prom-client'
 
-const tasks = '/proc/self/task'
+const taskDirectory = '/proc/self/task'
 /** Linux always reports CPU time to user space in hundredths of a second. */
 const ticksPerSecond = 100
 
@@ -27,11 +27,11 @@ export function threadCpuMetric(): Metric {
 }
 
 async function readThreadSamples(): Promise<ThreadSample[]> {
-  const ids = await readdir(tasks).catch(() => [])
+  const ids = await readdir(taskDirectory).catch(() => [])
   const samples = await Promise.all(
     ids.map(async (tid): Promise<ThreadSample | undefined> => {
       // The thread may have exited since the directory was listed.
-      const stat = await readFile(`${tasks}/${tid}/stat`, 'latin1').catch(() => '')
+      const stat = await readFile(`${taskDirectory}/${tid}/stat`, 'latin1').catch(() => '')
       return parseThreadStat(tid, stat, Number(tid) === process.pid)
     }),
   )

@@ -15,7 +15,7 @@ export function writesInFlight({
 }: Pick<Storage, 'concurrency' | 'rawWritesInFlight'>): InFlightWrites {
   return {
     updateMaxTs(timestamp) {
-      concurrency.bound.updateIssued(timestamp)
+      concurrency.maxTsBound.updateIssued(timestamp)
       rawWrites?.advanceMinTs(timestamp)
     },
     minLockTs({ id, startKey, endKey }) {

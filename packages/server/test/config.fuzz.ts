@@ -14,7 +14,7 @@ const text = (input: Uint8Array) => new TextDecoder().decode(input)
 /** A file that sets every key to its default, in tables or dotted. */
 function wholeFile(dotted: boolean): string {
   const lines = Object.entries(configKeys).map(([name, key]) => {
-    const value = JSON.stringify((key.show as (value: unknown) => unknown)(key.default))
+    const value = JSON.stringify((key.format as (value: unknown) => unknown)(key.default))
     const at = name.indexOf('.')
     return dotted ? `${name} = ${value}` : `[${name.slice(0, at)}]\n${name.slice(at + 1)} = ${value}`
   })

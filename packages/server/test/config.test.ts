@@ -213,7 +213,7 @@ describe('configuration values', () => {
 
   it('round-trip through format and parse for every key', () => {
     for (const [name, key] of Object.entries(configKeys)) {
-      const shown = (key.show as (value: unknown) => unknown)(key.default)
+      const shown = (key.format as (value: unknown) => unknown)(key.default)
       expect(key.parse(name, shown), name).toBe(key.default)
     }
   })

@@ -7,7 +7,7 @@ import type { Config } from '../src/config/keys.ts'
 const names: Readonly<Record<string, string>> = { db1: '127.0.1.1', db2: '10.0.0.2', db3: '10.0.0.3' }
 
 const machine: MachineAddresses = {
-  own: new Set(['127.0.0.1', '::1', '10.0.0.1', 'fd00::1']),
+  interfaceIps: new Set(['127.0.0.1', '::1', '10.0.0.1', 'fd00::1']),
   resolve: async (host) => (names[host] === undefined ? [] : [names[host]]),
 }
 

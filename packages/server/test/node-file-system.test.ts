@@ -26,14 +26,14 @@ function listening(): { logger: Logger; lines: string[] } {
 const absent: NativeBackendLoader = async () => ({ unavailableReason: 'there is no binary for this machine' })
 
 /** A stub disk that records which backend was requested and whether it was closed. */
-function present(fallback?: string): { find: NativeBackendLoader; events: string[] } {
+function present(fallbackReason?: string): { find: NativeBackendLoader; events: string[] } {
   const events: string[] = []
   const find: NativeBackendLoader = async (backend) => {
     events.push(`open ${backend}`)
     const fs = { close: async () => void events.push('close') } as unknown as Awaited<
       ReturnType<typeof openNodeFileSystem>
     >['fs'] & { close(): Promise<void> }
-    return { fs, backend: fallback === undefined ? backend : 'native', fallback }
+    return { fs, backend: fallbackReason === undefined ? backend : 'native', fallbackReason }
   }
   return { find, events }
 }

@@ -10,7 +10,7 @@ function open(config: LiveConfig) {
   const random = seededRandom(1)
   const fs = createMemoryDisk({ random })
   const logger = { ...silentLogger(), warn: (message: string) => expect(message).toBe('') }
-  const deps = { fs, clock, random, telemetry: noTelemetry(), logger, config, describe: () => 'regions 1\n' }
+  const deps = { fs, clock, random, telemetry: noTelemetry(), logger, config, describeActivity: () => 'regions 1\n' }
   return { clock, fs, profiler: openNodeProfiler(deps, '/data/profiles') }
 }
 

@@ -8,10 +8,10 @@ it('logs a PD outage only at its start and end, however many heartbeats fail', (
   const keep = (line: string) => void lines.push(line)
   const log = new PdErrorLog({ ...silentLogger(), info: keep, warn: keep })
   const outage = new PdUnavailableError(['pd:2379'], new Error('refused'))
-  for (let regionId = 1; regionId <= 100; regionId++) log.failed('report failed', outage, { regionId })
-  log.succeeded()
-  log.succeeded()
-  log.failed('report failed', new Error('another kind'))
+  for (let regionId = 1; regionId <= 100; regionId++) log.recordFailure('report failed', outage, { regionId })
+  log.recordSuccess()
+  log.recordSuccess()
+  log.recordFailure('report failed', new Error('another kind'))
   expect(lines).toEqual([
     'PD is unreachable; continuing to serve existing regions and retrying',
     'reconnected to PD',

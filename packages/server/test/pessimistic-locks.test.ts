@@ -155,7 +155,7 @@ describe('a request that waits for a lock', () => {
         { type: 'released', lockTs: 5n, commitTs: 8n },
         { conflict: { startTs: 6n, conflictTs: 5n, conflictCommitTs: 8n, key: bytes('a'), primary: bytes('a') } },
       ],
-      [{ type: 'deadlock', heldKeyHash: 7n, chain: [] }, { deadlock: { lockTs: 5n, deadlockKeyHash: 7n } }],
+      [{ type: 'deadlock', deadlockKeyHash: 7n, chain: [] }, { deadlock: { lockTs: 5n, deadlockKeyHash: 7n } }],
     ]
     for (const [end, error] of ends) {
       const running = lock(6n, 'a', tagged)

@@ -1,7 +1,7 @@
 import { randomBelow } from '@stratakv/core'
 import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { systemLoopDelay } from '../src/loop-delay.ts'
+import { createLoopDelayMonitor } from '../src/loop-delay.ts'
 import { inspectIntervalMs, SlowScore } from '../src/slow-score.ts'
 import { StoreHealth } from '../src/store-health.ts'
 
@@ -52,14 +52,14 @@ describe('store health', () => {
     }
     const health = new StoreHealth({ clock, store, loopDelay: undefined }, { electionTimeoutMs: 10_000 })
     await clock.advance(inspectIntervalMs * 10)
-    expect(health.take()).toEqual({ isBusy: false, slowScore: 1 })
+    expect(health.takeStats()).toEqual({ isBusy: false, slowScore: 1 })
     await clock.advance(inspectIntervalMs * 52)
     expect(startedCount).toBe(1)
-    expect(health.take()).toEqual({ isBusy: true, slowScore: 4 })
+    expect(health.takeStats()).toEqual({ isBusy: true, slowScore: 4 })
     finish()
     await flushPromises()
-    expect(health.take().isBusy).toBe(true)
-    expect(health.take().isBusy).toBe(false)
+    expect(health.takeStats().isBusy).toBe(true)
+    expect(health.takeStats().isBusy).toBe(false)
     health.close()
     clock.assertIdle()
   })
@@ -75,14 +75,14 @@ describe('store health', () => {
       },
     }
     const health = new StoreHealth({ clock, store, loopDelay }, { electionTimeoutMs: 10_000 })
-    expect(health.take()).toEqual({ isBusy: true, slowScore: 1, proposeWaitMs: 7, loopDelayMs: 3 })
+    expect(health.takeStats()).toEqual({ isBusy: true, slowScore: 1, proposeWaitMs: 7, loopDelayMs: 3 })
     health.close()
     expect(isClosed).toBe(true)
   })
 })
 
 it('event loop delay is measured, and reset after each reading', async () => {
-  const delay = systemLoopDelay()
+  const delay = createLoopDelayMonitor()
   let seen: ReturnType<typeof delay.take>
   while (seen === undefined) {
     const until = performance.now() + 100

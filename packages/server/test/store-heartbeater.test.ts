@@ -49,17 +49,17 @@ it('a store reports its address, start time and health to PD', async () => {
   await node.raw.put('key', 'value')
   await node.raw.get('key')
   await clock.advance(config['raftstore.pd-store-heartbeat-tick-interval'])
-  const { meta, report } = placementDriver.storeRecord(node.storeId)!
+  const { meta, stats } = placementDriver.storeRecord(node.storeId)!
   expect(meta.labels).toEqual([
     { key: 'zone', value: 'a' },
     { key: 'host', value: 'b' },
   ])
-  expect(report).toMatchObject({ slowScore: 1, loopDelayMs: 3, isBusy: false, startTimestamp: meta.startTimestamp })
-  expect(report!.proposeWaitMs).toBeGreaterThan(0)
-  expect(report).toMatchObject({ keysWritten: 1, keysRead: 1 })
+  expect(stats).toMatchObject({ slowScore: 1, loopDelayMs: 3, isBusy: false, startTimestamp: meta.startTimestamp })
+  expect(stats!.proposeWaitMs).toBeGreaterThan(0)
+  expect(stats).toMatchObject({ keysWritten: 1, keysRead: 1 })
   await node.close()
   // Otherwise PD would move back the leaders that the store transfers at shutdown.
-  expect(placementDriver.storeRecord(node.storeId)!.report!.isBusy).toBe(true)
+  expect(placementDriver.storeRecord(node.storeId)!.stats!.isBusy).toBe(true)
   await placementDriver.close()
   clock.assertIdle()
 })

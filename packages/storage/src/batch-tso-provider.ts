@@ -132,7 +132,7 @@ export class BatchTsoProvider {
   }
 
   async #request(): Promise<{ readonly count: number; readonly last: Timestamp }> {
-    for (let requestCount = 0; requestCount < maxFetchAttempts; requestCount++) {
+    for (let attempt = 0; attempt < maxFetchAttempts; attempt++) {
       const count = this.#neededCount()
       const last = await this.#deps.placementDriver.timestamps(count).catch(() => {
         // The cause is dropped, because other components call PD more often and already report its failures.

@@ -86,9 +86,9 @@ export class CommandAdmission {
     const { admission, clock } = this.#deps
     const result = admission.charge(writeBytes, deadline, command.purpose)
     if (!isPromise(result)) return this.#toError(command, result)
-    const since = clock.now()
+    const startedAt = clock.now()
     return result.then((outcome) => {
-      const waitMs = clock.now() - since
+      const waitMs = clock.now() - startedAt
       // A throttled write waits on a timer, which takes at least 1 ms. A shorter wait means that the write was not
       // throttled.
       if (waitMs >= 1) this.#metrics.throttleSeconds.observe(waitMs / 1000)

@@ -61,7 +61,7 @@ type Job<R> = Omit<WriteCommand<R>, 'process'> &
 
 /** The state of a command that is waiting for its latches. */
 interface LatchWait {
-  readonly since: Instant
+  readonly startedAt: Instant
   readonly timer: Timer | undefined
   readonly onAbort: (() => void) | undefined
   /** Fails the whole task. */
@@ -77,7 +77,7 @@ interface Task<R> {
   readonly heapBytes: number
   readonly startedAt: Instant
   /** Time spent waiting so far, by stage. */
-  readonly waits: { -readonly [Part in keyof WriteWaitTimes]: number }
+  readonly waits: { -readonly [Stage in keyof WriteWaitTimes]: number }
   readonly resolve: (response: R) => void
   readonly reject: (error: unknown) => void
   /**
@@ -125,7 +125,7 @@ export class CommandScheduler {
   readonly #env: CommandEnv
   readonly #latches: Latches
   readonly #metrics: SchedulerMetrics
-  readonly #timeWrite: () => WriteTimer
+  readonly #startWriteTimer: () => WriteTimer
   readonly #admission: CommandAdmission
   readonly #lockWaits: LockWaits
   readonly #waits = new Set<LatchWait>()
@@ -158,7 +158,7 @@ export class CommandScheduler {
     this.#env = { clock, concurrency, checkSafePoint, lockWaits: this.#lockWaits, maxKeyBytes: options.maxKeyBytes }
     this.#latches = createLatches(options.latchSlotCount)
     this.#metrics = schedulerMetrics(deps.telemetry)
-    this.#timeWrite = createWriteTimerFactory(deps)
+    this.#startWriteTimer = createWriteTimerFactory(deps)
     this.#admission = new CommandAdmission(deps, options, this.#metrics)
   }
 
@@ -269,7 +269,7 @@ export class CommandScheduler {
         job,
         options,
         startedAt,
-        waits: { latchesMs: 0, snapshotMs: 0, readMs: 0, flowControlMs: 0, logMs: 0 },
+        waits: { latchesMs: 0, snapshotMs: 0, readMs: 0, flowControlMs: 0, raftMs: 0 },
         resolve,
         reject,
         target: job.kv,
@@ -285,31 +285,31 @@ export class CommandScheduler {
         hasResponded: false,
         done: false,
       }
-      this.#createRunStep(task, () => this.#acquireLatches(task))
+      this.#runStep(task, () => this.#acquireLatches(task))
     })
   }
 
   #acquireLatches<R>(task: Task<R>): void {
     task.latchKeys = task.job.latchKeys
-    task.ticket = this.#latches.acquire(task.latchKeys, () => this.#createRunStep(task, () => this.#wake(task)))
+    task.ticket = this.#latches.acquire(task.latchKeys, () => this.#runStep(task, () => this.#wake(task)))
     if (task.ticket.held) {
       this.#metrics.latchWaitSeconds.observe(0, task.job.name)
       this.#schedule(task)
       return
     }
-    const since = this.#deps.clock.now()
+    const startedAt = this.#deps.clock.now()
     const { deadline, signal } = task.options
-    const fail = (error: unknown) => this.#createRunStep(task, () => this.#fail(task, error))
+    const fail = (error: unknown) => this.#runStep(task, () => this.#fail(task, error))
     const onAbort = signal && (() => fail(new CommandCancelledError(task.job.name)))
     if (onAbort) signal.addEventListener('abort', onAbort, { once: true })
     // Without this timer, a command queued behind a stuck one would not time out until the other finishes.
     const timer =
       deadline === undefined
         ? undefined
-        : this.#deps.clock.after(Math.max(0, deadline - since), () =>
+        : this.#deps.clock.after(Math.max(0, deadline - startedAt), () =>
             fail(new ServerIsBusyError('deadline is exceeded')),
           )
-    task.wait = { since, timer, onAbort, fail }
+    task.wait = { startedAt, timer, onAbort, fail }
     this.#waits.add(task.wait)
     // If max_ts is synced, this store is the region's leader, so the check can be skipped.
     if (!this.#deps.concurrency.isMaxTsSynced(task.job.kv.regionId)) void this.#checkLeader(task.job.kv, task.wait)
@@ -331,7 +331,7 @@ export class CommandScheduler {
   #wake<R>(task: Task<R>): void {
     const { wait } = task
     assert(wait !== undefined, 'woke a command that is not waiting')
-    const waitedMs = this.#deps.clock.now() - wait.since
+    const waitedMs = this.#deps.clock.now() - wait.startedAt
     task.waits.latchesMs += waitedMs
     this.#metrics.latchWaitSeconds.observe(waitedMs / 1000, task.job.name)
     this.#endWait(task)
@@ -352,10 +352,10 @@ export class CommandScheduler {
    * loop.
    */
   #schedule<R>(task: Task<R>): void {
-    this.#ready.push(() => this.#createRunStep(task, () => this.#run(task)))
+    this.#ready.push(() => this.#runStep(task, () => this.#run(task)))
     if (this.#draining) return
     this.#draining = true
-    for (let at = 0; at < this.#ready.length; at++) this.#ready[at]!()
+    for (let index = 0; index < this.#ready.length; index++) this.#ready[index]!()
     this.#ready.length = 0
     this.#draining = false
   }
@@ -450,7 +450,7 @@ export class CommandScheduler {
     const chargedBytes = task.refundableBytes
     task.refundableBytes = 0
     const deadlineTimer = this.#respondAtDeadline(task)
-    const timer = this.#timeWrite()
+    const timer = this.#startWriteTimer()
     const onStage = (stage: WriteStage) => {
       timer.recordStage(stage)
       if (stage !== result.respondAt) return
@@ -467,7 +467,7 @@ export class CommandScheduler {
         return (result.writer ?? this.#deps.kv).write(task.target, result.changes, onStage)
       },
       () => {
-        task.waits.logMs += timer.end()
+        task.waits.raftMs += timer.end()
         deadlineTimer?.cancel()
         this.#endRemoval(task, 'finish')
         this.#countStage(task.job, 'write_finish')
@@ -475,7 +475,7 @@ export class CommandScheduler {
         this.#completeRound(task, result)
       },
       (thrown) => {
-        task.waits.logMs += timer.end(thrown)
+        task.waits.raftMs += timer.end(thrown)
         deadlineTimer?.cancel()
         const error = thrown instanceof RegionError ? thrown : toOutcomeUnknownError(task, thrown)
         // If the outcome is unknown, the engine may still store the write, so its flow control quota is not refunded.
@@ -512,10 +512,10 @@ export class CommandScheduler {
     this.#notifyIfIdle()
   }
 
-  #endRemoval<R>(task: Task<R>, end: keyof LockRemoval): void {
+  #endRemoval<R>(task: Task<R>, action: keyof LockRemoval): void {
     const { removal } = task
     task.removal = undefined
-    removal?.[end]()
+    removal?.[action]()
   }
 
   /** Completes a round whose changes are applied. */
@@ -579,9 +579,9 @@ export class CommandScheduler {
    * Runs one step of a task. An exception is a bug in the scheduler or its dependencies. It fails only this task, not
    * other commands or the process.
    */
-  #createRunStep<R>(task: Task<R>, part: () => void): void {
+  #runStep<R>(task: Task<R>, step: () => void): void {
     try {
-      part()
+      step()
     } catch (error) {
       this.#onInternalError(task, error)
     }
@@ -605,7 +605,7 @@ export class CommandScheduler {
   }
 
   #releaseGuards<R>(task: Task<R>): void {
-    for (const createRunStep of task.guards) createRunStep.release()
+    for (const guard of task.guards) guard.release()
     task.guards = []
   }
 
@@ -629,35 +629,35 @@ export class CommandScheduler {
    */
   #awaitStep<R, T>(
     task: Task<R>,
-    part: keyof WriteWaitTimes | undefined,
-    attempt: () => MaybePromise<T>,
-    next: (value: T) => void,
-    failed: (error: unknown) => void,
+    stage: keyof WriteWaitTimes | undefined,
+    operation: () => MaybePromise<T>,
+    onSuccess: (value: T) => void,
+    onError: (error: unknown) => void,
   ): void {
     let value: MaybePromise<T>
     try {
-      value = attempt()
+      value = operation()
     } catch (error) {
-      failed(error)
+      onError(error)
       return
     }
     if (!isPromise(value)) {
-      next(value)
+      onSuccess(value)
       return
     }
-    const since = this.#deps.clock.now()
-    const endWait = () => {
-      if (part !== undefined) task.waits[part] += this.#deps.clock.now() - since
+    const startedAt = this.#deps.clock.now()
+    const recordWaitTime = () => {
+      if (stage !== undefined) task.waits[stage] += this.#deps.clock.now() - startedAt
     }
     value
       .then(
         (awaited) => {
-          endWait()
-          next(awaited)
+          recordWaitTime()
+          onSuccess(awaited)
         },
         (error) => {
-          endWait()
-          failed(error)
+          recordWaitTime()
+          onError(error)
         },
       )
       .catch((error) => this.#onInternalError(task, error))

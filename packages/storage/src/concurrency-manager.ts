@@ -29,7 +29,7 @@ export interface ConcurrencyManager {
    * Upper bound on `max_ts`, derived from PD's TSO. Prevents reads at future timestamps from pushing commit timestamps
    * into the future.
    */
-  readonly bound: Omit<MaxTs, 'value' | 'update'>
+  readonly maxTsBound: Omit<MaxTs, 'value' | 'update'>
   maxTs(): Timestamp
   /** Raises `max_ts` to `timestamp`. `maxTimestamp` denotes a read of the latest version and is ignored. */
   updateMaxTs(timestamp: Timestamp): void
@@ -76,7 +76,7 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
   if (deps !== undefined) checkArgument('deps', deps, maxTsDepsCheck)
   const maxTs = new MaxTs(deps)
   const syncedRegions = new Set<RegionId>()
-  let hasUnknownWrites = false
+  let hasUndeterminedWrites = false
   // Sorted by key. The array holds only the keys of in-flight writes, and the scheduler limits the total size of those
   // writes. Shifting a few thousand pointers per insert is therefore cheaper than maintaining a tree.
   const entries: Entry[] = []
@@ -94,11 +94,11 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
   }
 
   return {
-    bound: maxTs,
+    maxTsBound: maxTs,
     maxTs: () => maxTs.value,
     updateMaxTs: (timestamp) => maxTs.update(timestamp),
 
-    isMaxTsSynced: (regionId) => syncedRegions.has(regionId) && !hasUnknownWrites,
+    isMaxTsSynced: (regionId) => syncedRegions.has(regionId) && !hasUndeterminedWrites,
 
     setMaxTsSynced(regionId, isSynced) {
       if (isSynced) syncedRegions.add(regionId)
@@ -106,13 +106,13 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
     },
 
     keepLocked(guards) {
-      if (guards.length > 0) hasUnknownWrites = true
+      if (guards.length > 0) hasUndeterminedWrites = true
     },
 
     lockKey(key) {
       const index = lowerBound(key)
-      const present = entries[index]
-      assert(present === undefined || compareBytes(present.key, key) !== 0, 'memory lock key acquired twice')
+      const existing = entries[index]
+      assert(existing === undefined || compareBytes(existing.key, key) !== 0, 'memory lock key acquired twice')
       const entry: Entry = { key, lock: undefined }
       entries.splice(index, 0, entry)
       let held = true
@@ -125,9 +125,9 @@ export function createConcurrencyManager(deps?: MaxTsDeps): ConcurrencyManager {
         release() {
           if (!held) return
           held = false
-          const at = lowerBound(key)
-          assert(entries[at] === entry, 'key missing from the memory lock table')
-          entries.splice(at, 1)
+          const entryIndex = lowerBound(key)
+          assert(entries[entryIndex] === entry, 'key missing from the memory lock table')
+          entries.splice(entryIndex, 1)
         },
       }
     },

@@ -95,8 +95,8 @@ export type {
   RawRequest,
   RawScanRequest,
 } from './raw-request.ts'
-export type { RawRequests } from './raw-requests.ts'
-export { type LongRead, ReadPool } from './read-pool.ts'
+export type { RawRequestHandler } from './raw-request-handler.ts'
+export { ReadPool, type ReadPoolTask } from './read-pool.ts'
 export type {
   BatchGetRequest,
   DeleteRangeRequest,

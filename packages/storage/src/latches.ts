@@ -19,7 +19,7 @@ export interface Latches {
    * ticket is `held` on return. Otherwise `onAcquired` is called once, from the `release` call that frees the last
    * required latch. `onAcquired` must not throw.
    */
-  acquire(keys: readonly Uint8Array[], onHeld: () => void): LatchTicket
+  acquire(keys: readonly Uint8Array[], onAcquired: () => void): LatchTicket
   /** Number of slots that are held. */
   heldSlotCount(): number
 }
@@ -27,8 +27,8 @@ export interface Latches {
 /** The ticket that holds a slot, and the FIFO queue of waiters, linked by `Ticket.next`. */
 interface Slot {
   holder: Ticket
-  first: Ticket | undefined
-  last: Ticket | undefined
+  head: Ticket | undefined
+  tail: Ticket | undefined
 }
 
 interface Ticket extends LatchTicket {
@@ -40,7 +40,7 @@ interface Ticket extends LatchTicket {
   acquiredCount: number
   /** The next ticket in the same wait queue. A ticket is in at most one queue. */
   next: Ticket | undefined
-  readonly onHeld: () => void
+  readonly onAcquired: () => void
 }
 
 /**
@@ -58,9 +58,9 @@ export function createLatches(slotCount: number): Latches {
 
   function slotsOf(keys: readonly Uint8Array[]): readonly number[] {
     if (keys.length === 1) return [hashKey(keys[0]!) & mask]
-    const claimed = new Set<number>()
-    for (const key of keys) claimed.add(hashKey(key) & mask)
-    return [...claimed].sort((left, right) => left - right)
+    const slotIndexes = new Set<number>()
+    for (const key of keys) slotIndexes.add(hashKey(key) & mask)
+    return [...slotIndexes].sort((left, right) => left - right)
   }
 
   /** Acquires slots in order. At the first one that is not free, enqueues the ticket. */
@@ -69,12 +69,12 @@ export function createLatches(slotCount: number): Latches {
       const index = ticket.slots[ticket.acquiredCount]!
       const slot = slots.get(index)
       if (slot === undefined) {
-        slots.set(index, { holder: ticket, first: undefined, last: undefined })
+        slots.set(index, { holder: ticket, head: undefined, tail: undefined })
         continue
       }
-      if (slot.last === undefined) slot.first = ticket
-      else slot.last.next = ticket
-      slot.last = ticket
+      if (slot.tail === undefined) slot.head = ticket
+      else slot.tail.next = ticket
+      slot.tail = ticket
       return
     }
     ticket.held = true
@@ -83,14 +83,14 @@ export function createLatches(slotCount: number): Latches {
   function dequeue(ticket: Ticket): void {
     const slot = slots.get(ticket.slots[ticket.acquiredCount]!)
     assert(slot !== undefined, 'waiting for a latch that is not held')
-    let before: Ticket | undefined
-    for (let waiting = slot.first; waiting !== ticket; waiting = waiting.next) {
-      assert(waiting !== undefined, 'latch waiter is not in its queue')
-      before = waiting
+    let previous: Ticket | undefined
+    for (let waiter = slot.head; waiter !== ticket; waiter = waiter.next) {
+      assert(waiter !== undefined, 'latch waiter is not in its queue')
+      previous = waiter
     }
-    if (before === undefined) slot.first = ticket.next
-    else before.next = ticket.next
-    if (slot.last === ticket) slot.last = before
+    if (previous === undefined) slot.head = ticket.next
+    else previous.next = ticket.next
+    if (slot.tail === ticket) slot.tail = previous
     ticket.next = undefined
   }
 
@@ -101,17 +101,17 @@ export function createLatches(slotCount: number): Latches {
     ticket.held = false
     // Transfer every slot before waking any waiter, so that callbacks see a consistent table.
     const successors: Ticket[] = []
-    for (let at = 0; at < ticket.acquiredCount; at++) {
-      const index = ticket.slots[at]!
+    for (let position = 0; position < ticket.acquiredCount; position++) {
+      const index = ticket.slots[position]!
       const slot = slots.get(index)
       assert(slot?.holder === ticket, 'latch released by a ticket that does not hold it')
-      const successor = slot.first
+      const successor = slot.head
       if (successor === undefined) {
         slots.delete(index)
         continue
       }
-      slot.first = successor.next
-      if (slot.first === undefined) slot.last = undefined
+      slot.head = successor.next
+      if (slot.head === undefined) slot.tail = undefined
       successor.next = undefined
       slot.holder = successor
       successor.acquiredCount++
@@ -120,19 +120,19 @@ export function createLatches(slotCount: number): Latches {
     for (const successor of successors) advance(successor)
     // Determine which tickets to wake before calling any callback, because a woken command may finish synchronously
     // and wake other tickets itself.
-    const complete = successors.filter((successor) => successor.held)
-    for (const successor of complete) if (!successor.released) successor.onHeld()
+    const granted = successors.filter((successor) => successor.held)
+    for (const successor of granted) if (!successor.released) successor.onAcquired()
   }
 
   return {
-    acquire(keys, onHeld) {
+    acquire(keys, onAcquired) {
       const ticket: Ticket = {
         held: false,
         released: false,
         slots: slotsOf(keys),
         acquiredCount: 0,
         next: undefined,
-        onHeld,
+        onAcquired,
         release: () => release(ticket),
       }
       advance(ticket)

@@ -80,7 +80,7 @@ export class MaxTsSync implements RegionObserver {
    * Waits for the current TSO request, which covers every region that this store has become leader of so far. Resolves
    * even if the request fails; it is then retried in the background.
    */
-  awaitAttempt(): Promise<void> {
+  awaitSyncAttempt(): Promise<void> {
     return this.#attempt
   }
 
@@ -109,7 +109,7 @@ export class MaxTsSync implements RegionObserver {
     const { placementDriver, concurrency, clock, onTimestamp } = this.#deps
     try {
       const timestamp = await placementDriver.timestamps(1)
-      concurrency.bound.updateIssued(timestamp)
+      concurrency.maxTsBound.updateIssued(timestamp)
       onTimestamp?.(timestamp)
     } catch {
       // Not reported here: other components call PD more often and report its failures.

@@ -42,7 +42,7 @@ class NewestVersionReader implements EngineReader {
       lowerBound: key,
       upperBound: versionsEnd(key),
       expectedCount: 1,
-      versionBytes: timestampBytes,
+      prefixSeekSuffixBytes: timestampBytes,
     })
     return withCursor(cursor, () => chain(cursor.seek(newestKey(key)), () => versionValue(cursor, key)))
   }
@@ -54,16 +54,17 @@ class NewestVersionReader implements EngineReader {
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
     const { expectedCount, keysOnly = false } = options
-    const ahead = expectedCount === undefined ? {} : { expectedCount: this.#density.entriesFor(expectedCount) }
-    const readsValues = !keysOnly && this.#density.isHigh
+    const readaheadOptions =
+      expectedCount === undefined ? {} : { expectedCount: this.#density.estimateEntryCount(expectedCount) }
+    const fetchesValuesSeparately = !keysOnly && this.#density.isHigh
     const cursor = this.#source.iterate(cf, {
       ...options,
-      ...ahead,
-      keysOnly: keysOnly || readsValues,
-      newestVersionBytes: timestampBytes,
+      ...readaheadOptions,
+      keysOnly: keysOnly || fetchesValuesSeparately,
+      newestOnlySuffixBytes: timestampBytes,
     })
     const readValue = (versionKey: Uint8Array) => this.#source.get(cf, versionKey)
-    return new NewestVersionsCursor(cursor, this.#density, readsValues ? readValue : undefined)
+    return new NewestVersionsCursor(cursor, this.#density, fetchesValuesSeparately ? readValue : undefined)
   }
 }
 

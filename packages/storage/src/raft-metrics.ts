@@ -26,7 +26,7 @@ interface RaftMetricsDeps {
  */
 interface RaftMetrics {
   readonly durationSeconds: Histogram
-  readonly rejections: Counter
+  readonly failures: Counter
   /** How long each stage of a write took, counted from the end of the previous stage. */
   readonly stageSeconds: Readonly<Record<WriteStage, Histogram>>
 }
@@ -38,7 +38,7 @@ function createRaftMetrics(telemetry: Telemetry): RaftMetrics {
       help: 'Duration of Raft writes and snapshot requests',
       labels: ['type'],
     }),
-    rejections: telemetry.counter({
+    failures: telemetry.counter({
       name: 'tikv_storage_engine_async_request_total',
       help: 'Writes and snapshots that failed, by reason',
       labels: ['type', 'status'],
@@ -69,20 +69,20 @@ export interface WriteTimer {
 
 /** Returns a function that starts timing a write. */
 export function createWriteTimerFactory({ clock, telemetry }: RaftMetricsDeps): () => WriteTimer {
-  const { durationSeconds, rejections, stageSeconds } = createRaftMetrics(telemetry)
+  const { durationSeconds, failures, stageSeconds } = createRaftMetrics(telemetry)
   return () => {
     const startedAt: Instant = clock.now()
-    let reachedAt = startedAt
+    let stageStartedAt = startedAt
     return {
       recordStage(stage) {
         const now = clock.now()
-        stageSeconds[stage].observe((now - reachedAt) / 1000)
-        reachedAt = now
+        stageSeconds[stage].observe((now - stageStartedAt) / 1000)
+        stageStartedAt = now
       },
       end(error) {
         const durationMs = clock.now() - startedAt
         if (error === undefined) durationSeconds.observe(durationMs / 1000, 'write')
-        else rejections.add(1, 'write', statusOf(error))
+        else failures.add(1, 'write', statusOf(error))
         return durationMs
       },
     }
@@ -91,17 +91,17 @@ export function createWriteTimerFactory({ clock, telemetry }: RaftMetricsDeps): 
 
 /** Wraps a Kv to measure how long reads wait for their snapshots. */
 export function withSnapshotMetrics(kv: Kv, { clock, telemetry }: RaftMetricsDeps): Kv {
-  const { durationSeconds, rejections } = createRaftMetrics(telemetry)
+  const { durationSeconds, failures } = createRaftMetrics(telemetry)
   const countFailure = (error: unknown) => {
-    rejections.add(1, 'snapshot', statusOf(error))
+    failures.add(1, 'snapshot', statusOf(error))
     return error
   }
   const awaitSnapshot = async (snapshot: Promise<KvSnapshot>) => {
     const startedAt = clock.now()
     try {
-      const taken = await snapshot
+      const resolvedSnapshot = await snapshot
       durationSeconds.observe((clock.now() - startedAt) / 1000, 'snapshot')
-      return taken
+      return resolvedSnapshot
     } catch (error) {
       throw countFailure(error)
     }

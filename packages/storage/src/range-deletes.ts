@@ -70,8 +70,8 @@ export class RangeDeletes {
 const dataColumnFamilies = ['default', 'lock', 'write'] as const
 
 /** An empty end means the region's end. @throws KeyNotInRegionError, InvalidRequestRangeError */
-function buildRangeDeletions(region: Region, start: Uint8Array, givenEnd: Uint8Array): readonly Modify[] {
-  const end = givenEnd.length === 0 ? region.endKey : givenEnd
+function buildRangeDeletions(region: Region, start: Uint8Array, requestedEnd: Uint8Array): readonly Modify[] {
+  const end = requestedEnd.length === 0 ? region.endKey : requestedEnd
   checkBoundInRegion(start, region)
   if (end.length !== 0) {
     checkBoundInRegion(end, region)

@@ -18,7 +18,7 @@ import type { TimeSlice } from './time-slice.ts'
 import type { VersionDensity } from './version-density.ts'
 
 /** Settings of a scan. All ranges of a batch scan share them. */
-export interface RawScan {
+export interface RawScanOptions {
   readonly apiVersion: ApiVersion
   readonly density: VersionDensity
   readonly cf: ColumnFamily
@@ -38,14 +38,14 @@ export interface RawScan {
 export function scanRawRange(
   snapshot: KvSnapshot,
   { start, end }: KeyRange,
-  scan: RawScan,
+  scan: RawScanOptions,
 ): MaybePromise<readonly RawPair[]> {
   const { apiVersion, cf, reverse, keyOnly, limit } = scan
   // In a reverse scan, an empty start means that there is no upper bound. In a forward scan, it is the smallest key.
-  const first = start.length === 0 && reverse ? emptyBytes : apiVersion.encodeRawKey(start)
-  const last = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
-  if (first.length !== 0 || !reverse) checkBoundInRegion(first, snapshot.region)
-  const [lowerBound, upperBound] = reverse ? [last, first] : [first, last]
+  const encodedStart = start.length === 0 && reverse ? emptyBytes : apiVersion.encodeRawKey(start)
+  const encodedEnd = end.length === 0 ? emptyBytes : apiVersion.encodeRawKey(end)
+  if (encodedStart.length !== 0 || !reverse) checkBoundInRegion(encodedStart, snapshot.region)
+  const [lowerBound, upperBound] = reverse ? [encodedEnd, encodedStart] : [encodedStart, encodedEnd]
   if (upperBound.length !== 0 && compareBytes(lowerBound, upperBound) >= 0) return []
   const pairs: RawPair[] = []
   const visit = (storedKey: Uint8Array, storedValue: Uint8Array): boolean => {
@@ -73,8 +73,8 @@ export function scanRawRange(
  * @throws InvalidKeyRangesError when a range is empty, or ends before it starts
  */
 export function fillRangeEnds(ranges: readonly KeyRange[], reverse: boolean): readonly KeyRange[] {
-  return ranges.map(({ start, end: given }, index) => {
-    const end = given.length === 0 ? (ranges[index + 1]?.start ?? emptyBytes) : given
+  return ranges.map(({ start, end: requestedEnd }, index) => {
+    const end = requestedEnd.length === 0 ? (ranges[index + 1]?.start ?? emptyBytes) : requestedEnd
     if (end.length !== 0) {
       const order = compareBytes(start, end)
       if (reverse ? order <= 0 : order >= 0) throw new InvalidKeyRangesError()

@@ -54,7 +54,7 @@ import {
   rawPutRequestCheck,
   rawScanRequestCheck,
 } from './raw-request.ts'
-import { fillRangeEnds, type RawScan, scanRawRange } from './raw-scan.ts'
+import { fillRangeEnds, type RawScanOptions, scanRawRange } from './raw-scan.ts'
 import { type ReadPool, readPoolCheck } from './read-pool.ts'
 import { checkBoundInRegion, checkKeyInRegion, forEachSequential, readSnapshot } from './region-snapshot.ts'
 import type { RequestContext } from './request.ts'
@@ -101,7 +101,7 @@ const rawStoreOptionsCheck = is.having<RawStoreOptions>({
   maxResultBytes: is.nonNegative,
   quota: is.implementing('ByteQuota', 'tryAcquire', 'acquire'),
 })
-const requestsCheck = is.arrayOf(rawGetRequestCheck)
+const rawGetRequestsCheck = is.arrayOf(rawGetRequestCheck)
 
 /**
  * The raw (non-transactional) key-value API. Each write is atomic, but only writes with `forCas` acquire latches;
@@ -128,10 +128,10 @@ export class RawStore {
     checkArgument('request', request, rawGetRequestCheck)
     const { context, key } = request
     const cf = this.#checkKeys('raw_get', request, [key])
-    const stored = this.#deps.apiVersion.encodeRawKey(key)
+    const encodedKey = this.#deps.apiVersion.encodeRawKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
-      checkKeyInRegion(stored, snapshot.region)
-      return chain(this.#createReader(snapshot).get(cf, stored), (found) => this.#decode(found))
+      checkKeyInRegion(encodedKey, snapshot.region)
+      return chain(this.#createReader(snapshot).get(cf, encodedKey), (found) => this.#decode(found))
     })
   }
 
@@ -143,21 +143,24 @@ export class RawStore {
     checkArgument('request', request, rawBatchGetRequestCheck)
     const { context, keys } = request
     const cf = this.#checkKeys('raw_batch_get', request, keys)
-    const stored = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
+    const encodedKeys = keys.map((key) => this.#deps.apiVersion.encodeRawKey(key))
     return this.#readWithBudget(context, (snapshot, budget) => {
-      for (const key of stored) checkKeyInRegion(key, snapshot.region)
+      for (const key of encodedKeys) checkKeyInRegion(key, snapshot.region)
       const pairs: RawPair[] = []
       const readPage = (page: number) => {
-        const first = page * pageKeyCount
-        return chain(this.#createReader(snapshot).getMany(cf, stored.slice(first, first + pageKeyCount)), (found) => {
-          for (const [index, record] of found.entries()) {
-            const value = this.#decode(record)
-            if (value === undefined) continue
-            const key = keys[first + index]!
-            budget.charge(key, value)
-            pairs.push({ key, value })
-          }
-        })
+        const offset = page * pageKeyCount
+        return chain(
+          this.#createReader(snapshot).getMany(cf, encodedKeys.slice(offset, offset + pageKeyCount)),
+          (found) => {
+            for (const [index, record] of found.entries()) {
+              const value = this.#decode(record)
+              if (value === undefined) continue
+              const key = keys[offset + index]!
+              budget.charge(key, value)
+              pairs.push({ key, value })
+            }
+          },
+        )
       }
       const pageCount = Math.ceil(keys.length / pageKeyCount)
       return chain(repeatTimes(this.#startTimeSlice('raw_batch_get', context), pageCount, readPage), () => pairs)
@@ -170,13 +173,13 @@ export class RawStore {
    * TiKV.
    */
   batchGetCommand(requests: readonly RawGetRequest[]): MaybePromise<readonly RawGetOutcome[]> {
-    checkArgument('requests', requests, requestsCheck)
+    checkArgument('requests', requests, rawGetRequestsCheck)
     const groups = new Map<string, { kv: KvContext; cf: ColumnFamily; indexes: number[] }>()
     for (const [index, request] of requests.entries()) {
       const cf = this.#checkKeys('raw_batch_get_command', request, [request.key])
-      const name = groupKey(request.context.kv, cf)
-      const group = groups.get(name)
-      if (group === undefined) groups.set(name, { kv: request.context.kv, cf, indexes: [index] })
+      const groupId = groupKey(request.context.kv, cf)
+      const group = groups.get(groupId)
+      if (group === undefined) groups.set(groupId, { kv: request.context.kv, cf, indexes: [index] })
       else group.indexes.push(index)
     }
     const outcomes = new Array<RawGetOutcome>(requests.length).fill({})
@@ -231,7 +234,7 @@ export class RawStore {
   scan(request: RawScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawScanRequestCheck)
     const { context, startKey: start, endKey: end, limit } = request
-    this.#count('raw_scan')
+    this.#countCommand('raw_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_scan', [{ start, end }])
     const scan = this.#startScan('raw_scan', request, limit)
     if (limit <= 0) return []
@@ -244,19 +247,19 @@ export class RawStore {
   batchScan(request: RawBatchScanRequest): MaybePromise<readonly RawPair[]> {
     checkArgument('request', request, rawBatchScanRequestCheck)
     const { context, ranges, eachLimit, reverse = false } = request
-    this.#count('raw_batch_scan')
+    this.#countCommand('raw_batch_scan')
     this.#deps.apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_batch_scan', ranges)
     const scan = this.#startScan('raw_batch_scan', request, eachLimit)
     const boundedRanges = fillRangeEnds(ranges, reverse)
     if (eachLimit <= 0) return []
     return this.#readWithBudget(context, (snapshot, budget) => {
-      const all: RawPair[] = []
+      const allPairs: RawPair[] = []
       const scanned = repeatTimes(scan.slice, boundedRanges.length, (index) =>
         chain(scanRawRange(snapshot, boundedRanges[index]!, { ...scan, budget }), (pairs) => {
-          for (const pair of pairs) all.push(pair)
+          for (const pair of pairs) allPairs.push(pair)
         }),
       )
-      return chain(scanned, () => all)
+      return chain(scanned, () => allPairs)
     })
   }
 
@@ -265,27 +268,27 @@ export class RawStore {
     checkArgument('request', request, rawDeleteRangeRequestCheck)
     const { context, startKey: start, endKey: end } = request
     const { apiVersion, scheduler, clock } = this.#deps
-    this.#count('raw_delete_range')
+    this.#countCommand('raw_delete_range')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_delete_range', [{ start, end }])
     const cf = apiVersion.rawColumnFamily(request.cf ?? '')
     const options = executeOptions(context, clock)
-    const first = apiVersion.encodeRawKey(start)
+    const encodedStart = apiVersion.encodeRawKey(start)
     const region = await readSnapshot(this.#deps, context, (snapshot) => snapshot.region)
     // An empty end is replaced by the region's current end. The write carries the region's epoch, so it is rejected if
     // the region has changed since.
-    const last = end.length === 0 ? region.endKey : apiVersion.encodeRawKey(end)
-    checkBoundInRegion(first, region)
-    if (last.length !== 0) {
-      checkBoundInRegion(last, region)
-      const order = compareBytes(first, last)
-      if (order > 0) throw new InvalidRequestRangeError(first, last, region.startKey, region.endKey)
+    const encodedEnd = end.length === 0 ? region.endKey : apiVersion.encodeRawKey(end)
+    checkBoundInRegion(encodedStart, region)
+    if (encodedEnd.length !== 0) {
+      checkBoundInRegion(encodedEnd, region)
+      const order = compareBytes(encodedStart, encodedEnd)
+      if (order > 0) throw new InvalidRequestRangeError(encodedStart, encodedEnd, region.startKey, region.endKey)
       if (order === 0) return
     }
     const contextWithEpoch = { ...context.kv, epoch: context.kv.epoch ?? region.epoch }
     await scheduler.write(
       'raw_delete_range',
       contextWithEpoch,
-      [{ type: 'delete-range', cf, start: first, end: last }],
+      [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }],
       options,
     )
   }
@@ -328,10 +331,10 @@ export class RawStore {
     const { apiVersion } = this.#deps
     const cf = this.#checkKeys('raw_get_key_ttl', request, [key])
     if (!apiVersion.hasTtl) throw new TtlNotEnabledError()
-    const stored = apiVersion.encodeRawKey(key)
+    const encodedKey = apiVersion.encodeRawKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
-      checkKeyInRegion(stored, snapshot.region)
-      return chain(this.#createReader(snapshot).get(cf, stored), (found) => {
+      checkKeyInRegion(encodedKey, snapshot.region)
+      return chain(this.#createReader(snapshot).get(cf, encodedKey), (found) => {
         const now = this.#unixSeconds()
         const decoded = found && apiVersion.decodeRawValue(found, now)
         if (decoded === undefined) return undefined
@@ -345,7 +348,7 @@ export class RawStore {
     checkArgument('request', request, rawChecksumRequestCheck)
     const { context, ranges } = request
     const { apiVersion, checksum } = this.#deps
-    this.#count('raw_checksum')
+    this.#countCommand('raw_checksum')
     apiVersion.checkRanges(context.apiVersion ?? 0, 'raw', 'raw_checksum', ranges)
     const slice = this.#startTimeSlice('raw_checksum', context)
     let xor = 0n
@@ -386,8 +389,8 @@ export class RawStore {
       for (const index of indexes) outcomes[index] = { error }
     }
     const read = (snapshot: KvSnapshot): MaybePromise<void> => {
-      const inside: number[] = []
-      const stored: Uint8Array[] = []
+      const inRegionIndexes: number[] = []
+      const encodedKeys: Uint8Array[] = []
       for (const index of indexes) {
         const key = this.#deps.apiVersion.encodeRawKey(requests[index]!.key)
         try {
@@ -396,12 +399,12 @@ export class RawStore {
           outcomes[index] = { error: error as StrataError }
           continue
         }
-        inside.push(index)
-        stored.push(key)
+        inRegionIndexes.push(index)
+        encodedKeys.push(key)
       }
-      return chain(this.#createReader(snapshot).getMany(cf, stored), (found) => {
-        for (const [at, index] of inside.entries()) {
-          const value = this.#decode(found[at])
+      return chain(this.#createReader(snapshot).getMany(cf, encodedKeys), (found) => {
+        for (const [position, index] of inRegionIndexes.entries()) {
+          const value = this.#decode(found[position])
           if (value !== undefined) outcomes[index] = { value }
         }
       })
@@ -427,7 +430,7 @@ export class RawStore {
     command: string,
     request: Pick<RawScanRequest, 'context' | 'cf' | 'keyOnly' | 'reverse'>,
     limit: number,
-  ): Omit<RawScan, 'budget'> {
+  ): Omit<RawScanOptions, 'budget'> {
     const { apiVersion } = this.#deps
     return {
       apiVersion,
@@ -475,7 +478,7 @@ export class RawStore {
    * Increments the command counter, checks the keys against the API version, and returns the request's column family.
    */
   #checkKeys(command: string, { context, cf = '' }: RawRequest, keys: readonly Uint8Array[]): ColumnFamily {
-    this.#count(command)
+    this.#countCommand(command)
     this.#deps.apiVersion.checkKeys(context.apiVersion ?? 0, 'raw', command, keys)
     return this.#deps.apiVersion.rawColumnFamily(cf)
   }
@@ -489,16 +492,16 @@ export class RawStore {
 
   #putChange(cf: ColumnFamily, key: Uint8Array, value: Uint8Array, ttlSeconds: number | undefined): KeyChange {
     const { apiVersion } = this.#deps
-    const stored = apiVersion.encodeRawValue(value, this.#expiresAt(ttlSeconds))
-    return { type: 'put', cf, key: apiVersion.encodeRawKey(key), value: stored }
+    const encodedValue = apiVersion.encodeRawValue(value, this.#expiresAt(ttlSeconds))
+    return { type: 'put', cf, key: apiVersion.encodeRawKey(key), value: encodedValue }
   }
 
   #deleteChange(cf: ColumnFamily, key: Uint8Array): KeyChange {
     const { apiVersion } = this.#deps
-    const stored = apiVersion.encodeRawKey(key)
+    const encodedKey = apiVersion.encodeRawKey(key)
     return apiVersion.rawVersions === undefined
-      ? { type: 'delete', cf, key: stored }
-      : { type: 'put', cf, key: stored, value: apiVersion.rawVersions.tombstone }
+      ? { type: 'delete', cf, key: encodedKey }
+      : { type: 'put', cf, key: encodedKey, value: apiVersion.rawVersions.tombstone }
   }
 
   #createReader(source: EngineReader): EngineReader {
@@ -524,7 +527,7 @@ export class RawStore {
     return startTimeSlice(command, context, this.#deps, this.#options.readSliceMs)
   }
 
-  #count(command: string): void {
+  #countCommand(command: string): void {
     this.#deps.commandCounter(command)
   }
 }

@@ -8,7 +8,7 @@ const longReadThresholdMs = 50
 const oldestFirstInterval = 4
 
 /** A read that did not finish within its first time slice. */
-export interface LongRead {
+export interface ReadPoolTask {
   /** Resolves when the read may run its next slice. Call `release` when it pauses again. */
   acquire(usedMs: number): Promise<void>
   /** Ends the slice, so that the next read can run. Idempotent. */
@@ -17,8 +17,8 @@ export interface LongRead {
 
 interface WaitingRead {
   readonly sequence: number
-  readonly isLong: boolean
-  readonly begin: () => void
+  readonly isLowPriority: boolean
+  readonly resume: () => void
 }
 
 export const readPoolCheck = is.implementing('ReadPool', 'enter')
@@ -36,7 +36,7 @@ export class ReadPool {
   #waiting: WaitingRead[] = []
   #nextSequence = 0
   #sliceCount = 0
-  #isServing = false
+  #isDispatching = false
   #endSlice = () => {}
 
   constructor(clock: Clock) {
@@ -44,14 +44,14 @@ export class ReadPool {
     this.#clock = clock
   }
 
-  enter(): LongRead {
+  enter(): ReadPoolTask {
     const sequence = this.#nextSequence++
     let end: (() => void) | undefined
     return {
       acquire: async (usedMs) => {
         await new Promise<void>((resolve) => {
-          this.#waiting.push({ sequence, isLong: usedMs > longReadThresholdMs, begin: resolve })
-          void this.#serve()
+          this.#waiting.push({ sequence, isLowPriority: usedMs > longReadThresholdMs, resume: resolve })
+          void this.#dispatch()
         })
         end = this.#endSlice
       },
@@ -62,23 +62,24 @@ export class ReadPool {
     }
   }
 
-  async #serve(): Promise<void> {
-    if (this.#isServing) return
-    this.#isServing = true
+  async #dispatch(): Promise<void> {
+    if (this.#isDispatching) return
+    this.#isDispatching = true
     while (this.#waiting.length > 0) {
       await sleep(this.#clock, 0)
       const ended = new Promise<void>((resolve) => {
         this.#endSlice = resolve
       })
-      this.#takeNext().begin()
+      this.#takeNext().resume()
       await ended
     }
-    this.#isServing = false
+    this.#isDispatching = false
   }
 
   #takeNext(): WaitingRead {
-    const isOldestDue = ++this.#sliceCount % oldestFirstInterval === 0
-    const rank = ({ isLong, sequence }: WaitingRead) => (isLong && !isOldestDue ? this.#nextSequence : 0) + sequence
+    const ignoresPriority = ++this.#sliceCount % oldestFirstInterval === 0
+    const rank = ({ isLowPriority, sequence }: WaitingRead) =>
+      (isLowPriority && !ignoresPriority ? this.#nextSequence : 0) + sequence
     const next = this.#waiting.reduce((first, other) => (rank(other) < rank(first) ? other : first))
     this.#waiting = this.#waiting.filter((waiting) => waiting !== next)
     return next

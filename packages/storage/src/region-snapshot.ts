@@ -25,19 +25,22 @@ export function readSnapshot<T>(
   read: (snapshot: KvSnapshot) => MaybePromise<T>,
   replicaRead?: ReplicaRead,
 ): MaybePromise<T> {
-  const requested = kv.snapshot(context, replicaRead)
-  return chain(isPromise(requested) && limitMs > 0 ? withTimeout(requested, clock, limitMs) : requested, (snapshot) => {
-    let result: MaybePromise<T>
-    try {
-      result = read(snapshot)
-    } catch (error) {
+  const pendingSnapshot = kv.snapshot(context, replicaRead)
+  return chain(
+    isPromise(pendingSnapshot) && limitMs > 0 ? withTimeout(pendingSnapshot, clock, limitMs) : pendingSnapshot,
+    (snapshot) => {
+      let result: MaybePromise<T>
+      try {
+        result = read(snapshot)
+      } catch (error) {
+        snapshot.release()
+        throw error
+      }
+      if (isPromise(result)) return result.finally(() => snapshot.release())
       snapshot.release()
-      throw error
-    }
-    if (isPromise(result)) return result.finally(() => snapshot.release())
-    snapshot.release()
-    return result
-  })
+      return result
+    },
+  )
 }
 
 function withTimeout(snapshot: Promise<KvSnapshot>, clock: Clock, timeoutMs: number): Promise<KvSnapshot> {
@@ -49,7 +52,7 @@ function withTimeout(snapshot: Promise<KvSnapshot>, clock: Clock, timeoutMs: num
     })
     snapshot
       .finally(() => timer.cancel())
-      .then((taken) => (hasTimedOut ? taken.release() : resolve(taken)))
+      .then((resolvedSnapshot) => (hasTimedOut ? resolvedSnapshot.release() : resolve(resolvedSnapshot)))
       .catch(reject)
   })
 }

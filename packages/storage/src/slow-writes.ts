@@ -14,7 +14,7 @@ export interface WriteWaitTimes {
   /** Throttled by flow control because of a compaction backlog. */
   readonly flowControlMs: number
   /** Waiting for Raft: log append, replication to a quorum, and apply. */
-  readonly logMs: number
+  readonly raftMs: number
 }
 
 /** A write command that exceeded the slow log threshold. */

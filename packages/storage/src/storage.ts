@@ -148,7 +148,7 @@ export const defaultStorageOptions: StorageOptions = {
 /** Properties of a client's request that apply to any write command. */
 export interface ExecuteContext extends Omit<RequestContext, 'kv'> {
   /** The client's raw keys, to be checked against the API version. TiKV does this for prewrites and pessimistic locks only. */
-  readonly checkedKeys?: readonly Uint8Array[]
+  readonly keysToCheck?: readonly Uint8Array[]
 }
 
 const storageDepsCheck = is.object<StorageDeps>({
@@ -179,7 +179,7 @@ const storageOptionsCheck = is.object<StorageOptions>({
 const apiVersionCheck = is.implementing('ApiVersion', 'checkKeys', 'checkRanges')
 const commandCheck = is.implementing('WriteCommand', 'process')
 const executeContextCheck = is.having<ExecuteContext>({
-  checkedKeys: is.optional(is.byteArrays),
+  keysToCheck: is.optional(is.byteArrays),
   signal: is.optional(is.abortSignal),
   apiVersion: is.optional(is.anyNumber),
   requestSource: is.optional(is.string),
@@ -206,7 +206,7 @@ export class Storage {
   readonly rawWritesInFlight: RawWritesInFlight
   readonly #deps: StorageDeps
   readonly #pessimisticLocks: PessimisticLockOptions
-  readonly #count: CommandCounter
+  readonly #commandCounter: CommandCounter
   readonly #scheduler: CommandScheduler
   readonly #reads: TxnReads
   readonly #rangeDeletes: RangeDeletes
@@ -220,26 +220,30 @@ export class Storage {
     this.#deps = deps
     this.apiVersion = deps.apiVersion
     this.#pessimisticLocks = options.pessimisticLocks
-    const count = createCommandCounter(deps.telemetry)
+    const commandCounter = createCommandCounter(deps.telemetry)
     const concurrency = createConcurrencyManager(deps)
     const scheduler = new CommandScheduler({ ...deps, concurrency }, options)
-    this.#count = count
+    this.#commandCounter = commandCounter
     this.#scheduler = scheduler
     this.concurrency = concurrency
     this.replicaReadGuard = replicaReadGuard(concurrency)
     const limits = { ...options, quota: deps.responseQuota ?? new ByteQuota(defaultResponseQuotaBytes) }
     const readPool = new ReadPool(deps.clock)
-    this.#reads = new TxnReads({ ...deps, concurrency, readPool, commandCounter: count }, limits)
-    this.#rangeDeletes = new RangeDeletes({ ...deps, scheduler, commandCounter: count })
+    this.#reads = new TxnReads({ ...deps, concurrency, readPool, commandCounter }, limits)
+    this.#rangeDeletes = new RangeDeletes({ ...deps, scheduler, commandCounter })
     const { kv, apiVersion } = deps
     const inFlight = new RawWriteTracker(new BatchTsoProvider(deps, options.rawTimestamps))
-    const maxTsSync = new MaxTsSync({ ...deps, concurrency, onTimestamp: (newest) => inFlight.advanceMinTs(newest) })
+    const maxTsSync = new MaxTsSync({
+      ...deps,
+      concurrency,
+      onTimestamp: (timestamp) => inFlight.advanceMinTs(timestamp),
+    })
     this.#maxTsSync = maxTsSync
     this.rawWritesInFlight = inFlight
     this.#createRawStore = (version, maxKeyBytes = options.maxKeyBytes) => {
       const { rawVersions: format } = version
       const writer = format === undefined ? kv : new RawVersionWriter({ kv, format, inFlight, maxTsSync })
-      const rawDeps = { ...deps, apiVersion: version, scheduler, writer, readPool, commandCounter: count }
+      const rawDeps = { ...deps, apiVersion: version, scheduler, writer, readPool, commandCounter }
       return new RawStore(rawDeps, { ...limits, maxKeyBytes })
     }
     this.raw = this.#createRawStore(apiVersion)
@@ -269,8 +273,8 @@ export class Storage {
    * Resolves when the PD timestamp request for all regions reported to `observer` has succeeded or failed. Failed
    * requests are retried in the background.
    */
-  awaitMaxTs(): Promise<void> {
-    return this.#maxTsSync.awaitAttempt()
+  awaitMaxTsSync(): Promise<void> {
+    return this.#maxTsSync.awaitSyncAttempt()
   }
 
   /** Returns `undefined` when the key has no value. @throws KeyIsLockedError, WriteConflictError (isolation level `rc-check-ts`) */
@@ -325,10 +329,10 @@ export class Storage {
   execute<R>(command: WriteCommand<R>, context: ExecuteContext = {}): Promise<R> {
     checkArgument('command', command, commandCheck)
     checkArgument('context', context, executeContextCheck)
-    this.#count(command.name)
-    if (context.checkedKeys !== undefined) {
+    this.#commandCounter(command.name)
+    if (context.keysToCheck !== undefined) {
       try {
-        this.#deps.apiVersion.checkKeys(context.apiVersion ?? 0, 'txn', command.name, context.checkedKeys)
+        this.#deps.apiVersion.checkKeys(context.apiVersion ?? 0, 'txn', command.name, context.keysToCheck)
       } catch (error) {
         return Promise.reject(error)
       }
@@ -336,9 +340,9 @@ export class Storage {
     const executed = this.#scheduler.execute(command, executeOptions(context, this.#deps.clock))
     if (command.commitWaitTs === undefined) return executed
     return executed.then(async (response) => {
-      const { bound } = this.concurrency
+      const { maxTsBound } = this.concurrency
       const timestamp = command.commitWaitTs!(response)
-      if (bound.isIssued(timestamp) || (await bound.awaitIssued(timestamp))) return response
+      if (maxTsBound.isIssued(timestamp) || (await maxTsBound.awaitIssued(timestamp))) return response
       // The write is durable, but a transaction that starts now might not see it, so it must not be acknowledged.
       throw new WriteOutcomeUnknownError(command.kv.regionId, 'deadline')
     })
@@ -361,8 +365,8 @@ export class Storage {
   async lockKeys(request: PessimisticLockRequest): Promise<readonly LockedKeyResult[]> {
     checkArgument('request', request, pessimisticLockRequestCheck)
     const command = pessimisticLockCommand(request, { ...this.#pessimisticLocks })
-    const checkedKeys = request.keys.map(({ key }) => key)
-    const result = await this.execute(command, { ...request.context, checkedKeys })
+    const keysToCheck = request.keys.map(({ key }) => key)
+    const result = await this.execute(command, { ...request.context, keysToCheck })
     if (result.type === 'locked') return result.results
     throw errorAfterWait(request, result.blocker, await result.wait)
   }
@@ -396,6 +400,6 @@ export class Storage {
   async close(): Promise<void> {
     this.#maxTsSync.close()
     await this.#scheduler.close()
-    this.concurrency.bound.close()
+    this.concurrency.maxTsBound.close()
   }
 }

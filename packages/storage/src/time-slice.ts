@@ -1,7 +1,7 @@
 import { type Clock, chain, isPromise, type MaybePromise, ServerIsBusyError, sleep } from '@stratakv/core'
 import { CommandCancelledError } from './errors.ts'
 import { deadlineOf, type ExecutionLimits } from './execution-limits.ts'
-import type { LongRead, ReadPool } from './read-pool.ts'
+import type { ReadPool, ReadPoolTask } from './read-pool.ts'
 
 /**
  * Divides a long read into slices with pauses in between. Everything else runs on the same event loop, Raft
@@ -41,16 +41,16 @@ export function startTimeSlice(
   const deadline = deadlineOf(limits, clock)
   let startedAt = clock.now()
   let usedMs = 0
-  let read: LongRead | undefined
-  const release = () => read?.release()
+  let poolTask: ReadPoolTask | undefined
+  const release = () => poolTask?.release()
   return {
     isExhausted: () => clock.now() >= startedAt + sliceMs,
     release,
     async pause() {
       usedMs += clock.now() - startedAt
       release()
-      read ??= readPool?.enter()
-      await (read === undefined ? sleep(clock, 0) : read.acquire(usedMs))
+      poolTask ??= readPool?.enter()
+      await (poolTask === undefined ? sleep(clock, 0) : poolTask.acquire(usedMs))
       startedAt = clock.now()
       if (limits.signal?.aborted) throw new CommandCancelledError(command)
       if (deadline !== undefined && startedAt >= deadline) throw new ServerIsBusyError('deadline is exceeded')
@@ -86,10 +86,10 @@ export function repeatTimes(
 async function repeatAsync(
   slice: TimeSlice,
   step: () => MaybePromise<boolean>,
-  first: MaybePromise<boolean>,
+  firstResult: MaybePromise<boolean>,
 ): Promise<void> {
   try {
-    for (let hasMore = await first; hasMore; ) {
+    for (let hasMore = await firstResult; hasMore; ) {
       if (slice.isExhausted()) await slice.pause()
       const next = step()
       hasMore = isPromise(next) ? await next : next

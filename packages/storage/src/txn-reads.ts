@@ -83,30 +83,30 @@ export class TxnReads {
 
   get({ context, key, version }: GetRequest): MaybePromise<Uint8Array | undefined> {
     this.#countAndCheckKeys('get', context, [key])
-    const stored = encodeKey(key)
+    const encodedKey = encodeKey(key)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
-    this.#checkMemoryLock(stored, view)
+    this.#checkMemoryLock(encodedKey, view)
     const replicaRead = needsReplicaReadCheck(context)
-      ? { readTs: version, ranges: [singleKeyRange(stored)] }
+      ? { readTs: version, ranges: [singleKeyRange(encodedKey)] }
       : undefined
     const read = (snapshot: KvSnapshot) => {
-      checkKeyInRegion(stored, snapshot.region)
+      checkKeyInRegion(encodedKey, snapshot.region)
       this.#deps.checkSafePoint?.(version)
-      return pointGet(snapshot, stored, view)
+      return pointGet(snapshot, encodedKey, view)
     }
     return readSnapshot(this.#deps, context, read, replicaRead)
   }
 
   batchGet({ context, keys, version }: BatchGetRequest): MaybePromise<readonly KvPair[]> {
     this.#countAndCheckKeys('batch_get', context, keys)
-    const stored = keys.map(encodeKey)
+    const encodedKeys = keys.map(encodeKey)
     const view = readView(version, context)
     this.#deps.concurrency.updateMaxTs(version)
-    for (const key of stored) this.#checkMemoryLock(key, view)
+    for (const key of encodedKeys) this.#checkMemoryLock(key, view)
     const slice = this.#startTimeSlice('batch_get', context)
     const replicaRead = needsReplicaReadCheck(context)
-      ? { readTs: version, ranges: stored.map(singleKeyRange) }
+      ? { readTs: version, ranges: encodedKeys.map(singleKeyRange) }
       : undefined
     const read = (snapshot: KvSnapshot, budget: ResponseBudget) => {
       const pairs: KvPair[] = []
@@ -117,14 +117,14 @@ export class TxnReads {
         chargePair(budget, pair)
         pairs.push(pair)
       }
-      for (const key of stored) checkKeyInRegion(key, snapshot.region)
+      for (const key of encodedKeys) checkKeyInRegion(key, snapshot.region)
       this.#deps.checkSafePoint?.(version)
       let readCount = 0
       const done = repeat(slice, () =>
-        chain(batchGet(snapshot, stored.slice(readCount, readCount + pageEntryCount), view), (outcomes) => {
-          for (const [at, outcome] of outcomes.entries()) add(outcome, readCount + at)
+        chain(batchGet(snapshot, encodedKeys.slice(readCount, readCount + pageEntryCount), view), (outcomes) => {
+          for (const [offset, outcome] of outcomes.entries()) add(outcome, readCount + offset)
           readCount += outcomes.length
-          return readCount < stored.length
+          return readCount < encodedKeys.length
         }),
       )
       return chain(done, () => pairs)
@@ -168,8 +168,8 @@ export class TxnReads {
     return this.#readWithBudget(context, (snapshot, budget) => {
       let start = range.start
       const done = repeat(slice, () => {
-        const wantedCount = limit === 0 ? pageEntryCount : Math.min(pageEntryCount, limit - found.length)
-        const scan = { start, end: range.end, maxTs: maxVersion, limit: wantedCount }
+        const pageLimit = limit === 0 ? pageEntryCount : Math.min(pageEntryCount, limit - found.length)
+        const scan = { start, end: range.end, maxTs: maxVersion, limit: pageLimit }
         const page = scanLocks(snapshot, scan, snapshot.locks)
         return chain(page, ({ locks, hasMore }) => {
           for (const { key, lock } of locks) {
@@ -189,10 +189,10 @@ export class TxnReads {
 
   mvccGetByKey({ context, key }: MvccGetByKeyRequest): MaybePromise<KeyHistory> {
     this.#deps.commandCounter('mvcc_get_by_key')
-    const stored = encodeKey(key)
+    const encodedKey = encodeKey(key)
     return readSnapshot(this.#deps, context, (snapshot) => {
-      checkKeyInRegion(stored, snapshot.region)
-      return keyHistory(snapshot, stored, snapshot.locks)
+      checkKeyInRegion(encodedKey, snapshot.region)
+      return keyHistory(snapshot, encodedKey, snapshot.locks)
     })
   }
 
@@ -202,10 +202,13 @@ export class TxnReads {
   }: MvccGetByStartTsRequest): MaybePromise<{ readonly key: Uint8Array; readonly history: KeyHistory } | undefined> {
     this.#deps.commandCounter('mvcc_get_by_start_ts')
     return readSnapshot(this.#deps, context, (snapshot) =>
-      chain(findKeyByStartTs(snapshot, startTs), (stored) =>
-        stored === undefined
+      chain(findKeyByStartTs(snapshot, startTs), (encodedKey) =>
+        encodedKey === undefined
           ? undefined
-          : chain(keyHistory(snapshot, stored, snapshot.locks), (history) => ({ key: decodeKey(stored), history })),
+          : chain(keyHistory(snapshot, encodedKey, snapshot.locks), (history) => ({
+              key: decodeKey(encodedKey),
+              history,
+            })),
       ),
     )
   }
@@ -241,15 +244,15 @@ export class TxnReads {
     let visibleCount = 0
     const readPage = () => {
       // With sampling, only one entry in `sampleStep` is used, so the page has to be larger. Entries beyond the limit are dropped.
-      const wantedCount = Math.min(pageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
-      return chain(scanner.scan({ limit: wantedCount }), (entries) => {
+      const pageLimit = Math.min(pageEntryCount, (limit - pairs.length) * Math.max(1, sampleStep))
+      return chain(scanner.scan({ limit: pageLimit }), (entries) => {
         for (const entry of entries) {
           if (entry.error === undefined && sampleStep > 1 && visibleCount++ % sampleStep !== 0) continue
           chargePair(budget, entry)
           pairs.push(entry)
           if (pairs.length === limit) return false
         }
-        return entries.length === wantedCount
+        return entries.length === pageLimit
       })
     }
     let done: MaybePromise<void>

@@ -22,7 +22,7 @@ export class VersionDensity {
   #versionsPerKey = 1
 
   /** Estimated number of engine entries (versions) that must be read to get `keyCount` keys. */
-  entriesFor(keyCount: number): number {
+  estimateEntryCount(keyCount: number): number {
     return Math.ceil(keyCount * (1 + (this.#versionsPerKey - 1) * readaheadMargin))
   }
 

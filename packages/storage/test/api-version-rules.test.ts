@@ -35,7 +35,7 @@ const txnCalls: Readonly<Record<string, Call>> = {
   prewrite: (storage, context, key) => {
     const mutations = [{ kind: 'put' as const, key, value }]
     const command = prewriteCommand({ context, mutations, primary: key, startTs: 9n, lockTtlMs: 1 })
-    return storage.execute(command, { ...context, checkedKeys: [key] })
+    return storage.execute(command, { ...context, keysToCheck: [key] })
   },
   pessimisticLock: (storage, context, key) =>
     storage.lockKeys({ context, keys: [{ key }], primary: key, startTs: 9n, forUpdateTs: 9n, lockTtlMs: 1 }),

@@ -299,11 +299,11 @@ describe('a lock wait', () => {
       startTs: 6n,
       lockTs: 5n,
       key: bytes('a'),
-      heldKeyHash: 77n,
+      deadlockKeyHash: 77n,
       chain: [],
     })
     await flushPromises()
-    waits.endFirst({ type: 'deadlock', heldKeyHash: 77n, chain: [] })
+    waits.endFirst({ type: 'deadlock', deadlockKeyHash: 77n, chain: [] })
     await notified
   })
 

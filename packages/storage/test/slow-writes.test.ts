@@ -68,14 +68,14 @@ describe('slow writes', () => {
         regionId: context.regionId,
         startedAt: 0,
         durationMs: 120,
-        waits: { latchesMs: 0, snapshotMs: 30, readMs: 0, flowControlMs: 0, logMs: 90 },
+        waits: { latchesMs: 0, snapshotMs: 30, readMs: 0, flowControlMs: 0, raftMs: 90 },
       },
       {
         name: 'second',
         regionId: context.regionId,
         startedAt: 0,
         durationMs: 240,
-        waits: { latchesMs: 120, snapshotMs: 30, readMs: 0, flowControlMs: 0, logMs: 90 },
+        waits: { latchesMs: 120, snapshotMs: 30, readMs: 0, flowControlMs: 0, raftMs: 90 },
       },
     ])
   })

@@ -15,7 +15,7 @@ export interface StorageFixture {
 /** Notifies the storage that its store leads these regions. Resolves after the first attempt to sync max_ts. */
 export function lead(storage: Storage, ...regionIds: readonly RegionId[]): Promise<void> {
   for (const id of regionIds) storage.observer.onBecomeLeader?.({ ...wholeRegion, id }, 5, true)
-  return storage.awaitMaxTs()
+  return storage.awaitMaxTsSync()
 }
 
 /** A storage on a memory engine, API V1, nothing throttled, max_ts synced. */

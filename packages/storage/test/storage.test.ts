@@ -98,15 +98,15 @@ describe('an unsafe destroy range', () => {
 })
 
 describe('the facade', () => {
-  it('checks the API version of a command that has checkedKeys', async () => {
+  it('checks the API version of a command that has keysToCheck', async () => {
     const { storage, kv } = storageOn()
     const mutations = [{ kind: 'put' as const, key: bytes('k'), value: bytes('v') }]
     const command = () => prewriteCommand({ context, mutations, primary: bytes('k'), startTs: 10n, lockTtlMs: 1 })
-    await expect(storage.execute(command(), { apiVersion: 2, checkedKeys: [bytes('k')] })).rejects.toThrow(
+    await expect(storage.execute(command(), { apiVersion: 2, keysToCheck: [bytes('k')] })).rejects.toThrow(
       ApiVersionNotMatchedError,
     )
     expect(kv.writes).toEqual([])
-    await storage.execute(command(), { apiVersion: 0, checkedKeys: [bytes('k')] })
+    await storage.execute(command(), { apiVersion: 0, keysToCheck: [bytes('k')] })
     expect(kv.writes).toHaveLength(1)
   })
 

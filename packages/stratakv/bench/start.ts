@@ -20,7 +20,7 @@ const directory = await mkdtemp(join(tmpdir(), 'stratakv-start-'))
 
 interface StartupResult {
   readonly readyMs: number
-  readonly stoppedMs: number
+  readonly shutdownMs: number
   /** Resident memory after startup. 0 on systems without /proc. */
   readonly residentMiB: number
 }
@@ -39,7 +39,7 @@ async function measureStartup(): Promise<StartupResult> {
   const [code] = await exited
   if (code !== 0) throw new Error(`the node exited with code ${code}`)
   const residentMiB = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1] ?? 0) / 1024
-  return { readyMs, stoppedMs: clock.now() - signalledAt, residentMiB }
+  return { readyMs, shutdownMs: clock.now() - signalledAt, residentMiB }
 }
 
 function median(values: readonly number[]): number {
@@ -55,7 +55,7 @@ const results = [
   ['first-start', first.readyMs, 'ms'],
   ['warm-start', median(warm.map(({ readyMs }) => readyMs)), 'ms'],
   ['warm-start-slowest', Math.max(...warm.map(({ readyMs }) => readyMs)), 'ms'],
-  ['clean-stop', median(warm.map(({ stoppedMs }) => stoppedMs)), 'ms'],
+  ['clean-stop', median(warm.map(({ shutdownMs }) => shutdownMs)), 'ms'],
   ['idle-resident', median(warm.map(({ residentMiB }) => residentMiB)), 'MiB'],
 ] as const
 const header = {

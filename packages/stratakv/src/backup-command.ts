@@ -34,14 +34,14 @@ interface BackupFlags extends SecurityFlags, KeyspaceFlags {
 /** Creates the dependencies of backup and restore, except for the cluster connection. */
 export function createBackupDeps() {
   const clock = systemClock()
-  const line = new ProgressLine(process.stderr, clock)
+  const progressLine = new ProgressLine(process.stderr, clock)
   return {
     fs: createNodeFileSystem(),
     clock,
     random: systemRandom(),
     checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
     onProgress: (progress: Parameters<typeof formatProgress>[0]) =>
-      line.show(formatProgress(progress), progress.isDone),
+      progressLine.show(formatProgress(progress), progress.isDone),
   }
 }
 
@@ -133,7 +133,7 @@ export function formatBackupSummary(
   if (json) {
     return `${JSON.stringify({ directory, mode, apiVersion, keyspace, ts: `${ts}`, clusterId: `${clusterId}`, createdBy, files: files.length, count, bytes, crc64Xor: `${crc64Xor}` })}\n`
   }
-  const when = mode === 'txn' ? ` as of ${ts}` : ', raw'
-  const where = apiVersion === 'v2' ? `, keyspace ${keyspace}` : ''
-  return `${action}: ${directory}, cluster ${clusterId}${where}${when}, ${count} pairs, ${bytes} bytes, checksum ${crc64Xor}\n`
+  const timestampSuffix = mode === 'txn' ? ` as of ${ts}` : ', raw'
+  const keyspaceSuffix = apiVersion === 'v2' ? `, keyspace ${keyspace}` : ''
+  return `${action}: ${directory}, cluster ${clusterId}${keyspaceSuffix}${timestampSuffix}, ${count} pairs, ${bytes} bytes, checksum ${crc64Xor}\n`
 }

@@ -86,14 +86,14 @@ const interruptedExitCode = 130
  * process immediately.
  */
 export async function runInterruptibly(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
-  const abort = new AbortController()
-  const interrupt = () => abort.abort()
+  const abortController = new AbortController()
+  const interrupt = () => abortController.abort()
   const signals = ['SIGINT', 'SIGTERM'] as const
   for (const name of signals) process.once(name, interrupt)
   try {
-    await work(abort.signal)
+    await work(abortController.signal)
   } catch (error) {
-    const isInterrupted = abort.signal.aborted
+    const isInterrupted = abortController.signal.aborted
     const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
     const message = isInterrupted ? 'interrupted: run the same command again' : text
     process.stderr.write(`error: ${message}\n`)

@@ -43,7 +43,7 @@ export async function connectCluster(
   deps: { readonly clock: Clock; readonly random: Random },
   endpoints: readonly string[],
   security?: ChannelSecurityOptions,
-  { keyspace: name, ttl }: KeyspaceFlags = {},
+  { keyspace: keyspaceName, ttl }: KeyspaceFlags = {},
 ): Promise<ClusterConnection> {
   const rpc = grpcRpc(deps, security === undefined ? {} : { security })
   const placementDriver = new PdClient({ ...deps, rpc }, { endpoints, failFast: true })
@@ -54,13 +54,13 @@ export async function connectCluster(
     await rpc.close()
   }
   try {
-    const keyspace = name === undefined ? undefined : await findKeyspace(placementDriver, name)
+    const keyspace = keyspaceName === undefined ? undefined : await findKeyspace(placementDriver, keyspaceName)
     client = createClient(
       { ...deps, rpc, placementDriver, telemetry: noTelemetry() },
       { requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes }, keyspace },
     )
-    const hasTtl = async () => ttl ?? (name !== undefined || (await readTtlSetting(placementDriver)))
-    const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })
+    const hasTtl = async () => ttl ?? (keyspaceName !== undefined || (await readTtlSetting(placementDriver)))
+    const cluster = await ClientCluster.open({ client, placementDriver, keyspace: keyspaceName, hasTtl })
     return { cluster, [Symbol.asyncDispose]: close }
   } catch (error) {
     await close()

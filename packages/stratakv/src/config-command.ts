@@ -17,10 +17,10 @@ export function configCommand(): Command {
 function renderDefaultConfig(): string {
   const tables = new Map<string, string[]>()
   for (const { key, default: value, doc } of describeKeys()) {
-    const dot = key.lastIndexOf('.')
-    const table = key.slice(0, Math.max(0, dot))
+    const dotIndex = key.lastIndexOf('.')
+    const table = key.slice(0, Math.max(0, dotIndex))
     const lines = tables.get(table) ?? []
-    lines.push(`# ${doc}`, `# ${key.slice(dot + 1)} = ${value}`, '')
+    lines.push(`# ${doc}`, `# ${key.slice(dotIndex + 1)} = ${value}`, '')
     tables.set(table, lines)
   }
   // Keys without a table come first, because in TOML every key after a table header belongs to that table.

@@ -33,7 +33,7 @@ export function doctorCommand(): Command {
 async function runDoctor(flags: DoctorFlags): Promise<void> {
   const directory = flags.dataDir ?? defaultConfig()['storage.data-dir']
   const clock = systemClock()
-  const line = new ProgressLine(process.stderr, clock)
+  const progressLine = new ProgressLine(process.stderr, clock)
   try {
     const report = await inspectDataDirectory(
       {
@@ -41,7 +41,7 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
         clock,
         checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
         onProgress: ({ phase, done, total }) =>
-          line.show(
+          progressLine.show(
             phase === 'records'
               ? `records: ${done} checked`
               : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% checked`,
@@ -54,12 +54,12 @@ async function runDoctor(flags: DoctorFlags): Promise<void> {
         ...(flags.scratch === undefined ? {} : { tempDirectory: flags.scratch }),
       },
     )
-    line.end()
+    progressLine.end()
     process.stdout.write(flags.json ? `${formatDoctorJson(report)}\n` : formatDoctorReport(report))
     const isHealthy = report.findings.every(({ severity }) => severity === 'info')
     process.exitCode = isHealthy ? doctorExitCodes.healthy : doctorExitCodes.findings
   } catch (error) {
-    line.end()
+    progressLine.end()
     if (flags.json) {
       const [code, message] = error instanceof StrataError ? [error.code, error.message] : ['UNEXPECTED', String(error)]
       process.stdout.write(`${JSON.stringify({ directory, error: { code, message } })}\n`)

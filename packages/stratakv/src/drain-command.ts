@@ -37,7 +37,7 @@ export function drainCommand(): Command {
 
 function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
   return withErrorReporting(async () => {
-    const [timeoutMs, seconds] = [
+    const [timeoutMs, durationSeconds] = [
       parseSecondsFlag('--timeout', flags.timeout) * 1000,
       parseSecondsFlag('--for', flags.for),
     ]
@@ -62,7 +62,7 @@ function drain(idOrAddress: string, flags: DrainFlags): Promise<void> {
         print(`${name} is back`)
         return
       }
-      const outcome = await drainer.begin(target, seconds)
+      const outcome = await drainer.begin(target, durationSeconds)
       if (outcome === 'already-evicted')
         print(`${name}: evict-leader-scheduler is already evicting its leaders, until that scheduler is removed`)
       else print(`${name}: evicting leaders until it restarts, for at most ${flags.for}`)

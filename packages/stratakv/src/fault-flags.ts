@@ -21,7 +21,7 @@ export function addFaultFlags(command: Command, isHidden = false): Command {
   const flags = [
     new Option('--faults', "enable fault injection over HTTP, at /faults on each store's status port"),
     new Option('--fault <rule>', 'an initial fault rule, such as "KvPrewrite: ServerIsBusy 10%"; repeatable')
-      .argParser((value, before: readonly string[]) => [...before, value])
+      .argParser((value, previous: readonly string[]) => [...previous, value])
       .default([]),
     new Option('--fault-seed <number>', 'random seed; the same seed injects the same faults (default: random)'),
     new Option(

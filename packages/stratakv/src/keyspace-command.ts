@@ -154,9 +154,9 @@ function keyspacePath(name: string, resource: 'config' | 'state'): string {
 function parseConfigEntries(entries: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     entries.map((entry) => {
-      const at = entry.indexOf('=')
-      if (at < 1) throw new ConfigEntryError(entry)
-      return [entry.slice(0, at), entry.slice(at + 1)]
+      const separatorIndex = entry.indexOf('=')
+      if (separatorIndex < 1) throw new ConfigEntryError(entry)
+      return [entry.slice(0, separatorIndex), entry.slice(separatorIndex + 1)]
     }),
   )
 }

@@ -43,17 +43,17 @@ function showLocks(flags: LocksFlags): Promise<void> {
     try {
       const stores = await placementDriver.stores({ includeTombstones: false })
       const token = await readToken(placementDriver.records, deps.random)
-      const all = await Promise.all(
+      const storeLocks = await Promise.all(
         stores.map(
           async (store): Promise<StoreLocks> => ({ storeId: store.id, locks: await fetchLocks(store, token, flags) }),
         ),
       )
       if (flags.json) {
-        for (const { storeId, locks } of all) {
+        for (const { storeId, locks } of storeLocks) {
           const result = locks instanceof Error ? { error: locks.message } : locks
           process.stdout.write(`${JSON.stringify({ store_id: storeId, ...result })}\n`)
         }
-      } else process.stdout.write(formatLocks(all, clock.unixMs()))
+      } else process.stdout.write(formatLocks(storeLocks, clock.unixMs()))
     } finally {
       placementDriver.close()
       await rpc.close()

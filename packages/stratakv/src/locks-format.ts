@@ -37,9 +37,9 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
     rows.push(...toRows(locks, expired, unixMs))
     deadlocks.push(...locks.deadlocks)
     if (locks.locks.length < locks.lock_count) {
-      const more = locks.is_complete ? '' : 'more than '
+      const lowerBoundPrefix = locks.is_complete ? '' : 'more than '
       truncationNotes.push(
-        `store ${storeId}: showing the ${locks.locks.length} oldest of ${more}${locks.lock_count} locks`,
+        `store ${storeId}: showing the ${locks.locks.length} oldest of ${lowerBoundPrefix}${locks.lock_count} locks`,
       )
     }
   }
@@ -74,11 +74,11 @@ function toRows({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>,
 
 function formatTable(rows: readonly Row[]): string[] {
   const all = [headerRow, ...rows]
-  const keyChars = Math.max(...all.map(({ key }) => key.length))
-  const holderChars = Math.max(...all.map(({ holder }) => holder.length))
+  const keyWidth = Math.max(...all.map(({ key }) => key.length))
+  const holderWidth = Math.max(...all.map(({ holder }) => holder.length))
   return all.flatMap(({ key, holder, waiters }) =>
-    (waiters.length === 0 ? [''] : waiters).map((waiter, at) =>
-      `${(at === 0 ? key : '').padEnd(keyChars)}  ${(at === 0 ? holder : '').padEnd(holderChars)}  ${waiter}`.trimEnd(),
+    (waiters.length === 0 ? [''] : waiters).map((waiter, index) =>
+      `${(index === 0 ? key : '').padEnd(keyWidth)}  ${(index === 0 ? holder : '').padEnd(holderWidth)}  ${waiter}`.trimEnd(),
     ),
   )
 }

@@ -16,7 +16,7 @@ interface MigrateFlags extends SecurityFlags {
 }
 
 interface ApiV2Flags extends MigrateFlags {
-  readonly runCheckOnly?: boolean
+  readonly check?: boolean
 }
 
 /**
@@ -29,7 +29,7 @@ export function migrateCommand(): Command {
       'Migrate the raw keys of a running cluster from API V1 to API V2. Both V1 and V2 clients are served until "commit". Safe to interrupt and rerun.',
     )
     .option('--check', 'only check whether the cluster can be migrated, and list any blocking keys')
-    .action((flags: ApiV2Flags) => (flags.runCheckOnly ? runCheckOnly(flags) : startMigration(flags)))
+    .action((flags: ApiV2Flags) => (flags.check ? runCheckOnly(flags) : startMigration(flags)))
   const commit = withConnectionFlags(new Command('commit'))
     .description('Stop serving API V1 clients and remove the old data. Irreversible.')
     .action((_: MigrateFlags, command: Command) => commitMigration(command.optsWithGlobals()))
@@ -108,7 +108,7 @@ function summarizeKeyCheck({ blockingKeys, blockingKeyCount, rawKeyCount, tidbKe
 
 function runCheckOnly(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, print }) => {
-    const { phase } = (await migration.readView()).state
+    const { phase } = (await migration.readStatus()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
     print(summarizeKeyCheck(await checkKeys()))
   })
@@ -116,7 +116,7 @@ function runCheckOnly(flags: ApiV2Flags): Promise<void> {
 
 function startMigration(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, signal, print }) => {
-    const { phase } = (await migration.readView()).state
+    const { phase } = (await migration.readStatus()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
     if (phase === 'none') print(summarizeKeyCheck(await checkKeys()))
     await migration.begin(signal)

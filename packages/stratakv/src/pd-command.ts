@@ -60,7 +60,7 @@ function runPd(flags: PdFlags): Promise<void> {
     })
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
-    const stop = waitForStopSignal()
+    const stopSignal = waitForStopSignal()
     const options = {
       directory: `${config['storage.data-dir']}/pd`,
       config,
@@ -69,7 +69,7 @@ function runPd(flags: PdFlags): Promise<void> {
       profiling: true,
     }
     if (config['embedded-pd.join'].length > 0) {
-      await runMember(options, stop)
+      await runMember(options, stopSignal)
       return
     }
     await using pd = await PlacementDriverNode.open(options)
@@ -78,31 +78,31 @@ function runPd(flags: PdFlags): Promise<void> {
       `\nStrataKV PD is ready (cluster ${pd.placementDriver.id})\n\n  placement driver   ${address}      stratakv server --pd-endpoints ${address}\n  dashboard          ${await pd.dashboardUrl()}\n\nPress Ctrl-C to stop.\n`,
       logger,
     )
-    logger.info(`${await stop}: shutting down`)
+    logger.info(`${await stopSignal}: shutting down`)
   })
 }
 
 async function runMember(
   options: PlacementDriverNodeOptions & { readonly logger: Logger },
-  stop: Promise<string>,
+  stopSignal: Promise<string>,
 ): Promise<void> {
   const { logger } = options
   await using member = await PlacementDriverMemberNode.open(options)
-  const stopping = new AbortController()
-  void stop.then(() => stopping.abort())
+  const abortController = new AbortController()
+  void stopSignal.then(() => abortController.abort())
   try {
-    const clusterId = await member.ready(stopping.signal)
-    const all = member.join.join(',')
+    const clusterId = await member.ready(abortController.signal)
+    const endpoints = member.join.join(',')
     printBanner(
-      `\nStrataKV PD member is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${all}\n  dashboard          ${await member.dashboardUrl(stopping.signal)}\n\nPress Ctrl-C to stop.\n`,
+      `\nStrataKV PD member is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${endpoints}\n  dashboard          ${await member.dashboardUrl(abortController.signal)}\n\nPress Ctrl-C to stop.\n`,
       logger,
     )
   } catch (error) {
-    if (!stopping.signal.aborted) throw error
+    if (!abortController.signal.aborted) throw error
   }
   const failure = member.failed.then((error) => {
     process.exitCode = 1
     return error.message
   })
-  logger.info(`${await Promise.race([stop, failure])}: shutting down`)
+  logger.info(`${await Promise.race([stopSignal, failure])}: shutting down`)
 }

@@ -41,19 +41,19 @@ export function pdMembersCommand(): Command {
     .description('List the PD members. To add a member, start it with --join.')
     .option('--json', 'print JSON')
     .action((flags: MembersFlags) => withErrorReporting(() => list(flags)))
-  const nameOrAddress = 'name or address of the member'
+  const memberHelp = 'name or address of the member'
   return members
     .addCommand(
       new Command('remove')
         .description('Permanently remove a member, for example after losing its machine.')
-        .argument('<member>', nameOrAddress)
+        .argument('<member>', memberHelp)
         .configureHelp({ showGlobalOptions: true })
         .action((member, _, command) => withErrorReporting(() => remove(member, command.optsWithGlobals()))),
     )
     .addCommand(
       new Command('transfer')
         .description('Transfer PD leadership to a member.')
-        .argument('<member>', nameOrAddress)
+        .argument('<member>', memberHelp)
         .configureHelp({ showGlobalOptions: true })
         .action((member, _, command) => withErrorReporting(() => transfer(member, command.optsWithGlobals()))),
     )
@@ -114,13 +114,13 @@ function findMember(nameOrAddress: string, members: readonly MemberRow[]): Membe
 }
 
 function formatMembers(rows: readonly MemberRow[]): string {
-  const titles = { name: 'NAME', address: 'ADDRESS', state: 'STATE' }
+  const headerRow = { name: 'NAME', address: 'ADDRESS', state: 'STATE' }
   const columns = ['name', 'address', 'state'] as const
-  const widths = columns.map((column) => Math.max(...[titles, ...rows].map((row) => row[column].length)))
-  return [titles, ...rows]
+  const widths = columns.map((column) => Math.max(...[headerRow, ...rows].map((row) => row[column].length)))
+  return [headerRow, ...rows]
     .map((row) =>
       columns
-        .map((column, at) => row[column].padEnd(widths[at]!))
+        .map((column, index) => row[column].padEnd(widths[index]!))
         .join('  ')
         .trimEnd(),
     )

@@ -69,12 +69,12 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     }
     const faults = parseFaultFlags(flags)
     const isCluster = storeCount > 1 || flags.processes === true
-    const runSingleNode = (engine: ConfigValues, dataLocation: string) =>
+    const runSingleNode = (storageConfig: ConfigValues, dataLocation: string) =>
       runNode({
         checkedConfig: nodeConfig({
           defaults: { 'log.level': 'warn' },
           file: flags.config,
-          flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, 1), ...engine },
+          flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, 1), ...storageConfig },
         }),
         dataLocation,
         faults,
@@ -96,11 +96,11 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
  * `storage.data-dir`.
  */
 function createClusterRunner(flags: PlaygroundFlags, storeCount: number, faults: FaultSettings | undefined) {
-  return (engine: ConfigValues, dataLocation: string): Promise<void> => {
+  return (storageConfig: ConfigValues, dataLocation: string): Promise<void> => {
     const checkedConfig = nodeConfig({
       defaults: { 'log.level': 'warn', ...fastTickDefaults },
       file: flags.config,
-      flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, storeCount), ...engine },
+      flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, storeCount), ...storageConfig },
     })
     const directory = checkedConfig.config['storage.data-dir']
     const stores = Array.from({ length: storeCount }, (_, index) => ({

@@ -10,7 +10,7 @@ export interface ProgressOutput {
  * Minimum time between updates, in milliseconds. If the output is not a terminal, each update prints a new line, so
  * updates are less frequent.
  */
-const intervalMs = { terminal: 200, lines: 10_000 } as const
+const intervalMs = { terminal: 200, nonTerminal: 10_000 } as const
 
 /** Shows the progress of a long operation: as one updating line on a terminal, or as periodic lines elsewhere. */
 export class ProgressLine {
@@ -31,7 +31,7 @@ export class ProgressLine {
   show(text: string, isFinal = false): void {
     const isTerminal = this.#output.isTTY === true
     const now = this.#clock.now()
-    const interval = isTerminal ? intervalMs.terminal : intervalMs.lines
+    const interval = isTerminal ? intervalMs.terminal : intervalMs.nonTerminal
     if (!isFinal && this.#shownAt !== undefined && now - this.#shownAt < interval) return
     // If the output is not a terminal, skip the first update, because it has no progress to report yet.
     const isFirstUpdate = this.#shownAt === undefined

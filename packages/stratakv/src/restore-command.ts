@@ -15,7 +15,7 @@ interface RestoreFlags extends SecurityFlags, KeyspaceFlags {
   readonly json?: boolean
 }
 
-const rateLimits = { min: KiB(1), max: GiB(1024) } as const
+const rateLimitRange = { min: KiB(1), max: GiB(1024) } as const
 const maxConcurrency = 64
 
 /** Defines `stratakv restore <dir>`. */
@@ -54,7 +54,7 @@ function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
         compare: flags.compare,
         ...(flags.rateLimit === undefined
           ? {}
-          : { maxBytesPerSecond: parseSizeFlag('--rate-limit', flags.rateLimit, rateLimits) }),
+          : { maxBytesPerSecond: parseSizeFlag('--rate-limit', flags.rateLimit, rateLimitRange) }),
         ...(flags.concurrency === undefined
           ? {}
           : { concurrency: parseCountFlag('--concurrency', flags.concurrency, maxConcurrency) }),

@@ -56,17 +56,17 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const { config, unknownKeys } = options.checkedConfig
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
-  const stop = waitForStopSignal()
+  const stopReason = waitForStopSignal()
   const progress = new ProgressLine(process.stderr, systemClock())
   // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this
   // whole process, including PD.
   const profiling = options.useProcesses
   await using pd = await PlacementDriverNode.open({ directory: options.pdDirectory, config, logger, profiling })
   const pdAddress = await pd.serve()
-  const running: RunningStore[] = []
-  let isStopped = false
-  void stop.then(() => {
-    isStopped = true
+  const runningStores: RunningStore[] = []
+  let isStopRequested = false
+  void stopReason.then(() => {
+    isStopRequested = true
   })
   try {
     for (const [index, store] of options.stores.entries()) {
@@ -78,25 +78,25 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
         'storage.data-dir': store.dataDir,
         'pd.endpoints': [pdAddress],
       }
-      running.push(
+      runningStores.push(
         await (options.useProcesses
-          ? startProcess(storeConfig, options.faults)
-          : startInProcess({ config: storeConfig, logger, profiling: running[0]?.node ?? true }, options.faults)),
+          ? startInChildProcess(storeConfig, options.faults)
+          : startInProcess({ config: storeConfig, logger, profiling: runningStores[0]?.node ?? true }, options.faults)),
       )
     }
-    await waitForReplication(pd, options.stores.length, progress, () => isStopped)
+    await waitForReplication(pd, options.stores.length, progress, () => isStopRequested)
     const bannerInfo = {
       pdAddress,
       dashboard: await pd.dashboardUrl(),
       dataLocation: options.dataLocation,
       hasFaults: options.faults !== undefined,
     }
-    printBanner(formatBanner(pd, bannerInfo, running), logger)
-    logger.info(`${await stop}: shutting down`)
+    printBanner(formatBanner(pd, bannerInfo, runningStores), logger)
+    logger.info(`${await stopReason}: shutting down`)
   } finally {
     progress.end()
     // Close the stores in reverse order, because the last one usually has the fewest leaders.
-    for (const store of running.reverse()) await store.close()
+    for (const store of runningStores.reverse()) await store.close()
   }
   logger.info('shut down cleanly')
 }
@@ -113,7 +113,7 @@ async function startInProcess(options: StorageNodeOptions, faults: FaultSettings
   }
 }
 
-async function startProcess(config: Config, faults: FaultSettings | undefined): Promise<RunningStore> {
+async function startInChildProcess(config: Config, faults: FaultSettings | undefined): Promise<RunningStore> {
   const child = await StoreProcess.start(config, toFaultArguments(faults))
   return {
     address: child.address,
@@ -132,7 +132,7 @@ async function waitForReplication(
   { placementDriver }: PlacementDriverNode,
   storeCount: number,
   progress: ProgressLine,
-  isStopped: () => boolean,
+  isStopRequested: () => boolean,
 ): Promise<void> {
   const clock = systemClock()
   for (;;) {
@@ -140,7 +140,7 @@ async function waitForReplication(
     const isReplicated = regionCount > 0 && replicatedCount === regionCount
     const text = `replicating to ${storeCount} stores: ${replicatedCount} of ${regionCount} regions have ${voterCount} replicas`
     progress.show(text, isReplicated)
-    if (isReplicated || isStopped()) return
+    if (isReplicated || isStopRequested()) return
     await sleep(clock, pollIntervalMs)
   }
 }
@@ -160,11 +160,11 @@ function formatBanner(
   },
   stores: readonly RunningStore[],
 ): string {
-  const ids = new Map(
+  const storeIdByAddress = new Map(
     pd.placementDriver.storeRecords({ includeTombstones: false }).map(({ meta }) => [meta.address, meta.id]),
   )
   const lines = stores.map(({ address, statusAddress, processId }) => {
-    const prefix = `  ${`store ${ids.get(address)}`.padEnd(18)} ${address}`
+    const prefix = `  ${`store ${storeIdByAddress.get(address)}`.padEnd(18)} ${address}`
     const details = [statusAddress && `http://${statusAddress}/metrics`, processId && `process ${processId}`].filter(
       Boolean,
     )

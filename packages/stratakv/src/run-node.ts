@@ -33,23 +33,23 @@ export async function runNode({ checkedConfig, configFile, dataLocation, faults 
   const { config, unknownKeys } = checkedConfig
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
-  const stop = waitForStopSignal()
-  const stopping = new AbortController()
-  void stop.then(() => stopping.abort())
+  const stopReason = waitForStopSignal()
+  const abortController = new AbortController()
+  void stopReason.then(() => abortController.abort())
   let node: StorageNode
   try {
     node = await StorageNode.open({
       config,
       logger,
-      signal: stopping.signal,
+      signal: abortController.signal,
       processMetrics: true,
       profiling: true,
       ...(configFile === undefined ? {} : { configFile }),
       ...(faults === undefined ? {} : { faults: faults.options }),
     })
   } catch (error) {
-    if (!stopping.signal.aborted) throw error
-    logger.info(`${await stop}: startup aborted`)
+    if (!abortController.signal.aborted) throw error
+    logger.info(`${await stopReason}: startup aborted`)
     return
   }
   let reason: string
@@ -60,7 +60,7 @@ export async function runNode({ checkedConfig, configFile, dataLocation, faults 
       formatBanner(node, endpoints, dataLocation, faults === undefined ? undefined : node.faults.seed),
       logger,
     )
-    reason = await Promise.race([stop, waitForFatalError(node)])
+    reason = await Promise.race([stopReason, waitForFatalError(node)])
   } catch (error) {
     await node.close()
     throw error
@@ -164,9 +164,9 @@ function formatBanner(
 ): string {
   const { pd, store, status, dashboard } = endpoints
   const isTlsEnabled = node.config['security.cert-path'] !== ''
-  const join = node.config['embedded-pd.join']
+  const joinAddresses = node.config['embedded-pd.join']
   // List every PD member, so that a client can connect while one of them is down.
-  const pdAddresses = join.length > 0 ? join : [pd]
+  const pdAddresses = joinAddresses.length > 0 ? joinAddresses : [pd]
   const scheme = isTlsEnabled ? 'https' : 'http'
   const faults =
     faultSeed === undefined

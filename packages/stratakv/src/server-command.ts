@@ -40,7 +40,10 @@ const configKeyByFlag: Record<
 export function serverCommand(): Command {
   const command = new Command('server')
     .description('Run a store, with an embedded PD (placement driver) or as part of an existing cluster.')
-    .option('-C, --config <file>', "TiKV's TOML configuration file, - for standard input; `stratakv config` prints such a file")
+    .option(
+      '-C, --config <file>',
+      "TiKV's TOML configuration file, - for standard input; `stratakv config` prints such a file",
+    )
     .option('-s, --data-dir <dir>', 'data directory (default: ./stratakv-data)')
     .option('--memory', 'keep all data in memory; it is lost on exit')
     .option('-A, --addr <host:port>', 'store listen address (default: 127.0.0.1:20160)')

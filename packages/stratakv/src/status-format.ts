@@ -65,9 +65,9 @@ function formatDuration(seconds: number): string {
 
 /** Columns whose heading begins with `>` are right-aligned. */
 function formatTable(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  const all = [headings.map((heading) => heading.replace(/^>/, '')), ...rows]
-  const widths = headings.map((_, column) => Math.max(...all.map((cells) => cells[column]!.length)))
-  return all.map((cells) =>
+  const allRows = [headings.map((heading) => heading.replace(/^>/, '')), ...rows]
+  const widths = headings.map((_, column) => Math.max(...allRows.map((cells) => cells[column]!.length)))
+  return allRows.map((cells) =>
     cells
       .map((cell, column) =>
         headings[column]!.startsWith('>') ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!),

@@ -31,10 +31,10 @@ export function topCommand(): Command {
     .option('--cert-path <file>', 'client certificate file for mutual TLS')
     .option('--key-path <file>', 'private key file of the client certificate')
     .addHelpText('after', `\nKeys:\n  ${topHelp}`)
-    .action(showTop)
+    .action(runTop)
 }
 
-function showTop(flags: TopFlags): Promise<void> {
+function runTop(flags: TopFlags): Promise<void> {
   return withErrorReporting(async () => {
     const security = toSecurityOptions(flags)
     const deps = {
@@ -64,8 +64,8 @@ function showTop(flags: TopFlags): Promise<void> {
 /** Switches to the alternate screen, so that the terminal is restored on exit, and hides the cursor. */
 const enterAltScreen = '\u001b[?1049h\u001b[?25l'
 const leaveAltScreen = '\u001b[?25h\u001b[?1049l'
-const clearToEnd = '\u001b[J'
-const clearLine = '\u001b[K'
+const clearToEndOfScreen = '\u001b[J'
+const clearToEndOfLine = '\u001b[K'
 
 async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: number): Promise<void> {
   const { stdin, stdout } = process
@@ -75,10 +75,12 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
   const draw = () => {
     const size = { width: stdout.columns, height: stdout.rows - 2 }
     const lines = view === undefined ? ['collecting metrics...'] : renderTop(view, selection, size)
-    const all = [...lines, errorText || topHelp].map((line) => `${line.slice(0, size.width)}${clearLine}`)
-    stdout.write(`\u001b[H${all.join('\r\n')}${clearToEnd}`)
+    const screenLines = [...lines, errorText || topHelp].map(
+      (line) => `${line.slice(0, size.width)}${clearToEndOfLine}`,
+    )
+    stdout.write(`\u001b[H${screenLines.join('\r\n')}${clearToEndOfScreen}`)
   }
-  const quitting = new Promise<void>((resolve) => {
+  const quitRequested = new Promise<void>((resolve) => {
     stdin.on('data', (input) => {
       for (const key of parseKeys(String(input))) {
         const next = handleKey(selection, key)
@@ -93,7 +95,7 @@ async function runInteractive(deps: SampleDeps, table: TopTable, intervalMs: num
   stdout.on('resize', draw)
   const abortController = new AbortController()
   let cancelSleep = () => {}
-  void quitting.then(() => {
+  void quitRequested.then(() => {
     abortController.abort()
     cancelSleep()
   })

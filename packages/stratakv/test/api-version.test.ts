@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient } from '../../server/test/support/rpc-client.ts'
 import { findRoute, rawGet, rawPut } from '../../server/test/support/test-node.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
 let directory: string
 
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
 })
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'stratakv-api-version-'))

@@ -7,14 +7,14 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
 import { parseTimestampFlag } from '../src/backup-flags.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
 let source: NodeProcess
 let directory: string
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
   source = await startNode()
   const context = await contextOf(source)
   using store = new RpcClient(source.store)

@@ -4,8 +4,8 @@ import type { FuzzTarget } from '@stratakv/testkit'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { decodeChecksummedJson, encodeChecksummedJson } from '../src/backup/checksummed-json.ts'
 import {
-  type BlockFrame,
   checkFileHeader,
+  type DecodedBlockHeader,
   decodeBlockHeader,
   decodePairs,
   encodeEndBlock,
@@ -78,7 +78,7 @@ export const backupJsonChecksumTarget: FuzzTarget<Record<string, unknown>> = {
   check: (fields) => assert(typeof fields.sha256 === 'string', 'an accepted file has a checksum'),
 }
 
-export const backupBlockHeaderTarget: FuzzTarget<BlockFrame> = {
+export const backupBlockHeaderTarget: FuzzTarget<DecodedBlockHeader> = {
   name: 'stratakv/backup-block-header',
   expectedErrors: [BackupCorruptedError],
   seeds: () => [encodeEndBlock(checksum, 3)[0]!],

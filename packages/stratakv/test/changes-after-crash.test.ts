@@ -6,13 +6,13 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { expect, it, onTestFinished } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 const text = new TextDecoder()
 
 it('the change feed continues after a client crashes between prewrite and commit', { tags: 'long' }, async () => {
-  const command = await bundleCommand()
+  const command = await bundleCli()
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-changes-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--data-dir', join(directory, 'data')] })

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 it('`stratakv dashboard token` prints and rotates the access token', async () => {
-  const command = await bundleCommand()
+  const command = await bundleCli()
   await using node = await NodeProcess.start({
     command,
     flags: [...anyPorts, '--memory', '--status-addr', '0.0.0.0:0'],

@@ -2,14 +2,14 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
 let node: NodeProcess
 
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
   node = await NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
 })
 afterAll(() => node[Symbol.asyncDispose]())

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { simulatedClock } from '@stratakv/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ProgressLine } from '../src/progress-line.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 let command: string
@@ -13,7 +13,7 @@ let directory: string
 let dataDir: string
 
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
   directory = await mkdtemp(join(tmpdir(), 'stratakv-doctor-command-'))
   dataDir = join(directory, 'data')
   await using node = await NodeProcess.start({

@@ -15,7 +15,7 @@ import {
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
 import { regionsAtRisk } from '../src/drain/quorum-check.ts'
 import { StoreDrainer } from '../src/drain/store-drainer.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 describe('a region without one store', () => {
@@ -146,7 +146,7 @@ describe('a drain', () => {
 })
 
 it('`stratakv drain` reports why a store cannot be drained', async () => {
-  const command = await bundleCommand()
+  const command = await bundleCli()
   await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
   const run = promisify(execFile)(process.execPath, [command, 'drain', node.store, '--pd', node.pd, '--wait'])
   await expect(run).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining('no other store is running') })

@@ -7,7 +7,7 @@ import * as pdpb from '@stratakv/proto/pdpb'
 import { describe, expect, it } from 'vitest'
 import { pdMethods, RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute, rawGet, rawPut } from '../../server/test/support/test-node.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 import { readWireTrace, type SentData, wireTraceOptions } from './support/wire-trace.ts'
 
@@ -29,7 +29,7 @@ async function traced(
 ): Promise<{ store: SentData[]; pd: SentData[] }> {
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-trace-'))
   try {
-    const command = await bundleCommand()
+    const command = await bundleCli()
     const output = join(directory, 'trace')
     await using node = await NodeProcess.start({
       command,

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { formatKeyspaces } from '../src/keyspace-command.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 it('shows keyspaces with their config', () => {
@@ -19,7 +19,7 @@ it('shows keyspaces with their config', () => {
 })
 
 it('`stratakv keyspace` creates and changes keyspaces of a running cluster', async () => {
-  const command = await bundleCommand()
+  const command = await bundleCli()
   await using node = await NodeProcess.start({ command, flags: [...anyPorts, '--memory'] })
   const run = async (...flags: string[]) => {
     const all = ['keyspace', ...flags, '--pd', node.pd, '--json']

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
 import { formatLocks } from '../src/locks-format.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess } from './support/node-process.ts'
 
 const now = 1_800_000_000_000
@@ -69,7 +69,7 @@ it('reports when there are no locks', () => {
 })
 
 it('`stratakv locks` queries all stores of a running cluster', async () => {
-  const command = await bundleCommand()
+  const command = await bundleCli()
   await using node = await NodeProcess.start({
     command,
     flags: [...anyPorts, '--memory', '--status-addr', '127.0.0.1:0'],

@@ -8,7 +8,7 @@ import { parse } from 'yaml'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute } from '../../server/test/support/test-node.ts'
 import { parseMetrics, type Sample } from '../src/top/metrics-text.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { unmatchedParts } from './support/promql-selectors.ts'
 
@@ -54,7 +54,7 @@ describe('a running cluster', () => {
   const nodes: NodeProcess[] = []
 
   beforeAll(async () => {
-    const command = await bundleCommand()
+    const command = await bundleCli()
     data = await mkdtemp(join(tmpdir(), 'stratakv-monitoring-'))
     const config = join(data, 'node.toml')
     // These stores are overloaded by a few concurrent writes.

@@ -9,7 +9,7 @@ import { peerToMessage, regionToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 import { networkNamespaceSkipReason, PartitionedNetwork } from './support/partitioned-network.ts'
 
@@ -28,7 +28,7 @@ const clock = systemClock()
 describe('a leader isolated by a partition', () => {
   it.skipIf(skipReason)(`serves no stale reads and rejoins cleanly${skipped}`, { tags: 'long' }, async () => {
     const directory = await mkdtemp(join(tmpdir(), 'stratakv-partition-'))
-    const command = await bundleCommand()
+    const command = await bundleCli()
     using network = new PartitionedNetwork(storeCount, 77)
     const configPath = join(directory, 'stores.toml')
     await writeFile(configPath, config)

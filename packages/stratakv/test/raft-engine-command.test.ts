@@ -8,7 +8,7 @@ import { systemClock } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 
 let command: string
 let directory: string
@@ -22,7 +22,7 @@ const openLog = (directory: string, options = {}) =>
   )
 
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
   directory = await mkdtemp(join(tmpdir(), 'stratakv-raft-engine-'))
   intact = join(directory, 'intact')
   const engine = await openLog(intact)

@@ -8,7 +8,7 @@ import { RequestHeader, TsoRequest } from '@stratakv/proto/pdpb'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { pdMethods, RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
 import { bytes, findRoute, rawGet, rawPut } from '../../server/test/support/test-node.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { anyPorts, NodeProcess, NotReadyError } from './support/node-process.ts'
 
 let command: string
@@ -16,7 +16,7 @@ let directory: string
 let dataDir: string
 
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
 })
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), 'stratakv-command-'))

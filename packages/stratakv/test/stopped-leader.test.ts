@@ -6,12 +6,12 @@ import { peerToMessage, regionToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../../server/test/support/rpc-client.ts'
-import { bundleCommand } from './support/command-bundle.ts'
+import { bundleCli } from './support/command-bundle.ts'
 import { NodeProcess } from './support/node-process.ts'
 
 let command: string
 beforeAll(async () => {
-  command = await bundleCommand()
+  command = await bundleCli()
 })
 
 const bytes = (text: string) => new TextEncoder().encode(text)

@@ -20,16 +20,16 @@ interface Edge {
 export class DependencyGraph {
   readonly #edges = new Map<number, Edge[]>()
 
-  constructor(txns: readonly HistoryTxn[], orders: ReadonlyMap<string, readonly number[]>) {
+  constructor(txns: readonly HistoryTxn[], versionOrders: ReadonlyMap<string, readonly number[]>) {
     for (const { id } of txns) this.#edges.set(id, [])
-    for (const order of orders.values()) {
-      for (let at = 1; at < order.length; at++) this.#add(order[at - 1]!, order[at]!, 'ww')
+    for (const order of versionOrders.values()) {
+      for (let index = 1; index < order.length; index++) this.#add(order[index - 1]!, order[index]!, 'ww')
     }
     for (const { id, reads } of txns) {
       for (const [key, list] of reads) {
         const last = list.at(-1)
         if (last !== undefined) this.#add(last, id, 'wr')
-        const next = orders.get(key)?.[list.length]
+        const next = versionOrders.get(key)?.[list.length]
         if (next !== undefined) this.#add(id, next, 'rw')
       }
     }
@@ -126,9 +126,9 @@ export class DependencyGraph {
           parent: node,
         }
         if (to === start) return pathIds(next)
-        const name = `${to}/${isAnti}/${startsWithAnti}/${maxAntiCount === Number.POSITIVE_INFINITY ? 0 : next.antiCount}`
-        if (visited.has(name)) continue
-        visited.add(name)
+        const stateKey = `${to}/${isAnti}/${startsWithAnti}/${maxAntiCount === Number.POSITIVE_INFINITY ? 0 : next.antiCount}`
+        if (visited.has(stateKey)) continue
+        visited.add(stateKey)
         queue.push(next)
       }
     }

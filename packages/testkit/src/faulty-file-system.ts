@@ -116,13 +116,13 @@ class FaultyFileSystemImpl extends InterceptedFileSystem implements FaultyFileSy
    */
   async #writePartially(
     call: FileCall,
-    choose: (data: Uint8Array, offset: number) => [number, number][],
+    chooseRanges: (data: Uint8Array, offset: number) => [number, number][],
   ): Promise<void> {
     const { file, chunks } = call
     if (file === undefined || chunks === undefined) return
     const data = concatBytes(...chunks)
     const offset = call.offset ?? (await file.sizeBytes())
-    for (const [start, end] of choose(data, offset)) {
+    for (const [start, end] of chooseRanges(data, offset)) {
       if (end > start) await file.writeAt([data.subarray(start, end)], offset + start)
     }
   }

@@ -47,7 +47,7 @@ export interface FaultyRpcOptions {
 
 export interface FaultyRpc extends Rpc {
   /** Number of requests with the fault `arrive-late` that have not been sent yet. */
-  readonly lateCount: number
+  readonly pendingLateRequestCount: number
 }
 
 const depsCheck = is.having({ clock: is.clock })
@@ -83,7 +83,7 @@ class FaultyRpcImpl implements FaultyRpc {
     return this.#inner.supports
   }
 
-  get lateCount(): number {
+  get pendingLateRequestCount(): number {
     return this.#lateRequestTimers.size
   }
 
@@ -107,7 +107,9 @@ class FaultyRpcImpl implements FaultyRpc {
       case 'respond':
         return Promise.resolve(fault.response as Res)
       case 'delay':
-        return this.#delay(fault, options, (remaining) => this.#inner.unary(address, method, request, remaining))
+        return this.#delay(fault, options, (remainingOptions) =>
+          this.#inner.unary(address, method, request, remainingOptions),
+        )
     }
   }
 
@@ -153,26 +155,27 @@ class FaultyRpcImpl implements FaultyRpc {
   ): Promise<Res> {
     const { timeoutMs, ...rest } = options
     const deadline = timeoutMs === undefined ? undefined : this.#clock.now() + timeoutMs
-    const remaining = () => (deadline === undefined ? rest : { ...rest, timeoutMs: deadline - this.#clock.now() })
-    await this.#wait(fault.requestMs, remaining())
-    const result = call(remaining())
+    const remainingOptions = () =>
+      deadline === undefined ? rest : { ...rest, timeoutMs: deadline - this.#clock.now() }
+    await this.#wait(fault.requestMs, remainingOptions())
+    const result = call(remainingOptions())
     const response = isPromise(result) ? await result : result
-    await this.#wait(fault.responseMs, remaining())
+    await this.#wait(fault.responseMs, remainingOptions())
     return response
   }
 
   #wait(delayMs: number, { signal, timeoutMs }: RpcCallOptions): Promise<void> {
     return new Promise((resolve, reject) => {
       const exceedsDeadline = timeoutMs !== undefined && timeoutMs < delayMs
-      const end = (error?: RpcStatusError) => {
+      const finish = (error?: RpcStatusError) => {
         timer.cancel()
         signal?.removeEventListener('abort', onAbort)
         if (error === undefined) resolve()
         else reject(error)
       }
-      const onAbort = () => end(new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled in flight'))
+      const onAbort = () => finish(new RpcStatusError(rpcStatus.cancelled, 'the call was cancelled in flight'))
       const timer = this.#clock.after(exceedsDeadline ? timeoutMs : delayMs, () =>
-        end(
+        finish(
           exceedsDeadline ? new RpcStatusError(rpcStatus.deadlineExceeded, 'the deadline passed in flight') : undefined,
         ),
       )
@@ -186,7 +189,7 @@ class FaultyRpcImpl implements FaultyRpc {
 class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
   #remainingCount: number
-  #receive: ((message: Res) => void) | undefined
+  #messageListener: ((message: Res) => void) | undefined
   #isBroken = false
 
   constructor(inner: RpcCallStream<Req, Res>, afterCount: number) {
@@ -204,7 +207,7 @@ class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   onMessage(receive: (message: Res) => void): void {
-    this.#receive = receive
+    this.#messageListener = receive
   }
 
   onEnd(notify: (error: RpcStatusError | undefined) => void): void {
@@ -230,7 +233,7 @@ class BreakingStream<Req, Res> implements RpcCallStream<Req, Res> {
   #onMessage(message: Res): void {
     if (this.#isBroken) return
     if (this.#remainingCount-- > 0) {
-      this.#receive?.(message)
+      this.#messageListener?.(message)
       return
     }
     this.#isBroken = true

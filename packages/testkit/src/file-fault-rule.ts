@@ -48,7 +48,7 @@ export interface ArmedFileFault {
   disarm(): void
 }
 
-const faultOperations: Readonly<Record<Exclude<Fault['type'], 'error'>, readonly FileOperation[]>> = {
+const operationsByFaultType: Readonly<Record<Exclude<Fault['type'], 'error'>, readonly FileOperation[]>> = {
   'torn-write': ['write', 'append'],
   'short-read': ['read'],
   'flip-bit': ['read'],
@@ -73,10 +73,10 @@ export class RuleState implements ArmedFileFault {
     assert(probability > 0 && probability <= 1, 'probability must be in (0, 1]')
     assert(this.#operations.length > 0, 'a rule must name at least one operation')
     if (fault.type !== 'error') {
-      const possible = faultOperations[fault.type]
+      const allowedOperations = operationsByFaultType[fault.type]
       assert(
-        this.#operations.every((operation) => possible.includes(operation)),
-        `${fault.type} applies only to ${possible.join(' and ')}`,
+        this.#operations.every((operation) => allowedOperations.includes(operation)),
+        `${fault.type} applies only to ${allowedOperations.join(' and ')}`,
       )
     }
   }
@@ -113,11 +113,11 @@ export class RuleState implements ArmedFileFault {
 
   toString(): string {
     const { path, nth = 1, times, probability = 1, fault } = this.rule
-    const what = fault.type === 'error' ? fault.errno : fault.type
-    const where = `${this.#operations.join(' or ')} of ${path ?? 'any path'}`
+    const faultName = fault.type === 'error' ? fault.errno : fault.type
+    const targetText = `${this.#operations.join(' or ')} of ${path ?? 'any path'}`
     const count = times === undefined ? 'from then on' : times === 1 ? 'once' : `${times} times`
-    const odds = probability < 1 ? `, with probability ${probability}` : ''
-    return `${what} on ${where}, at call ${nth}, ${count}${odds} (matched ${this.#matchedCount}, fired ${this.#firedCount})`
+    const probabilityText = probability < 1 ? `, with probability ${probability}` : ''
+    return `${faultName} on ${targetText}, at call ${nth}, ${count}${probabilityText} (matched ${this.#matchedCount}, fired ${this.#firedCount})`
   }
 }
 

@@ -75,7 +75,7 @@ const maxOutcomeChars = 400
  * Sampling interval for `check`, which takes ten times as long as decoding. `check` runs on every accepted input with a
  * new outcome, and on every 16th accepted input otherwise.
  */
-const checkEvery = 16
+const checkInterval = 16
 
 const targetCheck = is.implementing('FuzzTarget', 'seeds', 'decode')
 const fuzzOptionsCheck = is.object<FuzzOptions>({
@@ -107,7 +107,7 @@ export function fuzz<T>(target: FuzzTarget<T>, options: FuzzOptions): FuzzReport
     const isNew = !outcomes.has(outcome)
     if (check !== undefined) {
       acceptedCount++
-      if (isNew || acceptedCount % checkEvery === 0) check()
+      if (isNew || acceptedCount % checkInterval === 0) check()
     }
     if (!isNew || outcomes.size === maxOutcomeCount) continue
     outcomes.add(outcome)

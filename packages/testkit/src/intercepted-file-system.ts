@@ -133,8 +133,8 @@ class InterceptedFile implements File {
    * Number of in-flight writes with `sync`. Each calls `writeAt` and then `sync` on the wrapped file, and the file must
    * not be closed between these two calls.
    */
-  #syncedWriteCount = 0
-  #whenSynced: (() => void) | undefined
+  #pendingSyncWriteCount = 0
+  #onSyncWritesDone: (() => void) | undefined
   #closing = false
 
   constructor(inner: File, intercept: Interceptor) {
@@ -157,13 +157,13 @@ class InterceptedFile implements File {
   async writeAt(chunks: readonly Uint8Array[], offset: number, sync?: 'data' | 'all'): Promise<void> {
     const write = () => this.#forwardIfOpen('write', { chunks, offset }, () => this.#inner.writeAt(chunks, offset))
     if (sync === undefined) return write()
-    this.#syncedWriteCount++
+    this.#pendingSyncWriteCount++
     try {
       await write()
       await this.#forward('sync', {}, () => this.#inner.sync(sync))
     } finally {
-      this.#syncedWriteCount--
-      if (this.#syncedWriteCount === 0) this.#whenSynced?.()
+      this.#pendingSyncWriteCount--
+      if (this.#pendingSyncWriteCount === 0) this.#onSyncWritesDone?.()
     }
   }
 
@@ -185,11 +185,11 @@ class InterceptedFile implements File {
 
   async close(): Promise<void> {
     this.#closing = true
-    if (this.#syncedWriteCount > 0) {
-      const earlier = this.#whenSynced
+    if (this.#pendingSyncWriteCount > 0) {
+      const previousCallback = this.#onSyncWritesDone
       await new Promise<void>((resolve) => {
-        this.#whenSynced = () => {
-          earlier?.()
+        this.#onSyncWritesDone = () => {
+          previousCallback?.()
           resolve()
         }
       })

@@ -149,27 +149,28 @@ export class LocalKv implements Kv {
 
 /** An engine snapshot that shows only the keys in a region's range. */
 function createRegionSnapshot(
-  engine: EngineSnapshot,
+  engineSnapshot: EngineSnapshot,
   { region, term, locks }: Pick<KvSnapshot, 'region' | 'term' | 'locks'>,
 ): KvSnapshot {
-  const clampToRegion = (key: Uint8Array) => keyInRange(key, region.startKey, region.endKey)
+  const isInRegion = (key: Uint8Array) => keyInRange(key, region.startKey, region.endKey)
   const minUpperBound = (left: Uint8Array, right: Uint8Array) =>
     right.length === 0 || (left.length > 0 && compareBytes(left, right) <= 0) ? left : right
   return {
     region,
     term,
     locks,
-    get: (cf, key) => (clampToRegion(key) ? engine.get(cf, key) : undefined),
-    getMany: async (cf, keys) => Promise.all(keys.map((key) => (clampToRegion(key) ? engine.get(cf, key) : undefined))),
+    get: (cf, key) => (isInRegion(key) ? engineSnapshot.get(cf, key) : undefined),
+    getMany: async (cf, keys) =>
+      Promise.all(keys.map((key) => (isInRegion(key) ? engineSnapshot.get(cf, key) : undefined))),
     iterate(cf, options: IterateOptions = {}) {
       const { lowerBound = emptyBytes, upperBound = emptyBytes } = options
-      return engine.iterate(cf, {
+      return engineSnapshot.iterate(cf, {
         ...options,
         lowerBound: compareBytes(lowerBound, region.startKey) > 0 ? lowerBound : region.startKey,
         upperBound: minUpperBound(upperBound, region.endKey),
       })
     },
-    release: () => engine.release(),
+    release: () => engineSnapshot.release(),
   }
 }
 

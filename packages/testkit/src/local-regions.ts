@@ -50,7 +50,7 @@ export class LocalRegions implements Kv {
   readonly #kv: LocalKv
   readonly #regions = new Map<RegionId, LocalRegion>()
   /** Regions with a leader transfer or merge in progress. */
-  readonly #handingOver = new Set<RegionId>()
+  readonly #regionsInHandover = new Set<RegionId>()
   #observers: readonly RegionObserver[] = []
   /** Resolves once the most recently queued task has finished. */
   #queueTail: Promise<unknown> = Promise.resolve()
@@ -127,7 +127,7 @@ export class LocalRegions implements Kv {
       assert(keyInRange(splitKey, region.startKey, region.endKey), 'the split key must be in the region')
       assert(compareBytes(splitKey, region.startKey) > 0, 'the split key must be greater than the start key')
       const epoch = { ...region.epoch, version: region.epoch.version + 1 }
-      const peers = region.peers.map((peer, at) => ({ ...peer, id: ids.peerIds[at]! }))
+      const peers = region.peers.map((peer, index) => ({ ...peer, id: ids.peerIds[index]! }))
       const created: Region = { ...region, id: ids.regionId, endKey: splitKey, epoch, peers }
       parent.region = { ...region, startKey: splitKey, epoch }
       this.#add(created, 'remote', leaderLocation === 'remote')
@@ -143,9 +143,9 @@ export class LocalRegions implements Kv {
       const { region: source } = this.#get(sourceId)
       const target = this.#get(targetId)
       const { region } = target
-      const isRightNeighbor = compareBytes(region.endKey, source.startKey) === 0 && source.startKey.length > 0
-      assert(isRightNeighbor || compareBytes(source.endKey, region.startKey) === 0, 'the regions must be adjacent')
-      const range = isRightNeighbor ? { endKey: source.endKey } : { startKey: source.startKey }
+      const isSourceOnRight = compareBytes(region.endKey, source.startKey) === 0 && source.startKey.length > 0
+      assert(isSourceOnRight || compareBytes(source.endKey, region.startKey) === 0, 'the regions must be adjacent')
+      const range = isSourceOnRight ? { endKey: source.endKey } : { startKey: source.startKey }
       const version = Math.max(source.epoch.version, region.epoch.version) + 1
       this.#notify((observer) => observer.onLoseLeadership?.(source))
       this.#regions.delete(sourceId)
@@ -190,10 +190,10 @@ export class LocalRegions implements Kv {
     // A request without an epoch targets the region as it is now, not as it will be when the write executes.
     const epoch = context.epoch ?? this.#regions.get(context.regionId)?.region.epoch
     return this.#enqueue(async () => {
-      const written = this.#checkLeader(context, location)
+      const target = this.#checkLeader(context, location)
       await this.#kv.write({ ...context, ...(epoch && { epoch }), term: 0 }, changes, onStage)
-      written.index++
-      const { region, index, term } = written
+      target.index++
+      const { region, index, term } = target
       this.#notify((observer) => observer.onWrite?.(region, { index, term, changes }))
     })
   }
@@ -208,16 +208,16 @@ export class LocalRegions implements Kv {
   }
 
   /** Runs `task` after all previously queued tasks. */
-  #enqueue(change: () => void | Promise<void>): Promise<void> {
-    const done = this.#queueTail.then(change)
+  #enqueue(task: () => void | Promise<void>): Promise<void> {
+    const done = this.#queueTail.then(task)
     this.#queueTail = done.catch(() => {})
     return done
   }
 
   async #runHandover(regionId: RegionId, complete: () => void): Promise<void> {
     const { region, term } = this.#checkLeader({ regionId }, 'local')
-    assert(!this.#handingOver.has(regionId), 'only one handover per region may be in progress')
-    this.#handingOver.add(regionId)
+    assert(!this.#regionsInHandover.has(regionId), 'only one handover per region may be in progress')
+    this.#regionsInHandover.add(regionId)
     // Passing `term` makes the write fail if this store loses and regains leadership before the write executes. A real
     // leader would already have appended the write to its log, so it could not be applied after the next leader's
     // entries.
@@ -230,7 +230,7 @@ export class LocalRegions implements Kv {
         complete()
       })
     } finally {
-      this.#handingOver.delete(regionId)
+      this.#regionsInHandover.delete(regionId)
       const current = this.#regions.get(regionId)
       if (current?.leaderLocation === 'local' && current.term === term)
         this.#notify((observer) => observer.onHandoverAborted?.(current.region))

@@ -30,57 +30,69 @@ export function mutate(random: Random, input: Uint8Array, other: Uint8Array, max
   let bytes: Uint8Array = input.slice(0, maxBytes)
   // Usually apply only one or two mutations, because a decoder stops at the first error and would not reach the
   // others.
-  const changeCount = 1 + (randomBelow(random, 4) === 0 ? randomBelow(random, 8) : randomBelow(random, 2))
-  for (let change = 0; change < changeCount; change++) bytes = mutateOnce(random, bytes, other)
+  const mutationCount = 1 + (randomBelow(random, 4) === 0 ? randomBelow(random, 8) : randomBelow(random, 2))
+  for (let mutation = 0; mutation < mutationCount; mutation++) bytes = mutateOnce(random, bytes, other)
   return bytes.length > maxBytes ? bytes.subarray(0, maxBytes) : bytes
 }
 
 function mutateOnce(random: Random, bytes: Uint8Array, other: Uint8Array): Uint8Array {
   const { length } = bytes
   if (length === 0) return other.slice(0, 1 + randomBelow(random, Math.max(1, other.length)))
-  const at = randomBelow(random, length)
+  const offset = randomBelow(random, length)
   switch (randomBelow(random, 10)) {
     case 0:
     case 1:
-      bytes[at]! ^= 1 << randomBelow(random, 8)
+      bytes[offset]! ^= 1 << randomBelow(random, 8)
       return bytes
     case 2:
-      bytes[at] = random.uint32() & 0xff
+      bytes[offset] = random.uint32() & 0xff
       return bytes
     case 3:
-      bytes[at] = interestingBytes[randomBelow(random, interestingBytes.length)]!
+      bytes[offset] = interestingBytes[randomBelow(random, interestingBytes.length)]!
       return bytes
     case 4:
       // Add or subtract 1, which makes a length field off by one.
-      bytes[at] = bytes[at]! + (randomBelow(random, 2) === 0 ? 1 : -1)
+      bytes[offset] = bytes[offset]! + (randomBelow(random, 2) === 0 ? 1 : -1)
       return bytes
     case 5: {
-      const run = interestingSequences[randomBelow(random, interestingSequences.length)]!
-      return randomBelow(random, 2) === 0 ? splice(bytes, at, at, run) : splice(bytes, at, at + run.length, run)
+      const sequence = interestingSequences[randomBelow(random, interestingSequences.length)]!
+      return randomBelow(random, 2) === 0
+        ? splice(bytes, offset, offset, sequence)
+        : splice(bytes, offset, offset + sequence.length, sequence)
     }
     case 6:
-      return bytes.subarray(0, at)
+      return bytes.subarray(0, offset)
     case 7:
-      return splice(bytes, at, at + 1 + randomBelow(random, Math.min(16, length - at)), bytes.subarray(0, 0))
+      return splice(
+        bytes,
+        offset,
+        offset + 1 + randomBelow(random, Math.min(16, length - offset)),
+        bytes.subarray(0, 0),
+      )
     case 8: {
       const from = randomBelow(random, length)
-      return splice(bytes, at, at, bytes.slice(from, from + 1 + randomBelow(random, Math.min(64, length - from))))
+      return splice(
+        bytes,
+        offset,
+        offset,
+        bytes.slice(from, from + 1 + randomBelow(random, Math.min(64, length - from))),
+      )
     }
     default: {
-      if (other.length === 0) return bytes.subarray(0, at)
+      if (other.length === 0) return bytes.subarray(0, offset)
       const from = randomBelow(random, other.length)
-      const piece = other.subarray(from, from + 1 + randomBelow(random, other.length - from))
-      return splice(bytes, at, randomBelow(random, 2) === 0 ? at : at + piece.length, piece)
+      const fragment = other.subarray(from, from + 1 + randomBelow(random, other.length - from))
+      return splice(bytes, offset, randomBelow(random, 2) === 0 ? offset : offset + fragment.length, fragment)
     }
   }
 }
 
 /** Returns a copy of `bytes` with `[start, end)` replaced by `replacement`. */
-function splice(bytes: Uint8Array, start: number, end: number, piece: Uint8Array): Uint8Array {
+function splice(bytes: Uint8Array, start: number, end: number, replacement: Uint8Array): Uint8Array {
   const tail = bytes.subarray(Math.min(end, bytes.length))
-  const result = new Uint8Array(start + piece.length + tail.length)
+  const result = new Uint8Array(start + replacement.length + tail.length)
   result.set(bytes.subarray(0, start))
-  result.set(piece, start)
-  result.set(tail, start + piece.length)
+  result.set(replacement, start)
+  result.set(tail, start + replacement.length)
   return result
 }

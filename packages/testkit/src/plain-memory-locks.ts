@@ -23,23 +23,24 @@ export function plainMemoryLocks(options: PlainMemoryLocksOptions = {}): MemoryL
   checkArgument('options', options, plainMemoryLocksOptionsCheck)
   const maxLockCount = options.maxLockCount ?? Number.POSITIVE_INFINITY
   let held: readonly MemoryLockEntry[] = []
-  const without = (keys: readonly Uint8Array[]) => held.filter((each) => !keys.some((key) => equalBytes(key, each.key)))
+  const locksExcept = (keys: readonly Uint8Array[]) =>
+    held.filter((each) => !keys.some((key) => equalBytes(key, each.key)))
   return {
     supports: { holds: true },
     get: (key) => held.find((each) => equalBytes(each.key, key))?.lock,
     scan: (start, end, limit) => held.filter(({ key }) => keyInRange(key, start, end)).slice(0, limit),
     acquire(locks) {
-      const next = [...without(locks.map(({ key }) => key)), ...structuredClone(locks)]
+      const next = [...locksExcept(locks.map(({ key }) => key)), ...structuredClone(locks)]
       if (next.length > maxLockCount) return 'rejected'
       held = next.sort((left, right) => compareBytes(left.key, right.key))
       return 'acquired'
     },
     beginRemoval(keys) {
-      if (without(keys).length === held.length) return undefined
+      if (locksExcept(keys).length === held.length) return undefined
       const removed = structuredClone(keys)
       return {
         finish() {
-          held = without(removed)
+          held = locksExcept(removed)
         },
         undo() {},
       }

@@ -22,8 +22,8 @@ export interface ScenarioCommand {
 export class ScenarioSyntaxError extends StrataError {
   readonly code = 'SCENARIO_SYNTAX'
   readonly line: number
-  constructor(line: number, what: string) {
-    super(`line ${line}: ${what}`)
+  constructor(line: number, detail: string) {
+    super(`line ${line}: ${detail}`)
     this.line = line
   }
 }
@@ -49,30 +49,33 @@ export function parseScenarioFile(text: string): ScenarioCommand[] {
   checkArgument('text', text, is.string)
   const lines = text.split('\n').map((line) => (line.endsWith('\r') ? line.slice(0, -1) : line))
   const commands: ScenarioCommand[] = []
-  let at = 0
-  while (at < lines.length) {
-    if (isBlank(lines[at]!) || lines[at]!.startsWith('#')) {
-      at++
+  let lineIndex = 0
+  while (lineIndex < lines.length) {
+    if (isBlank(lines[lineIndex]!) || lines[lineIndex]!.startsWith('#')) {
+      lineIndex++
       continue
     }
-    const line = at + 1
-    let head = lines[at++]!.trim()
-    while (head.endsWith('\\') && at < lines.length) head = `${head.slice(0, -1)} ${lines[at++]!.trim()}`
+    const line = lineIndex + 1
+    let commandLine = lines[lineIndex++]!.trim()
+    while (commandLine.endsWith('\\') && lineIndex < lines.length)
+      commandLine = `${commandLine.slice(0, -1)} ${lines[lineIndex++]!.trim()}`
     const input: string[] = []
-    while (at < lines.length && lines[at] !== separator) input.push(lines[at++]!)
-    if (at === lines.length) throw new ScenarioSyntaxError(line, `missing ${separator} line after ${head}`)
-    at++
-    const isFenced = lines[at] === separator
-    if (isFenced) at++
+    while (lineIndex < lines.length && lines[lineIndex] !== separator) input.push(lines[lineIndex++]!)
+    if (lineIndex === lines.length)
+      throw new ScenarioSyntaxError(line, `missing ${separator} line after ${commandLine}`)
+    lineIndex++
+    const isFenced = lines[lineIndex] === separator
+    if (isFenced) lineIndex++
     const output: string[] = []
-    while (at < lines.length) {
-      if (isFenced ? lines[at] === separator && lines[at + 1] === separator : isBlank(lines[at]!)) break
-      output.push(lines[at++]!)
+    while (lineIndex < lines.length) {
+      if (isFenced ? lines[lineIndex] === separator && lines[lineIndex + 1] === separator : isBlank(lines[lineIndex]!))
+        break
+      output.push(lines[lineIndex++]!)
     }
-    if (isFenced && at === lines.length)
+    if (isFenced && lineIndex === lines.length)
       throw new ScenarioSyntaxError(line, `unterminated output: expected two ${separator} lines`)
-    if (isFenced) at += 2
-    const [name, ...rest] = tokenize(head, line)
+    if (isFenced) lineIndex += 2
+    const [name, ...rest] = tokenize(commandLine, line)
     commands.push({
       line,
       name: name!.key,
@@ -102,13 +105,13 @@ export async function runScenario(
   checkArgument('commands', commands, commandsCheck)
   checkArgument('run', run, is.function)
   for (const command of commands) {
-    let printed: string
+    let output: string
     try {
-      printed = await run(command)
+      output = await run(command)
     } catch (error) {
-      printed = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
+      output = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
     }
-    const actual = printed === '' || printed.endsWith('\n') ? printed : `${printed}\n`
+    const actual = output === '' || output.endsWith('\n') ? output : `${output}\n`
     if (actual !== command.expected) return { command, actual }
   }
   return undefined
@@ -120,18 +123,18 @@ function isBlank(line: string): boolean {
   return line.trim() === ''
 }
 
-function tokenize(head: string, line: number): ScenarioArgument[] {
+function tokenize(commandLine: string, line: number): ScenarioArgument[] {
   const tokens: ScenarioArgument[] = []
-  const token = /\s*([^\s=()]+)(?:=(?:\(([^()]*)\)|([^\s()]*)))?(?=\s|$)/gy
+  const tokenPattern = /\s*([^\s=()]+)(?:=(?:\(([^()]*)\)|([^\s()]*)))?(?=\s|$)/gy
   let end = 0
-  for (let match = token.exec(head); match !== null; match = token.exec(head)) {
+  for (let match = tokenPattern.exec(commandLine); match !== null; match = tokenPattern.exec(commandLine)) {
     const [, key, list, value] = match
     const values = list !== undefined ? splitList(list) : value !== undefined ? [value] : []
     tokens.push({ key: key!, values })
-    end = token.lastIndex
+    end = tokenPattern.lastIndex
   }
-  if (tokens.length === 0 || head.slice(end).trim() !== '') {
-    throw new ScenarioSyntaxError(line, `cannot parse ${head.slice(end).trim()} as a command or argument`)
+  if (tokens.length === 0 || commandLine.slice(end).trim() !== '') {
+    throw new ScenarioSyntaxError(line, `cannot parse ${commandLine.slice(end).trim()} as a command or argument`)
   }
   return tokens
 }

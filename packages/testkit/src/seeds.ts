@@ -42,10 +42,10 @@ export async function forSeeds(
 function seedRange(count: number): [first: number, last: number] {
   const { STRATA_SEED: chosen = '', STRATA_QUICK: quick = '' } = typeof process === 'undefined' ? {} : process.env
   if (chosen === '') return [1, quick === '' ? count : Math.ceil(count / Number(quick))]
-  const found = /^(\d+)(?:\.\.(\d+))?$/.exec(chosen)
-  assert(found !== null, `STRATA_SEED must be a seed (17) or a range (1000..1999), got ${chosen}`)
-  const first = Number(found[1])
-  const last = Number(found[2] ?? found[1])
+  const match = /^(\d+)(?:\.\.(\d+))?$/.exec(chosen)
+  assert(match !== null, `STRATA_SEED must be a seed (17) or a range (1000..1999), got ${chosen}`)
+  const first = Number(match[1])
+  const last = Number(match[2] ?? match[1])
   assert(Number.isSafeInteger(last) && first <= last, `STRATA_SEED ${chosen} is an empty or invalid range`)
   return [first, last]
 }
@@ -58,8 +58,8 @@ function callerFile(stack: string | undefined): string | undefined {
   const paths = (stack ?? '')
     .split('\n')
     .map((line) => /(?:file:\/\/)?((?:\/|[A-Za-z]:[\\/])[^()]*?):\d+:\d+\)?$/.exec(line)?.[1])
-  const own = paths.find((path) => path !== undefined)
-  const caller = paths.find((path) => path !== undefined && path !== own)
+  const thisFile = paths.find((path) => path !== undefined)
+  const caller = paths.find((path) => path !== undefined && path !== thisFile)
   if (caller === undefined || typeof process === 'undefined') return undefined
   const directory = `${process.cwd()}/`
   return caller.startsWith(directory) ? caller.slice(directory.length) : caller

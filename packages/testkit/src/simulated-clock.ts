@@ -35,7 +35,7 @@ export interface SimulatedClock extends Clock {
    */
   settle<T>(promise: Promise<T>, withinMs: number): Promise<T>
   /** Steps the wall clock by `ms`, which may be negative. Timers are not affected. */
-  stepWall(ms: number): void
+  stepWallClock(ms: number): void
   /** All pending timers, in firing order. */
   pendingTimers(): readonly PendingTimer[]
   /** Call this at the end of a test. @throws TimersPendingError when a timer has neither fired nor been cancelled */
@@ -56,11 +56,11 @@ export class TimersPendingError extends StrataError {
 /** A promise did not settle within the simulated time that the test allowed. */
 export class StillPendingError extends StrataError {
   readonly code = 'TESTKIT_STILL_PENDING'
-  readonly passedMs: number
+  readonly elapsedMs: number
   readonly timerCount: number
-  constructor(passedMs: number, timerCount: number) {
-    super(`the promise did not settle in ${passedMs} simulated ms; ${timerCount} timers are armed`)
-    this.passedMs = passedMs
+  constructor(elapsedMs: number, timerCount: number) {
+    super(`the promise did not settle in ${elapsedMs} simulated ms; ${timerCount} timers are armed`)
+    this.elapsedMs = elapsedMs
     this.timerCount = timerCount
   }
 }
@@ -84,9 +84,9 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
   function arm(delayMs: number, fire: () => void): Timer {
     assert(!Number.isNaN(delayMs), 'the delay must not be NaN')
     const timer: ArmedTimer = { armedAt: now, firesAt: now + Math.max(0, delayMs), order: armedCount++, fire }
-    let at = timers.length
-    while (at > 0 && timers[at - 1]!.firesAt > timer.firesAt) at--
-    timers.splice(at, 0, timer)
+    let insertIndex = timers.length
+    while (insertIndex > 0 && timers[insertIndex - 1]!.firesAt > timer.firesAt) insertIndex--
+    timers.splice(insertIndex, 0, timer)
     return {
       cancel() {
         const index = timers.indexOf(timer)
@@ -137,11 +137,11 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
     },
     async settle(promise, withinMs) {
       let done = false
-      const watched = promise.finally(() => {
+      const trackedPromise = promise.finally(() => {
         done = true
       })
       // Without this, Node would report an unhandled rejection if the promise rejects while timers are still being fired.
-      watched.catch(() => {})
+      trackedPromise.catch(() => {})
       const start = now
       const deadline = now + withinMs
       await flushPromises()
@@ -150,9 +150,9 @@ export function simulatedClock(options: SimulatedClockOptions = {}): SimulatedCl
         if (next === undefined || next.firesAt > deadline) throw new StillPendingError(now - start, timers.length)
         await advanceTo(next.firesAt, () => !done)
       }
-      return watched
+      return trackedPromise
     },
-    stepWall(ms) {
+    stepWallClock(ms) {
       wallOffsetMs += ms
     },
     pendingTimers: () => timers.map(({ armedAt, firesAt }) => ({ armedAt, firesAt })),

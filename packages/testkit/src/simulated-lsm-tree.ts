@@ -23,15 +23,15 @@ export interface SimulatedLsmTreeOptions {
 interface CompactionJob {
   /** Input level of the compaction. */
   readonly level: number
-  readonly movedBytes: number
-  readonly movedFiles: number
+  readonly inputBytes: number
+  readonly level0InputFiles: number
   remainingBytes: number
 }
 
 const maxLevel1Bytes = MiB(10)
-const fanOut = 10
-const tableBytes = MiB(8)
-const level0Trigger = 4
+const levelSizeMultiplier = 10
+const targetFileBytes = MiB(8)
+const level0CompactionTrigger = 4
 const stallThresholds = { level0Files: { slow: 8, stop: 12 } } as const satisfies WriteStallThresholds
 
 const simulatedLsmTreeOptionsCheck = is.object<SimulatedLsmTreeOptions>({
@@ -90,19 +90,19 @@ export class SimulatedLsmTree implements FlowSignals {
     let budget = (this.bytesPerSecond * ms) / 1000
     while (budget > 0) {
       if (this.#flushRemainingBytes > 0) {
-        const done = Math.min(budget, this.#flushRemainingBytes)
-        budget -= done
-        this.#flushRemainingBytes -= done
+        const writtenBytes = Math.min(budget, this.#flushRemainingBytes)
+        budget -= writtenBytes
+        this.#flushRemainingBytes -= writtenBytes
         if (this.#flushRemainingBytes === 0) this.#level0Files++
         continue
       }
-      this.#job ??= this.#nextJob()
+      this.#job ??= this.#pickCompaction()
       if (this.#job === undefined) return
-      const done = Math.min(budget, this.#job.remainingBytes)
-      budget -= done
-      this.#job.remainingBytes -= done
+      const writtenBytes = Math.min(budget, this.#job.remainingBytes)
+      budget -= writtenBytes
+      this.#job.remainingBytes -= writtenBytes
       if (this.#job.remainingBytes > 0) continue
-      this.#finish(this.#job)
+      this.#finishCompaction(this.#job)
       this.#job = undefined
     }
   }
@@ -111,7 +111,7 @@ export class SimulatedLsmTree implements FlowSignals {
     return [
       {
         columnFamilies,
-        waitingMemtables: this.#flushRemainingBytes > 0 ? 1 : 0,
+        immutableMemtables: this.#flushRemainingBytes > 0 ? 1 : 0,
         level0Files: this.#level0Files,
         pendingCompactionBytes: Math.round(this.#pendingBytes),
       },
@@ -120,49 +120,55 @@ export class SimulatedLsmTree implements FlowSignals {
 
   /** Bytes that compaction must write to bring all levels to their target sizes, assuming no further writes. */
   get #pendingBytes(): number {
-    let incomingBytes = this.#level0Files < level0Trigger ? 0 : this.#level0Files * this.#memtableBytes
+    let incomingBytes = this.#level0Files < level0CompactionTrigger ? 0 : this.#level0Files * this.#memtableBytes
     let pending = incomingBytes === 0 ? 0 : incomingBytes + this.#levels[0]!
-    for (let at = 0; at < this.#levels.length - 1; at++) {
-      const size = this.#levels[at]! + incomingBytes
-      incomingBytes = Math.max(0, size - levelTargetBytes(at))
+    for (let levelIndex = 0; levelIndex < this.#levels.length - 1; levelIndex++) {
+      const size = this.#levels[levelIndex]! + incomingBytes
+      incomingBytes = Math.max(0, size - levelTargetBytes(levelIndex))
       // Compacting one byte rewrites (size of the next level) / (size of this level) bytes of the next level. This
       // level shrinks from `size` to its target size in the process, and integrating the ratio over that range gives
       // the logarithm.
-      if (incomingBytes > 0) pending += incomingBytes + this.#levels[at + 1]! * Math.log(size / levelTargetBytes(at))
+      if (incomingBytes > 0)
+        pending += incomingBytes + this.#levels[levelIndex + 1]! * Math.log(size / levelTargetBytes(levelIndex))
     }
     return pending
   }
 
   /** Bytes of the next level that must be rewritten for each byte compacted from `#levels[levelIndex]`. */
-  #overlap(at: number): number {
-    const size = this.#levels[at]!
-    return size === 0 ? 0 : Math.min(fanOut + 2, this.#levels[at + 1]! / size)
+  #overlapRatio(levelIndex: number): number {
+    const size = this.#levels[levelIndex]!
+    return size === 0 ? 0 : Math.min(levelSizeMultiplier + 2, this.#levels[levelIndex + 1]! / size)
   }
 
-  #nextJob(): CompactionJob | undefined {
+  #pickCompaction(): CompactionJob | undefined {
     const files = this.#level0Files
-    let best = { level: 0, score: files / level0Trigger }
-    for (let at = 0; at < this.#levels.length - 1; at++) {
-      const score = this.#levels[at]! / levelTargetBytes(at)
-      if (score > best.score) best = { level: at + 1, score }
+    let best = { level: 0, score: files / level0CompactionTrigger }
+    for (let levelIndex = 0; levelIndex < this.#levels.length - 1; levelIndex++) {
+      const score = this.#levels[levelIndex]! / levelTargetBytes(levelIndex)
+      if (score > best.score) best = { level: levelIndex + 1, score }
     }
     if (best.score < 1) return undefined
     if (best.level === 0) {
-      const movedBytes = files * this.#memtableBytes
-      return { level: 0, movedBytes, movedFiles: files, remainingBytes: movedBytes + this.#levels[0]! }
+      const inputBytes = files * this.#memtableBytes
+      return { level: 0, inputBytes, level0InputFiles: files, remainingBytes: inputBytes + this.#levels[0]! }
     }
-    const at = best.level - 1
-    const movedBytes = Math.min(tableBytes, this.#levels[at]!)
-    return { level: best.level, movedBytes, movedFiles: 0, remainingBytes: movedBytes * (1 + this.#overlap(at)) }
+    const levelIndex = best.level - 1
+    const inputBytes = Math.min(targetFileBytes, this.#levels[levelIndex]!)
+    return {
+      level: best.level,
+      inputBytes,
+      level0InputFiles: 0,
+      remainingBytes: inputBytes * (1 + this.#overlapRatio(levelIndex)),
+    }
   }
 
-  #finish({ level, movedBytes, movedFiles }: CompactionJob): void {
-    this.#level0Files -= movedFiles
-    if (level > 0) this.#levels[level - 1]! -= movedBytes
-    this.#levels[level] = Math.min(this.#dataBytes, this.#levels[level]! + movedBytes)
+  #finishCompaction({ level, inputBytes, level0InputFiles }: CompactionJob): void {
+    this.#level0Files -= level0InputFiles
+    if (level > 0) this.#levels[level - 1]! -= inputBytes
+    this.#levels[level] = Math.min(this.#dataBytes, this.#levels[level]! + inputBytes)
   }
 }
 
-function levelTargetBytes(at: number): number {
-  return maxLevel1Bytes * fanOut ** at
+function levelTargetBytes(levelIndex: number): number {
+  return maxLevel1Bytes * levelSizeMultiplier ** levelIndex
 }

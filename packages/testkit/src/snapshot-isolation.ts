@@ -26,7 +26,7 @@ export function snapshotIsolationAnomalies(history: History): Anomaly[] {
   // The dependency graph is well defined only if all lists of a key agree on one version order, so skip the cycle
   // search otherwise.
   if (!anomalies.some(({ type }) => type === 'garbage-read' || type === 'incompatible-order')) {
-    anomalies.push(...new DependencyGraph(analysis.effective, analysis.orders).anomalies())
+    anomalies.push(...new DependencyGraph(analysis.committedTxns, analysis.versionOrders).anomalies())
   }
   return anomalies
 }
@@ -36,66 +36,78 @@ class Analysis {
   readonly history: History
   readonly byId: ReadonlyMap<number, HistoryTxn>
   /** The longest list of each key, which determines the order of its writers. */
-  readonly orders: ReadonlyMap<string, readonly number[]>
+  readonly versionOrders: ReadonlyMap<string, readonly number[]>
   /** The transactions that took effect: committed ones, and those with an unknown outcome whose writes are in some list. */
-  readonly effective: readonly HistoryTxn[]
+  readonly committedTxns: readonly HistoryTxn[]
 
   constructor(history: History) {
     this.history = history
     this.byId = new Map(history.txns.map((txn) => [txn.id, txn]))
-    const orders = new Map(history.finalLists)
+    const versionOrders = new Map(history.finalLists)
     const seen = new Set<number>()
     for (const { key, list } of allLists(history)) {
       for (const id of list) seen.add(id)
-      if (list.length > (orders.get(key)?.length ?? 0)) orders.set(key, list)
+      if (list.length > (versionOrders.get(key)?.length ?? 0)) versionOrders.set(key, list)
     }
-    this.orders = orders
-    this.effective = history.txns.filter(
+    this.versionOrders = versionOrders
+    this.committedTxns = history.txns.filter(
       ({ id, outcome }) => outcome === 'committed' || (outcome === 'unknown' && seen.has(id)),
     )
   }
 }
 
-interface SeenList {
+interface ObservedList {
   readonly key: string
   readonly list: readonly number[]
   /** The transaction that read the list; `undefined` for the final list. */
   readonly reader: HistoryTxn | undefined
 }
 
-function* allLists({ txns, finalLists }: History): Iterable<SeenList> {
+function* allLists({ txns, finalLists }: History): Iterable<ObservedList> {
   for (const reader of txns) for (const [key, list] of reader.reads) yield { key, list, reader }
   for (const [key, list] of finalLists) yield { key, list, reader: undefined }
 }
 
-function readerIds({ reader }: SeenList): number[] {
+function readerIds({ reader }: ObservedList): number[] {
   return reader === undefined ? [] : [reader.id]
 }
 
 function* garbageReads({ history, byId }: Analysis): Iterable<Anomaly> {
-  for (const seen of allLists(history)) {
-    const { key, list } = seen
-    const excess = list.find((id) => countOf(list, id) > (byId.get(id)?.appends.get(key) ?? Number.POSITIVE_INFINITY))
-    if (excess !== undefined) {
-      yield { type: 'garbage-read', txns: [excess, ...readerIds(seen)], key, detail: `${excess} appears too often` }
+  for (const observed of allLists(history)) {
+    const { key, list } = observed
+    const duplicateId = list.find(
+      (id) => countOf(list, id) > (byId.get(id)?.appends.get(key) ?? Number.POSITIVE_INFINITY),
+    )
+    if (duplicateId !== undefined) {
+      yield {
+        type: 'garbage-read',
+        txns: [duplicateId, ...readerIds(observed)],
+        key,
+        detail: `${duplicateId} appears too often`,
+      }
     }
-    const unknown = list.find((id) => !byId.get(id)?.appends.has(key))
-    if (unknown !== undefined) {
-      yield { type: 'garbage-read', txns: [unknown, ...readerIds(seen)], key, detail: `${unknown} never wrote it` }
+    const unknownId = list.find((id) => !byId.get(id)?.appends.has(key))
+    if (unknownId !== undefined) {
+      yield {
+        type: 'garbage-read',
+        txns: [unknownId, ...readerIds(observed)],
+        key,
+        detail: `${unknownId} never wrote it`,
+      }
     }
   }
 }
 
 function* intermediateReads({ history, byId }: Analysis): Iterable<Anomaly> {
-  for (const seen of allLists(history)) {
-    const { key, list } = seen
-    const partial = list.find((id) => countOf(list, id) < (byId.get(id)?.appends.get(key) ?? 0))
-    if (partial === undefined) continue
+  for (const observed of allLists(history)) {
+    const { key, list } = observed
+    const partiallyVisibleId = list.find((id) => countOf(list, id) < (byId.get(id)?.appends.get(key) ?? 0))
+    if (partiallyVisibleId === undefined) continue
     yield {
       type: 'intermediate-read',
-      txns: [partial, ...readerIds(seen)],
+      txns: [partiallyVisibleId, ...readerIds(observed)],
       key,
-      detail: `only some writes of ${partial} are visible`,
+      detail: `only some writes of ${partiallyVisibleId} are visible`,
     }
   }
 }
@@ -105,22 +117,27 @@ function countOf(list: readonly number[], id: number): number {
 }
 
 function* abortedReads({ history, byId }: Analysis): Iterable<Anomaly> {
-  for (const seen of allLists(history)) {
-    const { key, list } = seen
+  for (const observed of allLists(history)) {
+    const { key, list } = observed
     const aborted = list.find((id) => byId.get(id)?.outcome === 'aborted')
     if (aborted === undefined) continue
-    yield { type: 'aborted-read', txns: [aborted, ...readerIds(seen)], key, detail: `${aborted} was aborted` }
+    yield { type: 'aborted-read', txns: [aborted, ...readerIds(observed)], key, detail: `${aborted} was aborted` }
   }
 }
 
-function* incompatibleOrders({ history, orders }: Analysis): Iterable<Anomaly> {
-  for (const seen of allLists(history)) {
-    const { key, list } = seen
-    const order = orders.get(key)!
-    const at = list.findIndex((id, index) => order[index] !== id)
-    if (at < 0) continue
-    const detail = `${list[at]} and ${order[at]} both appear at position ${at}`
-    yield { type: 'incompatible-order', txns: [list[at]!, order[at]!, ...readerIds(seen)], key, detail }
+function* incompatibleOrders({ history, versionOrders }: Analysis): Iterable<Anomaly> {
+  for (const observed of allLists(history)) {
+    const { key, list } = observed
+    const order = versionOrders.get(key)!
+    const mismatchIndex = list.findIndex((id, index) => order[index] !== id)
+    if (mismatchIndex < 0) continue
+    const detail = `${list[mismatchIndex]} and ${order[mismatchIndex]} both appear at position ${mismatchIndex}`
+    yield {
+      type: 'incompatible-order',
+      txns: [list[mismatchIndex]!, order[mismatchIndex]!, ...readerIds(observed)],
+      key,
+      detail,
+    }
   }
 }
 
@@ -134,9 +151,9 @@ function* lostWrites({ history }: Analysis): Iterable<Anomaly> {
   }
 }
 
-function* lostUpdates({ effective }: Analysis): Iterable<Anomaly> {
+function* lostUpdates({ committedTxns }: Analysis): Iterable<Anomaly> {
   const firstReaders = new Map<string, number>()
-  for (const { id, reads, appends } of effective) {
+  for (const { id, reads, appends } of committedTxns) {
     for (const key of appends.keys()) {
       const read = reads.get(key)
       if (read === undefined) continue
@@ -155,40 +172,40 @@ function* lostUpdates({ effective }: Analysis): Iterable<Anomaly> {
 }
 
 /** Finds readers that saw a transaction's write to one key but not its write to another. */
-function* partialReads({ effective, byId }: Analysis): Iterable<Anomaly> {
-  for (const reader of effective) {
+function* partialReads({ committedTxns, byId }: Analysis): Iterable<Anomaly> {
+  for (const reader of committedTxns) {
     const seen = new Set([...reader.reads.values()].flat())
     for (const id of seen) {
-      const missed = [...(byId.get(id)?.appends.keys() ?? [])].find(
+      const missedKey = [...(byId.get(id)?.appends.keys() ?? [])].find(
         (key) => reader.reads.get(key)?.includes(id) === false,
       )
-      if (missed === undefined) continue
+      if (missedKey === undefined) continue
       yield {
         type: 'partial-read',
         txns: [id, reader.id],
-        key: missed,
+        key: missedKey,
         detail: `${id} is visible on another key but not on this one`,
       }
     }
   }
 }
 
-function* timestampAnomalies({ effective, byId, orders }: Analysis): Iterable<Anomaly> {
-  for (const { id, startTs, commitTs } of effective) {
+function* timestampAnomalies({ committedTxns, byId, versionOrders }: Analysis): Iterable<Anomaly> {
+  for (const { id, startTs, commitTs } of committedTxns) {
     if (commitTs === undefined || commitTs > startTs) continue
     yield { type: 'wrong-timestamp', txns: [id], detail: `committed at ${commitTs}, started at ${startTs}` }
   }
-  for (const [key, order] of orders) {
-    let before: HistoryTxn | undefined
+  for (const [key, order] of versionOrders) {
+    let previous: HistoryTxn | undefined
     for (const id of order) {
       const txn = byId.get(id)
-      if (txn?.commitTs === undefined || txn === before) continue
-      if (before?.commitTs !== undefined && before.commitTs >= txn.commitTs) {
-        const type = before.commitTs === txn.commitTs ? 'wrong-timestamp' : 'wrong-commit-order'
-        const detail = `${before.commitTs} is listed before ${txn.commitTs}`
-        yield { type, txns: [before.id, id], key, detail }
+      if (txn?.commitTs === undefined || txn === previous) continue
+      if (previous?.commitTs !== undefined && previous.commitTs >= txn.commitTs) {
+        const type = previous.commitTs === txn.commitTs ? 'wrong-timestamp' : 'wrong-commit-order'
+        const detail = `${previous.commitTs} is listed before ${txn.commitTs}`
+        yield { type, txns: [previous.id, id], key, detail }
       }
-      before = txn
+      previous = txn
     }
   }
 }
@@ -197,11 +214,11 @@ function* timestampAnomalies({ effective, byId, orders }: Analysis): Iterable<An
  * Finds readers that did not see exactly the writes committed up to their start timestamp. Writes with an unknown
  * commit timestamp are ignored.
  */
-function* wrongSnapshots({ history, byId, orders }: Analysis): Iterable<Anomaly> {
+function* wrongSnapshots({ history, byId, versionOrders }: Analysis): Iterable<Anomaly> {
   for (const reader of history.txns) {
     for (const [key, list] of reader.reads) {
       const seen = new Set(list)
-      for (const id of orders.get(key) ?? []) {
+      for (const id of versionOrders.get(key) ?? []) {
         const commitTs = byId.get(id)?.commitTs
         if (commitTs === undefined || seen.has(id) === commitTs <= reader.startTs) continue
         const detail = `read at ${reader.startTs}, ${seen.has(id) ? 'with' : 'without'} what was committed at ${commitTs}`

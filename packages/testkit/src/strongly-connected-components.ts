@@ -25,15 +25,15 @@ function visit(
   if (seen.has(start)) return
   seen.add(start)
   // Use an explicit stack, because a long history would overflow the call stack.
-  const path = [{ node: start, nextAt: 0 }]
-  for (let frame = path.at(-1); frame !== undefined; frame = path.at(-1)) {
-    const next = edges.get(frame.node)![frame.nextAt++]
+  const stack = [{ node: start, nextEdgeIndex: 0 }]
+  for (let frame = stack.at(-1); frame !== undefined; frame = stack.at(-1)) {
+    const next = edges.get(frame.node)![frame.nextEdgeIndex++]
     if (next === undefined) {
       onFinish(frame.node)
-      path.pop()
+      stack.pop()
     } else if (!seen.has(next)) {
       seen.add(next)
-      path.push({ node: next, nextAt: 0 })
+      stack.push({ node: next, nextEdgeIndex: 0 })
     }
   }
 }

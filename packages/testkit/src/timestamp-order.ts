@@ -31,19 +31,19 @@ export function findTimestampViolation(allocations: readonly TimestampAllocation
   const byReturn = [...allocations].sort((left, right) => left.returnedAt - right.returnedAt)
   const byInvocation = [...allocations].sort((left, right) => left.invokedAt - right.invokedAt)
   let greatest: TimestampAllocation | undefined
-  let at = 0
+  let returnIndex = 0
   for (const request of byInvocation) {
-    for (; at < byReturn.length && byReturn[at]!.returnedAt < request.invokedAt; at++) {
-      if (greatest === undefined || byReturn[at]!.last > greatest.last) greatest = byReturn[at]!
+    for (; returnIndex < byReturn.length && byReturn[returnIndex]!.returnedAt < request.invokedAt; returnIndex++) {
+      if (greatest === undefined || byReturn[returnIndex]!.last > greatest.last) greatest = byReturn[returnIndex]!
     }
     if (greatest !== undefined && firstTimestamp(request) <= greatest.last) {
       return `timestamp ${firstTimestamp(request)} was requested at ${request.invokedAt}, after ${greatest.last} had been allocated at ${greatest.returnedAt}`
     }
   }
   const byValue = [...allocations].sort((left, right) => (left.last < right.last ? -1 : 1))
-  for (let next = 1; next < byValue.length; next++) {
-    if (firstTimestamp(byValue[next]!) <= byValue[next - 1]!.last)
-      return `timestamp ${byValue[next - 1]!.last} was allocated twice`
+  for (let index = 1; index < byValue.length; index++) {
+    if (firstTimestamp(byValue[index]!) <= byValue[index - 1]!.last)
+      return `timestamp ${byValue[index - 1]!.last} was allocated twice`
   }
   return undefined
 }

@@ -15,14 +15,14 @@ rpcCompliance(
       return {
         rpc,
         address,
-        deadAddress: '127.0.0.1:2',
+        unreachableAddress: '127.0.0.1:2',
         stopServer: async () => server.close(),
         async startServer() {
           server = servers.serve(address, methods)
         },
         async dispose() {
           await rpc.close()
-          expect(rpc.lateCount).toBe(0)
+          expect(rpc.pendingLateRequestCount).toBe(0)
         },
       }
     },

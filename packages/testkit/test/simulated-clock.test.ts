@@ -139,7 +139,7 @@ describe('wall time', () => {
     const clock = simulatedClock({ unixMs: 1_000_000 })
     await clock.advance(1.75)
     expect(clock.unixMs()).toBe(1_000_001)
-    clock.stepWall(-5_000)
+    clock.stepWallClock(-5_000)
     expect([clock.unixMs(), clock.now()]).toEqual([995_001, 1.75])
   })
 })

@@ -18,23 +18,23 @@ export async function detectPlantedBugs(
   print: (line: string) => void,
 ): Promise<string[]> {
   const missed: string[] = []
-  const control = new SeedRunner()
+  const baselineRunner = new SeedRunner()
   print('| Bug | Features | Seeds | Caught by |\n| --- | --- | --- | --- |')
   for (const bug of bugs) {
-    const outcome = await detectBug(bug, options, control).catch((error: Error) => {
+    const outcome = await detectBug(bug, options, baselineRunner).catch((error: Error) => {
       missed.push(bug.name)
       return `NOT CAUGHT | ${error.message.replaceAll('\n', ' ')}`
     })
     print(`| ${bug.name} | ${bug.seedOptions?.features?.join(', ') ?? 'random'} | ${outcome} |`)
   }
-  await control.close()
+  await baselineRunner.close()
   return missed
 }
 
 async function detectBug(
   bug: PlantedBug,
   { firstSeed, maxSeedCount }: DetectionOptions,
-  control: SeedRunner,
+  baselineRunner: SeedRunner,
 ): Promise<string> {
   const runner = new SeedRunner({ bug })
   try {
@@ -42,8 +42,9 @@ async function detectBug(
       const [violation] = (await runner.run(seed, bug.seedOptions ?? {})).violations
       if (violation === undefined) continue
       if (violation.includes('ReferenceError')) throw new Error(`the planted code is out of date: ${violation}`)
-      const [unrelated] = (await control.run(seed, bug.seedOptions ?? {})).violations
-      if (unrelated !== undefined) throw new Error(`seed ${seed} also fails without the bug: ${unrelated}`)
+      const [baselineViolation] = (await baselineRunner.run(seed, bug.seedOptions ?? {})).violations
+      if (baselineViolation !== undefined)
+        throw new Error(`seed ${seed} also fails without the bug: ${baselineViolation}`)
       return `${seed - firstSeed + 1} | ${violation.split('\n')[0]!.slice(0, 160)}`
     }
     throw new Error(`all ${maxSeedCount} seeds passed`)

@@ -35,7 +35,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   },
   {
     name: 'changes-lose-key-after-merge',
-    summary: "a merged region keeps the target's resolved timestamp, which is higher than the timestamp of a lock in the source region",
+    summary:
+      "a merged region keeps the target's resolved timestamp, which is higher than the timestamp of a lock in the source region",
     file: 'change-feed/src/resolved-timestamps.ts',
     find: 'return this.#tracked.get(regionId)?.latest?.resolvedTs',
     replacement: 'return this.#tracked.has(regionId) ? this.published?.[regionId] : undefined',
@@ -336,7 +337,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     summary: 'a standalone PD node assumes that unresponsive members have no data',
     file: 'pd-scheduler/src/member/group-discovery.ts',
     find: 'if (unresponsive.length > 0)',
-    replacement: 'if (unresponsive.length > 0 && ownCluster === undefined)',
+    replacement: 'if (unresponsive.length > 0 && ownClusterId === undefined)',
     seedOptions: { features: ['pd-formation'], only: true },
   },
   {

@@ -41,20 +41,20 @@ export class ChangeReplay {
   }
 
   #apply({ changes, checkpoint }: ChangeBatch): void {
-    let last = this.#checkpoint
+    let previousTs = this.#checkpoint
     for (const { key, value, timestamp } of changes) {
       const name = decodeUtf8(key)
       if (timestamp <= this.#checkpoint)
         this.violations.push(`a change of ${name} at ${timestamp} arrived after the checkpoint ${this.#checkpoint}`)
-      else if (timestamp < last)
-        this.violations.push(`a change of ${name} at ${timestamp} arrived after one at ${last}`)
-      last = timestamp
+      else if (timestamp < previousTs)
+        this.violations.push(`a change of ${name} at ${timestamp} arrived after one at ${previousTs}`)
+      previousTs = timestamp
       this.history.set(name, [...(this.history.get(name) ?? []), describeChange(timestamp, value)])
       if (value === undefined) this.values.delete(name)
       else this.values.set(name, decodeUtf8(value))
     }
-    if (checkpoint < last)
-      this.violations.push(`the checkpoint ${checkpoint} is lower than a change before it, at ${last}`)
+    if (checkpoint < previousTs)
+      this.violations.push(`the checkpoint ${checkpoint} is lower than a change before it, at ${previousTs}`)
     this.#checkpoint = checkpoint
   }
 
@@ -91,10 +91,10 @@ export class ChangeReplay {
     return [...keys]
       .filter((key) => stored.get(key) !== this.values.get(key))
       .map((key) => {
-        const [replayed, found] = [this.values.get(key), stored.get(key)].map(
+        const [replayed, storedValue] = [this.values.get(key), stored.get(key)].map(
           (value) => value?.slice(0, 20) ?? 'nothing',
         )
-        return `at ${this.#checkpoint} replaying the changes of ${key} gives ${replayed}, but the store has ${found}`
+        return `at ${this.#checkpoint} replaying the changes of ${key} gives ${replayed}, but the store has ${storedValue}`
       })
   }
 }

@@ -18,7 +18,7 @@ const roundCount = 2
 export async function findLostLocks(cluster: SimulatedCluster, holder: TikvClient, competitor: TikvClient) {
   const { clock } = cluster
   for (let round = 0; round < roundCount; round++) {
-    for (const { name, run } of changes) {
+    for (const { name, run } of regionChanges) {
       const txn = await clock.settle(holder.begin({ mode: 'pessimistic' }), maxStepMs)
       await clock.settle(txn.lock(keys), maxStepMs)
       await waitUntil(cluster, () => true)
@@ -47,13 +47,13 @@ async function findResurrectedLock(cluster: SimulatedCluster, holder: TikvClient
   await clock.settle(txn.lock([keys[0]]), maxStepMs)
   await waitUntil(cluster, () => true)
   const originalLeader = regionsOf(cluster)[0].leader
-  await transfer(cluster)
+  await transferLeader(cluster)
   await clock.settle(txn.rollback(), maxStepMs)
   await waitUntil(cluster, () => true)
-  const { region, leader: pickTargetStore } = regionsOf(cluster)[0]
-  if (originalLeader === undefined || pickTargetStore === undefined || pickTargetStore.id === originalLeader.id)
+  const { region, leader: currentLeader } = regionsOf(cluster)[0]
+  if (originalLeader === undefined || currentLeader === undefined || currentLeader.id === originalLeader.id)
     return undefined
-  await transferLeadership(cluster, region, { from: pickTargetStore, to: originalLeader }, maxStepMs)
+  await transferLeadership(cluster, region, { from: currentLeader, to: originalLeader }, maxStepMs)
   await clock.advance(200)
   const storeWithLock = () =>
     machines.find(({ running }) =>
@@ -84,14 +84,14 @@ interface RegionChange {
   readonly run: (cluster: SimulatedCluster) => Promise<void>
 }
 
-const changes: readonly RegionChange[] = [
-  { name: 'the leader of its region was transferred', run: transfer },
+const regionChanges: readonly RegionChange[] = [
+  { name: 'the leader of its region was transferred', run: transferLeader },
   { name: 'its region was split', run: split },
-  { name: 'the leader of one of its regions was transferred', run: transfer },
+  { name: 'the leader of one of its regions was transferred', run: transferLeader },
   { name: 'its regions were merged', run: merge },
 ]
 
-async function transfer(cluster: SimulatedCluster): Promise<void> {
+async function transferLeader(cluster: SimulatedCluster): Promise<void> {
   const { region, leader: from } = regionsOf(cluster)[0]
   const to = region.peers.find(({ id, role }) => role === 'voter' && id !== from?.id)
   if (from !== undefined && to !== undefined) await transferLeadership(cluster, region, { from, to }, maxStepMs)

@@ -22,7 +22,7 @@ export function findLinearizabilityViolation(
   history: readonly RegisterOperation[],
 ): string | undefined {
   const operations = [...history].sort((left, right) => left.invokedAt - right.invokedAt)
-  const returns = operations.map(({ returnedAt }) => returnedAt ?? Number.POSITIVE_INFINITY)
+  const returnTimes = operations.map(({ returnedAt }) => returnedAt ?? Number.POSITIVE_INFINITY)
   const seen = new Set<string>()
   const isLinearized = new Array<boolean>(operations.length).fill(false)
   /** The linearization so far, with the register value before each operation. */
@@ -30,11 +30,12 @@ export function findLinearizabilityViolation(
   let state = initial
   let furthest = { count: 0, state, first: 0 }
   /** Index from which to search for the next candidate. */
-  let from = 0
+  let searchStart = 0
   for (;;) {
-    const next = findCandidate(from)
+    const next = findCandidate(searchStart)
     if (next === undefined) {
-      if (operations.every((_, at) => isLinearized[at] || returns[at] === Number.POSITIVE_INFINITY)) return undefined
+      if (operations.every((_, at) => isLinearized[at] || returnTimes[at] === Number.POSITIVE_INFINITY))
+        return undefined
       const undone = path.pop()
       if (undone === undefined) {
         const stuck = JSON.stringify(operations.slice(furthest.first, furthest.first + 3))
@@ -42,24 +43,24 @@ export function findLinearizabilityViolation(
       }
       isLinearized[undone.at] = false
       state = undone.before
-      from = undone.at + 1
+      searchStart = undone.at + 1
       continue
     }
-    const before = state
+    const previousState = state
     const operation = operations[next]!
     isLinearized[next] = true
     state = operation.value
-    const name = `${encodeLinearizedSet()} ${state}`
-    if (seen.has(name)) {
+    const stateKey = `${encodeLinearizedSet()} ${state}`
+    if (seen.has(stateKey)) {
       isLinearized[next] = false
-      state = before
-      from = next + 1
+      state = previousState
+      searchStart = next + 1
       continue
     }
-    seen.add(name)
-    path.push({ at: next, before })
+    seen.add(stateKey)
+    path.push({ at: next, before: previousState })
     if (path.length > furthest.count) furthest = { count: path.length, state, first: isLinearized.indexOf(false) }
-    from = 0
+    searchStart = 0
   }
 
   /**
@@ -73,7 +74,7 @@ export function findLinearizabilityViolation(
       if (operation.invokedAt > earliestReturn) return undefined
       if (isLinearized[at]) continue
       if (at >= start && matchesState(operation)) return at
-      earliestReturn = Math.min(earliestReturn, returns[at]!)
+      earliestReturn = Math.min(earliestReturn, returnTimes[at]!)
     }
     return undefined
   }
@@ -87,10 +88,10 @@ export function findLinearizabilityViolation(
    * it.
    */
   function encodeLinearizedSet(): string {
-    const low = isLinearized.indexOf(false)
-    if (low < 0) return 'all'
-    const more: number[] = []
-    for (let at = low; at < isLinearized.length; at++) if (isLinearized[at]) more.push(at)
-    return `${low}:${more.join(',')}`
+    const prefixLength = isLinearized.indexOf(false)
+    if (prefixLength < 0) return 'all'
+    const laterIndexes: number[] = []
+    for (let at = prefixLength; at < isLinearized.length; at++) if (isLinearized[at]) laterIndexes.push(at)
+    return `${prefixLength}:${laterIndexes.join(',')}`
   }
 }

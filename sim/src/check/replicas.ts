@@ -23,24 +23,24 @@ export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<st
   if (replicatedCount < regionCount)
     return `${regionCount - replicatedCount} of ${regionCount} regions have fewer than ${voterCount} voters`
   for (const { region } of cluster.pd.regions.scan(emptyBytes, emptyBytes, 0)) {
-    let first: string | undefined
+    let firstDump: string | undefined
     for (const { storeId } of region.peers) {
       const running = cluster.machineOf(storeId)?.running
       const localRegion = running?.node.regions.find(({ id }) => id === region.id)
       if (running === undefined || localRegion === undefined) return `region ${region.id} is not on store ${storeId}`
       if (localRegion.epoch.version !== region.epoch.version)
         return `region ${region.id} has a different range on store ${storeId}`
-      const content = await dumpRegion(running.engine, region)
-      first ??= content
-      if (content !== first) {
-        const [one, other] = firstDifference(first, content)
+      const dump = await dumpRegion(running.engine, region)
+      firstDump ??= dump
+      if (dump !== firstDump) {
+        const [one, other] = firstDifference(firstDump, dump)
         return `region ${region.id} differs: store ${region.peers[0]!.storeId} has ${one}, store ${storeId} has ${other}`
       }
     }
   }
   for (const { storeId, running } of cluster.machines) {
-    const left = running && (await findStaleData(storeId!, running, cluster.pd))
-    if (left !== undefined) return left
+    const staleData = running && (await findStaleData(storeId!, running, cluster.pd))
+    if (staleData !== undefined) return staleData
   }
   return undefined
 }
@@ -52,8 +52,8 @@ async function findStaleData(
   pd: EmbeddedPlacementDriver,
 ): Promise<string | undefined> {
   for (const { id } of node.regions) {
-    const members = pd.regions.byId(id)?.region.peers ?? []
-    if (!members.some((peer) => peer.storeId === storeId)) return `region ${id} is still on store ${storeId}`
+    const peers = pd.regions.byId(id)?.region.peers ?? []
+    if (!peers.some((peer) => peer.storeId === storeId)) return `region ${id} is still on store ${storeId}`
   }
   const ranges = node.regions.map(({ startKey, endKey }) => [dataKey(startKey), dataEndKey(endKey)] as const)
   for (const cf of dataColumnFamilies) {

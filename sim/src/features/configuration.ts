@@ -1,6 +1,6 @@
 import { randomBelow, type SeededRandom } from '@stratakv/core'
 import type { Config } from '@stratakv/server'
-import { randomizeLimits, tinyConfig, tinyLogEngine } from '../limits.ts'
+import { randomizeLimits, tinyConfig, tinyLogEngineOptions } from '../limits.ts'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
@@ -49,19 +49,19 @@ export const configurationFeatures: readonly Feature[] = [
     create(random) {
       // Lower only some of the limits per seed, because one very low limit can prevent another limit from ever being
       // reached.
-      const draw = (name: string, values: readonly number[]) => {
+      const drawValue = (name: string, values: readonly number[]) => {
         const forkedRandom = random.fork(name)
         return randomBelow(forkedRandom, 3) === 0 ? pick(forkedRandom, values) : undefined
       }
       const drawAll = (table: Record<string, readonly number[]>) => {
-        const drawn = Object.entries(table).map(([key, values]) => [key, draw(key, values)])
+        const drawn = Object.entries(table).map(([key, values]) => [key, drawValue(key, values)])
         return Object.fromEntries(drawn.filter(([, value]) => value !== undefined))
       }
       return {
         cluster: {
           uncheckedConfig: drawAll(tinyConfig),
-          logEngine: drawAll(tinyLogEngine),
-          limits: randomizeLimits(draw),
+          logEngine: drawAll(tinyLogEngineOptions),
+          limits: randomizeLimits(drawValue),
         },
       }
     },

@@ -15,14 +15,15 @@ export const diskSpaceFeature: Feature = {
   probability: 0.2,
   create(random) {
     const violations: string[] = []
-    const write = ({ cluster }: FeatureContext) => cluster.addClient().client.txn((txn) => txn.put('t/space', 'value'))
-    const fillAll = async (context: FeatureContext) => {
+    const writeTestKey = ({ cluster }: FeatureContext) =>
+      cluster.addClient().client.txn((txn) => txn.put('t/space', 'value'))
+    const fillAllDisks = async (context: FeatureContext) => {
       const { machines, clock } = context.cluster
       for (const { disk } of machines) disk.behavior.availableBytes = 0
       await clock.advance(1100)
       if (!machines.every(({ running }) => running?.node.diskSpace?.availableBytes === 0)) return
       let isAccepted = false
-      void write(context).then(() => {
+      void writeTestKey(context).then(() => {
         isAccepted = true
       }, isOutcomeUnknown)
       await clock.advance(500)
@@ -40,10 +41,10 @@ export const diskSpaceFeature: Feature = {
           for (const { disk } of context.cluster.machines)
             disk.behavior.availableBytes = reserveBytes + randomBelow(random, KiB(8))
         }),
-        fault('all disks full', () => fillAll(context)),
+        fault('all disks full', () => fillAllDisks(context)),
       ],
       async check(context) {
-        await context.cluster.clock.settle(write(context), 60_000)
+        await context.cluster.clock.settle(writeTestKey(context), 60_000)
         return violations
       },
     }

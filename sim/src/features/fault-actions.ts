@@ -53,5 +53,5 @@ export function crashAndRestart({ cluster, random }: FeatureContext, machine: Ma
  */
 export function jumpWallClock({ cluster, random }: FeatureContext, machine: Machine): void {
   const maxMs = 2 * cluster.maxWallOffsetMs
-  machine.clock.stepWall(randomBelow(random, 2 * maxMs) - maxMs)
+  machine.clock.stepWallClock(randomBelow(random, 2 * maxMs) - maxMs)
 }

@@ -48,8 +48,9 @@ class HistoricalReadsWorkload implements Workload {
         this.#reads.push({ at, result: await this.#read(at, 'leader') })
       } else {
         const { at, result } = pick(random, this.#reads)
-        const again = await this.#read(at, randomBelow(random, 3) === 0 ? 'follower' : 'leader')
-        if (again !== result) this.#violations.push(`a read at ${at} returned [${result}], and later [${again}]`)
+        const repeatedResult = await this.#read(at, randomBelow(random, 3) === 0 ? 'follower' : 'leader')
+        if (repeatedResult !== result)
+          this.#violations.push(`a read at ${at} returned [${result}], and later [${repeatedResult}]`)
       }
       this.counts.done++
     } catch (error) {

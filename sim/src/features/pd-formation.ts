@@ -18,43 +18,43 @@ async function formCluster({ cluster, random, count }: FeatureContext): Promise<
   const { clock, network } = cluster
   const hosts = ['forming-1', 'forming-2', 'forming-3']
   const machines = hosts.map((host) => cluster.createPdMachine(host))
-  const standalone: ClusterId[] = []
+  const standaloneClusterIds: ClusterId[] = []
   for (const machine of machines) {
     if (randomBelow(random, 2) === 0) {
       await clock.settle(machine.start(), 10_000)
-      standalone.push(machine.current!.id)
+      standaloneClusterIds.push(machine.current!.id)
       machine.crash()
     }
     machine.group = hosts
   }
-  count(`PD formation with ${standalone.length} standalone nodes`)
-  const run = async (ms: number) => {
+  count(`PD formation with ${standaloneClusterIds.length} standalone nodes`)
+  const startAllAndAdvance = async (ms: number) => {
     for (const machine of machines) void machine.start()
     await clock.advance(ms)
     for (const { current, host, failures } of machines) {
-      if (current !== undefined && standalone.some((id) => id !== current.id)) {
+      if (current !== undefined && standaloneClusterIds.some((id) => id !== current.id)) {
         throw new Error(
-          `${host} serves cluster ${current.id}, but nodes in its join list have data of cluster ${standalone.join(', ')}`,
+          `${host} serves cluster ${current.id}, but nodes in its join list have data of cluster ${standaloneClusterIds.join(', ')}`,
         )
       }
-      const failure = failures.find((error) => standalone.length < 2 || !(error instanceof JoinListError))
+      const failure = failures.find((error) => standaloneClusterIds.length < 2 || !(error instanceof JoinListError))
       if (failure !== undefined) throw failure
     }
   }
   for (let step = 0; step < 4; step++) {
     network.block([pick(random, hosts)], randomBelow(random, 2) === 0 ? hosts : [pick(random, hosts)])
-    await run(randomBelow(random, 2000))
+    await startAllAndAdvance(randomBelow(random, 2000))
     if (randomBelow(random, 2) === 0) pick(random, machines).crash()
     network.heal()
-    await run(randomBelow(random, 400))
+    await startAllAndAdvance(randomBelow(random, 400))
   }
   const isFormed = () => {
     const id = machines.find(({ current }) => current !== undefined)?.current?.id
     return machines.every(({ member }) => member?.members.length === 3 && member.clusterId === id)
   }
-  for (let waitedMs = 0; standalone.length < 2 && !isFormed(); waitedMs += 200) {
+  for (let waitedMs = 0; standaloneClusterIds.length < 2 && !isFormed(); waitedMs += 200) {
     if (waitedMs > 30_000) throw new Error('three PD nodes with the same join list did not form a single cluster')
-    await run(200)
+    await startAllAndAdvance(200)
   }
   for (const machine of machines) machine.decommission()
 }

@@ -43,7 +43,7 @@ async function sendMalformedRequest(context: FeatureContext): Promise<void> {
     randomBelow(random, 2) === 0
       ? rpc.unary(pdAddressOf(host), joinMethod, info, { timeoutMs: 3000 })
       : placementDriver.records.replace('k'.repeat(11_000), 0, '')
-  await cluster.clock.settle(send(), 30_000).catch(ignoreRejection)
+  await cluster.clock.settle(send(), 30_000).catch(ignoreStrataError)
 }
 
 /** Wipes one member's data and restarts it. The member catches up during the following faults. */
@@ -61,15 +61,15 @@ async function wipeMember(context: FeatureContext): Promise<void> {
 async function startForeignPd(context: FeatureContext): Promise<void> {
   const { cluster, random } = context
   await waitForHealthyLeader(context)
-  const connected = cluster.addClient()
-  await expectPdAvailable(context, connected)
+  const connectedClient = cluster.addClient()
+  await expectPdAvailable(context, connectedClient)
   const victim = pick(random, cluster.pdMachines)
   const foreign = cluster.createPdMachine(victim.host)
   victim.decommission()
   await cluster.clock.settle(foreign.start(), 10_000)
   for (const machine of [pick(random, cluster.pdMachines), pick(random, cluster.machines)])
     crashAndRestart(context, machine)
-  await expectPdAvailable(context, connected)
+  await expectPdAvailable(context, connectedClient)
   await waitUntil(
     context,
     'the remaining two PD members did not elect a leader',
@@ -87,21 +87,21 @@ async function startForeignPd(context: FeatureContext): Promise<void> {
 async function replaceAllMembers(context: FeatureContext): Promise<void> {
   const { cluster } = context
   const leader = await waitForHealthyLeader(context)
-  const idle = cluster.addClient()
-  await expectPdAvailable(context, idle)
-  for (const old of [...cluster.pdMachines.filter((machine) => machine !== leader), leader]) {
+  const idleClient = cluster.addClient()
+  await expectPdAvailable(context, idleClient)
+  for (const oldMachine of [...cluster.pdMachines.filter((machine) => machine !== leader), leader]) {
     // Longer than the interval at which clients refresh the member list.
-    if (old === leader) await cluster.clock.advance(7000)
-    const { id } = old.member!.self
-    cluster.replacePdMachine(old, `${old.host}n`)
-    await waitUntil(context, `${old.host} could not be removed`, () => {
+    if (oldMachine === leader) await cluster.clock.advance(7000)
+    const { id } = oldMachine.member!.self
+    cluster.replacePdMachine(oldMachine, `${oldMachine.host}n`)
+    await waitUntil(context, `${oldMachine.host} could not be removed`, () => {
       const member = cluster.pdLeaderMachine?.member
-      member?.removeMember(id).catch(ignoreRejection)
+      member?.removeMember(id).catch(ignoreStrataError)
       return member?.members.every((each) => each.id !== id) === true
     })
     await waitForHealthyLeader(context)
   }
-  await expectPdAvailable(context, idle)
+  await expectPdAvailable(context, idleClient)
 }
 
 async function expectPdAvailable({ cluster }: FeatureContext, { deps, host }: ClientProcess): Promise<void> {
@@ -135,13 +135,13 @@ async function waitForHealthyLeader(context: FeatureContext): Promise<PdMachine>
   return cluster.pdLeaderMachine!
 }
 
-async function waitUntil({ cluster }: FeatureContext, problem: string, isDone: () => boolean): Promise<void> {
+async function waitUntil({ cluster }: FeatureContext, timeoutMessage: string, isDone: () => boolean): Promise<void> {
   for (let waitedMs = 0; !isDone(); waitedMs += 200) {
-    if (waitedMs > 30_000) throw new Error(`${problem} within 30 s`)
+    if (waitedMs > 30_000) throw new Error(`${timeoutMessage} within 30 s`)
     await cluster.clock.advance(200)
   }
 }
 
-function ignoreRejection(error: unknown): void {
+function ignoreStrataError(error: unknown): void {
   if (!(error instanceof StrataError)) throw error
 }

@@ -7,18 +7,18 @@ import type { Feature, FeatureContext } from './feature.ts'
 function createSchedulingFeature(
   name: string,
   probability: number,
-  request: (context: FeatureContext, regions: readonly RegionWithLeader[]) => void,
+  addOperator: (context: FeatureContext, regions: readonly RegionWithLeader[]) => void,
 ): Feature {
   return {
     name,
     kind: 'setup',
     probability,
     create(random) {
-      const ticksPerRequest = pick(random, [2, 6])
+      const ticksPerOperator = pick(random, [2, 6])
       return {
         tick(context) {
           const regions = context.cluster.pdLeaderMachine?.current?.regions.scan(emptyBytes, emptyBytes, 0) ?? []
-          if (regions.length > 0 && randomBelow(random, ticksPerRequest) === 0) request(context, regions)
+          if (regions.length > 0 && randomBelow(random, ticksPerOperator) === 0) addOperator(context, regions)
         },
       }
     },

@@ -16,31 +16,31 @@ export interface FeatureSelection {
  *
  * @throws Error for unknown names and for mutually exclusive forced features
  */
-export function selectFeatures(all: readonly Feature[], random: SeededRandom, choice: FeatureSelection): Feature[] {
+export function selectFeatures(all: readonly Feature[], random: SeededRandom, selection: FeatureSelection): Feature[] {
   const getFeature = (name: string): Feature => {
     const feature = all.find((each) => each.name === name)
     if (feature === undefined)
       throw new Error(`unknown feature ${name}; use one of ${all.map((each) => each.name).join(', ')}`)
     return feature
   }
-  const excluded = (choice.without ?? []).map(getFeature)
+  const excluded = (selection.without ?? []).map(getFeature)
   const chosen: Feature[] = []
   const withRequired = (feature: Feature): Feature[] => [
     feature,
     ...(feature.requires ?? []).map(getFeature).flatMap(withRequired),
   ]
   const isCompatible = (feature: Feature) => {
-    const together = [...chosen, ...withRequired(feature)]
-    return !together.some(
-      (one) => excluded.includes(one) || one.excludes?.some((name) => together.includes(getFeature(name))),
+    const combined = [...chosen, ...withRequired(feature)]
+    return !combined.some(
+      (one) => excluded.includes(one) || one.excludes?.some((name) => combined.includes(getFeature(name))),
     )
   }
-  for (const feature of (choice.features ?? []).map(getFeature)) {
+  for (const feature of (selection.features ?? []).map(getFeature)) {
     if (!isCompatible(feature))
       throw new Error(`feature ${feature.name} conflicts with another --feature or --without; remove one`)
     chosen.push(...withRequired(feature))
   }
-  if (choice.only !== true) {
+  if (selection.only !== true) {
     // Each feature has its own RNG, so adding a feature does not change the random numbers of the others. If two
     // features conflict, the feature with the lower `draw` is selected.
     const draws = all.map((feature) => ({
@@ -52,8 +52,8 @@ export function selectFeatures(all: readonly Feature[], random: SeededRandom, ch
     }
     for (const kind of ['workload', 'faults']) {
       if (chosen.some((feature) => feature.kind === kind)) continue
-      const possible = all.filter((feature) => feature.kind === kind && isCompatible(feature))
-      if (possible.length > 0) chosen.push(...withRequired(pick(random, possible)))
+      const candidates = all.filter((feature) => feature.kind === kind && isCompatible(feature))
+      if (candidates.length > 0) chosen.push(...withRequired(pick(random, candidates)))
     }
   }
   return all.filter((feature) => chosen.includes(feature))

@@ -107,7 +107,7 @@ export const storeFaultFeatures: readonly Feature[] = [
   ]),
   createFaultFeature('restarts', 0.25, (context, victim) => {
     const { cluster, random } = context
-    const closeIsolated = async (machine: StoreMachine) => {
+    const restartWhileIsolated = async (machine: StoreMachine) => {
       await cluster.clock.advance(randomBelow(random, 500))
       restart(context, machine)
       // Wait longer than the shutdown deadline, so that the shutdown has to finish before the partition heals.
@@ -118,12 +118,12 @@ export const storeFaultFeatures: readonly Feature[] = [
       fault('store closed without quorum', () => {
         const leader = pickLeaderStore(context)
         isolateFromStores(context, leader)
-        return closeIsolated(leader)
+        return restartWhileIsolated(leader)
       }),
       fault('store closed without PD', async () => {
         cluster.network.partition([victim.host], cluster.pdHosts)
         await cluster.clock.advance(randomBelow(random, 4000))
-        await closeIsolated(victim)
+        await restartWhileIsolated(victim)
       }),
       fault('store started without PD', async () => {
         crashAndRestart(context, victim)

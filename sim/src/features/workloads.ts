@@ -5,7 +5,6 @@ import { AbandonedTransactionsWorkload } from '../workload/abandoned-transaction
 import { BankWorkload } from '../workload/bank.ts'
 import { ChangeStreamWorkload, feedPrefix } from '../workload/change-stream.ts'
 import { CounterWorkload } from '../workload/counter.ts'
-import { DutyWorkload } from '../workload/duty.ts'
 import { FutureReadsWorkload } from '../workload/future-reads.ts'
 import { LedgerWorkload } from '../workload/ledger.ts'
 import { ListAppendWorkload } from '../workload/list-append.ts'
@@ -14,6 +13,7 @@ import { RegisterWorkload } from '../workload/register.ts'
 import { TicketWorkload } from '../workload/ticket.ts'
 import { TimestampWorkload } from '../workload/timestamps.ts'
 import type { Workload } from '../workload/workload.ts'
+import { WriteSkewWorkload } from '../workload/write-skew.ts'
 import type { Feature, FeatureInstance } from './feature.ts'
 
 function createWorkloadFeature(
@@ -39,7 +39,7 @@ export const workloadFeatures: readonly Feature[] = [
   createWorkloadFeature('counter', 0.1, () => new CounterWorkload(), { txn: ['t/counter/1'] }),
   createWorkloadFeature('list-append', 0.15, () => new ListAppendWorkload(), { txn: ['t/list/2', 't/list/5x'] }),
   createWorkloadFeature('future-reads', 0.12, () => new FutureReadsWorkload(), { txn: ['t/future/m'] }),
-  createWorkloadFeature('duty', 0.1, () => new DutyWorkload(), { txn: ['t/duty/1'] }),
+  createWorkloadFeature('duty', 0.1, () => new WriteSkewWorkload(), { txn: ['t/duty/1'] }),
   createWorkloadFeature('ticket', 0.1, () => new TicketWorkload(), { txn: ['t/next/1', 't/tick/'] }),
   createWorkloadFeature('changes', 0.15, (random) => new ChangeStreamWorkload(random), feedSplitKeys),
   {

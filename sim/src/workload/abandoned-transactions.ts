@@ -10,7 +10,7 @@ import {
   PrewriteRequest_PessimisticAction,
 } from '@stratakv/proto/kvrpcpb'
 import { pick } from '../pick.ts'
-import { DirectRequests } from '../world/direct-requests.ts'
+import { DirectRequestSender } from '../world/direct-request-sender.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import { feedLetters, feedPrefix } from './change-stream.ts'
 import { isOutcomeUnknown } from './failure.ts'
@@ -44,10 +44,10 @@ export class AbandonedTransactionsWorkload implements Workload {
   readonly clientCount = 3
   readonly counts = { done: 0, failed: 0, unknown: 0 }
   readonly #attempts: Attempt[] = []
-  #requests!: DirectRequests
+  #sender!: DirectRequestSender
 
   connect(cluster: SimulatedCluster): void {
-    this.#requests = new DirectRequests(cluster)
+    this.#sender = new DirectRequestSender(cluster)
   }
 
   async prepare(): Promise<void> {}
@@ -65,9 +65,9 @@ export class AbandonedTransactionsWorkload implements Workload {
   async #transact({ client, clock, random }: WorkloadClient): Promise<Attempt> {
     const randomKey = (role: string) => `${feedPrefix}${pick(random, feedLetters)}/${role}`
     const [primary, secondary, orphan] = [randomKey('primary'), randomKey('secondary'), randomKey('stray')]
-    const write = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
+    const writeConflicting = (key: string) => client.txn((txn) => txn.put(key, 'rival'))
     const [earlierTs, startTs] = [await client.timestamp(), await client.timestamp()]
-    if (randomBelow(random, 4) > 0) await this.#commitAt(primary, earlierTs, startTs)
+    if (randomBelow(random, 4) > 0) await this.#commitWithOnePc(primary, earlierTs, startTs)
     const mode = pick(random, ['optimistic', 'pessimistic', 'async-commit'] as const)
     const attempt: Attempt = {
       startTs,
@@ -78,14 +78,14 @@ export class AbandonedTransactionsWorkload implements Workload {
     this.#attempts.push(attempt)
     const steps = this.#createSteps(attempt, orphan, client)
     // Always stall once just before or just after the commit of the primary key, which decides the outcome.
-    const stallAt = steps.length - pick(random, [2, 3])
-    for (const [at, step] of steps.entries()) {
+    const stallIndex = steps.length - pick(random, [2, 3])
+    for (const [index, step] of steps.entries()) {
       if (!(await step()) || randomBelow(random, 12) === 0) break
-      if (at !== stallAt && randomBelow(random, 8) > 0) continue
+      if (index !== stallIndex && randomBelow(random, 8) > 0) continue
       await sleep(clock, lockTtl / 2 + randomBelow(random, 3 * lockTtl))
-      if (randomBelow(random, 2) === 0) await write(pick(random, [primary, secondary, orphan, orphan]))
+      if (randomBelow(random, 2) === 0) await writeConflicting(pick(random, [primary, secondary, orphan, orphan]))
       else await (await client.snapshot()).get(pick(random, [primary, secondary, secondary]))
-      for (const earlier of steps.slice(0, at + 1)) if (randomBelow(random, 4) > 0) await earlier()
+      for (const earlierStep of steps.slice(0, index + 1)) if (randomBelow(random, 4) > 0) await earlierStep()
     }
     return attempt
   }
@@ -95,8 +95,8 @@ export class AbandonedTransactionsWorkload implements Workload {
    * getting it from PD, so it can equal the start timestamp of another transaction. The rollback record of that
    * transaction then has the same key in the write CF as this commit record.
    */
-  async #commitAt(key: string, startVersion: Timestamp, minCommitTs: Timestamp): Promise<void> {
-    const primaryLock = this.#requests.encodeKey(key)
+  async #commitWithOnePc(key: string, startVersion: Timestamp, minCommitTs: Timestamp): Promise<void> {
+    const primaryLock = this.#sender.encodeKey(key)
     const mutations = [Mutation.create({ op: Op.Put, key: primaryLock, value: new TextEncoder().encode('earlier') })]
     const request = PrewriteRequest.create({
       mutations,
@@ -106,18 +106,18 @@ export class AbandonedTransactionsWorkload implements Workload {
       lockTtl,
       tryOnePc: true,
     })
-    await this.#requests.send(key, tikvMethods.kvPrewrite, request)
+    await this.#sender.send(key, tikvMethods.kvPrewrite, request)
   }
 
   #createSteps(attempt: Attempt, orphan: string, client: TikvClient): Step[] {
-    const requests = this.#requests
+    const sender = this.#sender
     const { startTs: startVersion, keys, mode } = attempt
     const [primary, secondary] = keys
     const minCommitTs = new Map<string, Timestamp>()
     let commitVersion: Timestamp | undefined
     const lock = (key: string, primaryKey: string) => async () => {
-      const mutations = [Mutation.create({ op: Op.PessimisticLock, key: requests.encodeKey(key) })]
-      const primaryLock = requests.encodeKey(primaryKey)
+      const mutations = [Mutation.create({ op: Op.PessimisticLock, key: sender.encodeKey(key) })]
+      const primaryLock = sender.encodeKey(primaryKey)
       const request = PessimisticLockRequest.create({
         mutations,
         primaryLock,
@@ -126,18 +126,18 @@ export class AbandonedTransactionsWorkload implements Workload {
         lockTtl,
         waitTimeout: -1,
       })
-      return (await requests.send(key, tikvMethods.kvPessimisticLock, request))?.errors.length === 0
+      return (await sender.send(key, tikvMethods.kvPessimisticLock, request))?.errors.length === 0
     }
     const prewrite = (key: string) => async () => {
       const request = PrewriteRequest.create({
         mutations: [
           Mutation.create({
             op: Op.Put,
-            key: requests.encodeKey(key),
+            key: sender.encodeKey(key),
             value: new TextEncoder().encode(`${startVersion}`),
           }),
         ],
-        primaryLock: requests.encodeKey(primary),
+        primaryLock: sender.encodeKey(primary),
         startVersion,
         lockTtl,
         ...(mode === 'pessimistic' && {
@@ -146,11 +146,11 @@ export class AbandonedTransactionsWorkload implements Workload {
         }),
         ...(mode === 'async-commit' && {
           useAsyncCommit: true,
-          secondaries: key === primary ? [requests.encodeKey(secondary)] : [],
+          secondaries: key === primary ? [sender.encodeKey(secondary)] : [],
         }),
       })
       if (mode === 'async-commit' && key === secondary && attempt.outcome === 'uncommitted') attempt.outcome = 'unknown'
-      const response = await requests.send(key, tikvMethods.kvPrewrite, request)
+      const response = await sender.send(key, tikvMethods.kvPrewrite, request)
       if (response?.errors.length !== 0) return false
       if (!minCommitTs.has(key)) minCommitTs.set(key, response.minCommitTs)
       const [first, second] = minCommitTs.values()
@@ -166,8 +166,8 @@ export class AbandonedTransactionsWorkload implements Workload {
     const commit = (key: string) => async () => {
       commitVersion ??= await client.timestamp()
       if (attempt.outcome === 'uncommitted') attempt.outcome = 'unknown'
-      const request = CommitRequest.create({ keys: [requests.encodeKey(key)], startVersion, commitVersion })
-      const response = await requests.send(key, tikvMethods.kvCommit, request)
+      const request = CommitRequest.create({ keys: [sender.encodeKey(key)], startVersion, commitVersion })
+      const response = await sender.send(key, tikvMethods.kvCommit, request)
       if (response === undefined || response.error !== undefined) return false
       attempt.outcome = 'committed'
       return true
@@ -191,9 +191,11 @@ export class AbandonedTransactionsWorkload implements Workload {
     }
     return this.#attempts.flatMap(({ startTs, keys, mode, outcome }) => {
       const [first = [], second = []] = keys.map((key) => commits.get(`${key} ${startTs}`))
-      const found = `${mode} transaction ${startTs} has commits [${first}] on ${keys[0]} and [${second}] on ${keys[1]}`
-      if (first.length > 1 || `${first}` !== `${second}`) return [`not atomic: ${found}`]
-      return outcome === (first.length === 0 ? 'committed' : 'uncommitted') ? [`should be ${outcome}: ${found}`] : []
+      const description = `${mode} transaction ${startTs} has commits [${first}] on ${keys[0]} and [${second}] on ${keys[1]}`
+      if (first.length > 1 || `${first}` !== `${second}`) return [`not atomic: ${description}`]
+      return outcome === (first.length === 0 ? 'committed' : 'uncommitted')
+        ? [`should be ${outcome}: ${description}`]
+        : []
     })
   }
 }

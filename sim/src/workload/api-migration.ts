@@ -9,7 +9,7 @@ import { isOutcomeUnknown } from './failure.ts'
 import { decodeUtf8, type Workload, type WorkloadClient } from './workload.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
-const deleted = Number.POSITIVE_INFINITY
+const deletedValue = Number.POSITIVE_INFINITY
 const tidbRowPrefix = fromHex('7480000000000000055F72')
 const longValue = 'v'.repeat(300)
 
@@ -136,10 +136,10 @@ export class ApiMigrationWorkload implements Workload {
     const client = isV1Disabled || (stage !== 'rejected' && randomBelow(random, 2) === 0) ? this.#v2 : v1
     const counter = pick(random, this.#counters)
     const seen = await this.#read(client, counter)
-    if (seen === deleted) return
-    const next = randomBelow(random, 40) === 0 ? deleted : seen + 1
+    if (seen === deletedValue) return
+    const next = randomBelow(random, 40) === 0 ? deletedValue : seen + 1
     counter.attempted = Math.max(counter.attempted, next)
-    if (next === deleted) await client.raw.delete(counter.key, { atomic: true })
+    if (next === deletedValue) await client.raw.delete(counter.key, { atomic: true })
     // If the CAS fails, the stored value is already at least `next`.
     else await client.raw.compareAndSwap(counter.key, { previous: String(seen), value: String(next) })
     counter.acknowledged = Math.max(counter.acknowledged, next)
@@ -148,7 +148,7 @@ export class ApiMigrationWorkload implements Workload {
   async #read(client: TikvClient, counter: Counter): Promise<number> {
     const { key, acknowledged } = counter
     const value = await client.raw.get(key)
-    const seen = value === undefined ? deleted : Number(decodeUtf8(value))
+    const seen = value === undefined ? deletedValue : Number(decodeUtf8(value))
     if (!(seen >= acknowledged && seen <= counter.attempted)) {
       this.#violations.push(
         `raw key ${toHex(key)} is ${seen}, outside ${acknowledged}..${counter.attempted} (Infinity: deleted)`,

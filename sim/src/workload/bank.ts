@@ -4,8 +4,8 @@ import { isOutcomeUnknown } from './failure.ts'
 import { decodeUtf8, maxLockWaitMs, type Workload, type WorkloadClient } from './workload.ts'
 
 const accountCount = 8
-const startBalance = 100
-const total = accountCount * startBalance
+const initialBalance = 100
+const expectedTotal = accountCount * initialBalance
 
 /**
  * Transfers money between accounts; every snapshot of all accounts must have the same total. Pessimistic transactions
@@ -28,7 +28,7 @@ export class BankWorkload implements Workload {
 
   async prepare(client: TikvClient): Promise<void> {
     await client.txn((txn) => {
-      for (let at = 0; at < accountCount; at++) txn.put(this.#keyOf(at), `${startBalance}`)
+      for (let index = 0; index < accountCount; index++) txn.put(this.#keyOf(index), `${initialBalance}`)
     })
   }
 
@@ -70,11 +70,14 @@ export class BankWorkload implements Workload {
       for await (const { key, value } of snapshot.scan({ end: 't/c' })) {
         if (decodeUtf8(key).startsWith(this.#prefix)) balances.push(value)
       }
-    } else balances.push(...(await snapshot.batchGet(Array.from({ length: accountCount }, (_, at) => this.#keyOf(at)))))
+    } else
+      balances.push(
+        ...(await snapshot.batchGet(Array.from({ length: accountCount }, (_, index) => this.#keyOf(index)))),
+      )
     const sum = balances.reduce((all, balance) => all + balanceOf(balance), 0)
-    if (sum !== total)
+    if (sum !== expectedTotal)
       this.#violations.push(
-        `at ${snapshot.timestamp} the accounts of the ${this.name} sum to ${sum}, expected ${total}`,
+        `at ${snapshot.timestamp} the accounts of the ${this.name} sum to ${sum}, expected ${expectedTotal}`,
       )
   }
 
@@ -83,8 +86,8 @@ export class BankWorkload implements Workload {
     return this.#violations
   }
 
-  #keyOf(at: number): string {
-    return `${this.#prefix}${at}`
+  #keyOf(index: number): string {
+    return `${this.#prefix}${index}`
   }
 }
 

@@ -19,26 +19,26 @@ export class CounterWorkload implements Workload {
 
   async prepare(client: TikvClient): Promise<void> {
     await client.txn((txn) => {
-      for (let at = 0; at < keyCount; at++) txn.put(keyOf(at), '0')
+      for (let index = 0; index < keyCount; index++) txn.put(keyOf(index), '0')
     })
   }
 
   async step({ client, random }: WorkloadClient): Promise<void> {
-    const at = randomBelow(random, keyCount)
-    const minExpected = this.#acknowledged[at]!
+    const index = randomBelow(random, keyCount)
+    const minExpected = this.#acknowledged[index]!
     try {
       const seen = await client.txn(async (txn) => {
-        const value = parseCount(await txn.get(keyOf(at)))
-        txn.put(keyOf(at), `${value + 1}`)
+        const value = parseCount(await txn.get(keyOf(index)))
+        txn.put(keyOf(index), `${value + 1}`)
         return value
       })
-      this.#acknowledged[at]!++
+      this.#acknowledged[index]!++
       this.counts.done++
       if (seen < minExpected)
-        this.#violations.push(`counter ${at} was read as ${seen} after ${minExpected} increments were acknowledged`)
+        this.#violations.push(`counter ${index} was read as ${seen} after ${minExpected} increments were acknowledged`)
     } catch (error) {
       if (isOutcomeUnknown(error)) {
-        this.#unknown[at]!++
+        this.#unknown[index]!++
         this.counts.unknown++
       } else this.counts.failed++
     }
@@ -46,16 +46,19 @@ export class CounterWorkload implements Workload {
 
   async check(client: TikvClient): Promise<string[]> {
     const snapshot = await client.snapshot()
-    for (let at = 0; at < keyCount; at++) {
-      const value = parseCount(await snapshot.get(keyOf(at)))
-      const [minExpected, maxExpected] = [this.#acknowledged[at]!, this.#acknowledged[at]! + this.#unknown[at]!]
+    for (let index = 0; index < keyCount; index++) {
+      const value = parseCount(await snapshot.get(keyOf(index)))
+      const [minExpected, maxExpected] = [
+        this.#acknowledged[index]!,
+        this.#acknowledged[index]! + this.#unknown[index]!,
+      ]
       if (value < minExpected || value > maxExpected)
-        this.#violations.push(`counter ${at} is ${value}, which is not in ${minExpected}..${maxExpected}`)
+        this.#violations.push(`counter ${index} is ${value}, which is not in ${minExpected}..${maxExpected}`)
     }
     return this.#violations
   }
 }
 
-const keyOf = (at: number): string => `t/counter/${at}`
+const keyOf = (index: number): string => `t/counter/${index}`
 const parseCount = (value: Uint8Array | undefined): number =>
   value === undefined ? Number.NaN : Number(decodeUtf8(value))

@@ -19,8 +19,8 @@ export class FutureReadsWorkload implements Workload {
   async step({ id, client, random }: WorkloadClient): Promise<void> {
     try {
       if (id === 1) {
-        const at = (await client.timestamp()) + composeTimestamp(pick(random, [20, 200, 200, 3_600_000]), 0)
-        await (await client.snapshot({ at })).batchGet([...keysOf(2), ...keysOf(3)])
+        const futureTs = (await client.timestamp()) + composeTimestamp(pick(random, [20, 200, 200, 3_600_000]), 0)
+        await (await client.snapshot({ at: futureTs })).batchGet([...keysOf(2), ...keysOf(3)])
       } else {
         const keys = keysOf(id).slice(pick(random, [0, 1]))
         const value = String(++this.#sequence)

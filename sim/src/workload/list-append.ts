@@ -60,7 +60,8 @@ export class ListAppendWorkload implements Workload {
   async check(client: TikvClient): Promise<string[]> {
     const snapshot = await client.snapshot()
     const finalLists = new Map<string, readonly number[]>()
-    for (let at = 0; at < keyCount; at++) finalLists.set(keyOf(at), parseList(await snapshot.get(keyOf(at))))
+    for (let index = 0; index < keyCount; index++)
+      finalLists.set(keyOf(index), parseList(await snapshot.get(keyOf(index))))
     return snapshotIsolationAnomalies({ txns: this.#txns, finalLists }).map(
       ({ type, txns, key, detail }) =>
         `${type} of transactions ${txns.join(', ')}${key === undefined ? '' : ` on ${key}`}: ${detail}`,
@@ -68,6 +69,6 @@ export class ListAppendWorkload implements Workload {
   }
 }
 
-const keyOf = (at: number): string => `t/list/${at}`
+const keyOf = (index: number): string => `t/list/${index}`
 const parseList = (value: Uint8Array | undefined): number[] =>
   value === undefined || value.length === 0 ? [] : decodeUtf8(value).split(',').map(Number)

@@ -44,7 +44,7 @@ export class RawChangeStreamWorkload implements Workload {
    * using that key and generates a new one.
    */
   #keyCount = 0
-  readonly #keys = new Map<string, string>()
+  readonly #keysBySlot = new Map<string, string>()
   /** Keys that may have been deleted. */
   readonly #deleted = new Set<string>()
   readonly #maxBufferBytes: number | undefined
@@ -70,20 +70,20 @@ export class RawChangeStreamWorkload implements Workload {
 
   async #write({ id, client, random }: WorkloadClient): Promise<void> {
     const slot = `${String.fromCharCode(0x61 + 2 * randomBelow(random, keysPerWriter))}/${id}`
-    const key = this.#keys.get(slot) ?? `${prefix}${slot}/${++this.#keyCount}`
-    this.#keys.set(slot, key)
-    const isLast = randomBelow(random, 10) === 0
-    const sequence = isLast ? Number.POSITIVE_INFINITY : ++this.#writeCount
+    const key = this.#keysBySlot.get(slot) ?? `${prefix}${slot}/${++this.#keyCount}`
+    this.#keysBySlot.set(slot, key)
+    const isDelete = randomBelow(random, 10) === 0
+    const sequence = isDelete ? Number.POSITIVE_INFINITY : ++this.#writeCount
     try {
-      if (isLast) {
-        this.#keys.delete(slot)
+      if (isDelete) {
+        this.#keysBySlot.delete(slot)
         this.#deleted.add(key)
         await client.raw.delete(key)
       } else await client.raw.put(key, `${sequence}`)
       this.#acknowledged.push({ key, sequence, timestamp: await client.timestamp() })
       this.counts.done++
     } catch (error) {
-      this.#keys.delete(slot)
+      this.#keysBySlot.delete(slot)
       if (isOutcomeUnknown(error)) this.counts.unknown++
       else this.counts.failed++
     }
@@ -99,8 +99,8 @@ export class RawChangeStreamWorkload implements Workload {
     }
     const isReached = ({ timestamp }: AcknowledgedWrite) => timestamp <= checkpoint
     for (const { key, sequence } of this.#acknowledged.filter(isReached)) {
-      const deleteFlag = this.#deleted.has(key) && !values.has(key)
-      const seen = deleteFlag ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
+      const isDeleted = this.#deleted.has(key) && !values.has(key)
+      const seen = isDeleted ? Number.POSITIVE_INFINITY : (this.#seen.get(key) ?? 0)
       if (seen < sequence)
         this.#violations.push(`at ${checkpoint} the last delivered write of ${key} is ${seen}, expected ${sequence}`)
     }

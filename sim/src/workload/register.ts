@@ -26,9 +26,9 @@ export class RegisterWorkload implements Workload {
   #valueCount = 0
 
   async prepare(client: TikvClient): Promise<void> {
-    for (let at = 0; at < keyCount; at++) {
-      this.#histories.set(keyOf(at), [])
-      await client.raw.put(keyOf(at), 'start', { atomic: true })
+    for (let index = 0; index < keyCount; index++) {
+      this.#histories.set(keyOf(index), [])
+      await client.raw.put(keyOf(index), 'start', { atomic: true })
     }
   }
 
@@ -77,4 +77,4 @@ export class RegisterWorkload implements Workload {
   }
 }
 
-const keyOf = (at: number): string => `r/register/${at}`
+const keyOf = (index: number): string => `r/register/${index}`

@@ -34,22 +34,22 @@ export class TicketWorkload implements Workload {
 
   async step({ client, random }: WorkloadClient): Promise<void> {
     const series = randomBelow(random, seriesCount)
-    let last = { startTs: 0n, ticket: '' }
+    let lastAttempt = { startTs: 0n, ticket: '' }
     try {
       await client.txn(
         async (txn) => {
           const number = parseCounter(await txn.getForUpdate(counterKey(series))) + 1
-          last = { startTs: txn.startTs, ticket: ticketKey(series, number) }
+          lastAttempt = { startTs: txn.startTs, ticket: ticketKey(series, number) }
           txn.put(counterKey(series), `${number}`)
-          txn.put(last.ticket, `${txn.startTs}`)
+          txn.put(lastAttempt.ticket, `${txn.startTs}`)
         },
         { mode: 'pessimistic', lockWaitTimeoutMs: maxLockWaitMs },
       )
-      this.#attempts.set(last.startTs, { ticket: last.ticket, isAcknowledged: true })
+      this.#attempts.set(lastAttempt.startTs, { ticket: lastAttempt.ticket, isAcknowledged: true })
       this.counts.done++
     } catch (error) {
       if (isOutcomeUnknown(error)) {
-        this.#attempts.set(last.startTs, { ticket: last.ticket, isAcknowledged: false })
+        this.#attempts.set(lastAttempt.startTs, { ticket: lastAttempt.ticket, isAcknowledged: false })
         this.counts.unknown++
       } else this.counts.failed++
     }

@@ -29,14 +29,14 @@ export function encodeRecord(record: EngineRecord, checksum: Checksum): Uint8Arr
   )
   const bytes = new Uint8Array(recordHeaderBytes + sizeBytes)
   const view = new DataView(bytes.buffer)
-  let at = recordHeaderBytes
+  let position = recordHeaderBytes
   for (const { kind, cf, parts } of changes) {
-    bytes[at++] = kind
-    bytes[at++] = columnFamilies.indexOf(cf)
+    bytes[position++] = kind
+    bytes[position++] = columnFamilies.indexOf(cf)
     for (const part of parts) {
-      view.setUint32(at, part.length)
-      bytes.set(part, at + 4)
-      at += 4 + part.length
+      view.setUint32(position, part.length)
+      bytes.set(part, position + 4)
+      position += 4 + part.length
     }
   }
   view.setUint32(0, sizeBytes)
@@ -58,16 +58,16 @@ export function decodeRecord(
   if (end === start || end > bytes.length || checksum.crc32c(bytes.subarray(start, end)) !== view.getUint32(offset + 4))
     return undefined
   const batch: KeyChange[] = []
-  let at = start
-  const part = (): Uint8Array => {
-    const from = at + 4
-    at = from + view.getUint32(at)
-    return bytes.subarray(from, at)
+  let position = start
+  const readPart = (): Uint8Array => {
+    const from = position + 4
+    position = from + view.getUint32(position)
+    return bytes.subarray(from, position)
   }
-  while (at < end) {
-    const kind = bytes[at++]!
-    const cf = columnFamilies[bytes[at++]!]!
-    const [first, second] = [part(), part()]
+  while (position < end) {
+    const kind = bytes[position++]!
+    const cf = columnFamilies[bytes[position++]!]!
+    const [first, second] = [readPart(), readPart()]
     if (kind === kinds.range) return { record: { type: 'delete-range', cf, start: first, end: second }, end }
     batch.push(kind === kinds.put ? { type: 'put', cf, key: first, value: second } : { type: 'delete', cf, key: first })
   }

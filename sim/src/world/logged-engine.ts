@@ -24,9 +24,9 @@ export interface LoggedEngineDeps {
   readonly fileSystem: FileSystem
   readonly checksum: Checksum
   /** Delays snapshot reads. Default: no delay. */
-  readonly readWait?: ReadDelay
+  readonly readDelay?: ReadDelay
   /** Stalls writes when compaction is behind. Default: no stalls. */
-  readonly backlog?: SimulatedCompaction
+  readonly compaction?: SimulatedCompaction
 }
 
 /**
@@ -69,12 +69,12 @@ async function replay({ fileSystem, checksum }: LoggedEngineDeps, path: string, 
   await file.close()
   if (readBytes !== bytes.length)
     throw new EngineCorruptionError(path, `${readBytes} of ${bytes.length} bytes could be read`)
-  for (let at = 0; at + recordHeaderBytes <= bytes.length; ) {
-    const decoded = decodeRecord(bytes, at, checksum)
+  for (let offset = 0; offset + recordHeaderBytes <= bytes.length; ) {
+    const decoded = decodeRecord(bytes, offset, checksum)
     // The tail was torn by a power failure. It was never acknowledged as durable.
     if (decoded === undefined) return
     await apply(memory, decoded.record)
-    at = decoded.end
+    offset = decoded.end
   }
 }
 
@@ -98,19 +98,19 @@ class LoggedEngine implements KvEngine {
   readonly #memory: KvEngine
   readonly #file: File
   readonly #checksum: Checksum
-  readonly #readWait: ReadDelay | undefined
+  readonly #readDelay: ReadDelay | undefined
   readonly flowSignals?: SimulatedCompaction
   /** Serializes appends. */
-  #tail: Promise<void> = Promise.resolve()
-  #poison: Error | undefined
+  #lastAppend: Promise<void> = Promise.resolve()
+  #poisonCause: Error | undefined
   #closing: Promise<void> | undefined
 
-  constructor(memory: KvEngine, file: File, { checksum, readWait, backlog }: LoggedEngineDeps) {
+  constructor(memory: KvEngine, file: File, { checksum, readDelay, compaction }: LoggedEngineDeps) {
     this.#memory = memory
     this.#file = file
     this.#checksum = checksum
-    this.#readWait = readWait
-    if (backlog !== undefined) this.flowSignals = backlog
+    this.#readDelay = readDelay
+    if (compaction !== undefined) this.flowSignals = compaction
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
@@ -127,7 +127,7 @@ class LoggedEngine implements KvEngine {
 
   snapshot(): EngineSnapshot {
     const snapshot = this.#memory.snapshot()
-    return this.#readWait === undefined ? snapshot : new SlowSnapshot(snapshot, this.#readWait)
+    return this.#readDelay === undefined ? snapshot : new SlowSnapshot(snapshot, this.#readDelay)
   }
 
   approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
@@ -136,11 +136,11 @@ class LoggedEngine implements KvEngine {
 
   async write(batch: readonly KeyChange[], { sync }: EngineWriteOptions): Promise<void> {
     if (batch.length === 0) return sync ? this.syncWal() : this.#checkOpen()
-    return this.#log({ type: 'write', batch }, sync)
+    return this.#appendAndApply({ type: 'write', batch }, sync)
   }
 
   deleteRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array, { sync }: EngineWriteOptions): Promise<void> {
-    return this.#log({ type: 'delete-range', cf, start, end }, sync)
+    return this.#appendAndApply({ type: 'delete-range', cf, start, end }, sync)
   }
 
   async syncWal(): Promise<void> {
@@ -154,27 +154,27 @@ class LoggedEngine implements KvEngine {
   }
 
   async #close(): Promise<void> {
-    await this.#tail.catch(() => {})
+    await this.#lastAppend.catch(() => {})
     await this.#memory.close()
     await this.#file.close()
   }
 
-  async #log(record: EngineRecord, sync: boolean): Promise<void> {
+  async #appendAndApply(record: EngineRecord, sync: boolean): Promise<void> {
     this.#checkOpen()
     // Encode immediately, because the caller may reuse its buffers as soon as the write fails.
     const bytes = encodeRecord(record, this.#checksum)
-    const appended = this.#tail.then(async () => {
+    const appended = this.#lastAppend.then(async () => {
       if (record.type === 'write') await this.flowSignals?.admit(record.batch)
       this.#checkNotPoisoned()
       try {
         await this.#file.append([bytes])
       } catch (error) {
-        this.#poison = error as Error
+        this.#poisonCause = error as Error
         throw error
       }
       await apply(this.#memory, record)
     })
-    this.#tail = appended.catch(() => {})
+    this.#lastAppend = appended.catch(() => {})
     await appended
     if (sync) await this.#sync()
   }
@@ -184,7 +184,7 @@ class LoggedEngine implements KvEngine {
     try {
       await this.#file.sync('data')
     } catch (error) {
-      this.#poison = error as Error
+      this.#poisonCause = error as Error
       throw error
     }
   }
@@ -199,8 +199,8 @@ class LoggedEngine implements KvEngine {
   }
 
   #checkNotPoisoned(): void {
-    if (this.#poison !== undefined) {
-      throw new EnginePoisonedError('an earlier write failed half-way', { cause: this.#poison })
+    if (this.#poisonCause !== undefined) {
+      throw new EnginePoisonedError('an earlier write failed half-way', { cause: this.#poisonCause })
     }
   }
 }

@@ -66,12 +66,12 @@ export class Network {
     this.sentCount++
     if (this.isBlocked(from, to) || randomFraction(this.#random) < this.behavior.dropRate) return []
     return randomFraction(this.#random) < this.behavior.duplicateRate
-      ? [this.delayMs(), this.delayMs()]
-      : [this.delayMs()]
+      ? [this.sampleLatencyMs(), this.sampleLatencyMs()]
+      : [this.sampleLatencyMs()]
   }
 
   /** Samples the latency of one message. */
-  delayMs(): number {
+  sampleLatencyMs(): number {
     const factor = randomFraction(this.#random) < this.behavior.stragglerRate ? 100 : 1
     return this.behavior.latencyMs * factor * (0.2 + randomBelow(this.#random, 160) / 100)
   }

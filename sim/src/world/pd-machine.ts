@@ -135,7 +135,7 @@ export class PdMachine {
 
   async #openMember(clock: ProcessClock): Promise<PdProcess> {
     const deps = this.#createDeps(clock)
-    const rpc = this.#deps.servers.from(this.host, clock)
+    const rpc = this.#deps.servers.createClient(this.host, clock)
     const logEngine = await openRaftEngine(
       { fileSystem: deps.fs, clock },
       { directory: `/pd-raft-${this.#wipeCount}`, targetFileSize: 64 * 1024, purgeThreshold: 256 * 1024 },

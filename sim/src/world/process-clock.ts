@@ -19,7 +19,7 @@ export class ProcessClock implements Clock {
   #wallOffsetMs: number
   #state: 'running' | 'paused' | 'killed' = 'running'
   /** Timers that became due during a pause, in order. */
-  #due: (() => void)[] = []
+  #dueCallbacks: (() => void)[] = []
 
   constructor(globalClock: Clock, options: ProcessClockOptions) {
     this.#globalClock = globalClock
@@ -40,16 +40,16 @@ export class ProcessClock implements Clock {
     return this.#globalClock.unixMs() + this.#wallOffsetMs
   }
 
-  stepWall(ms: number): void {
+  stepWallClock(ms: number): void {
     this.#wallOffsetMs += ms
   }
 
-  after(delayMs: number, fire: () => void): Timer {
+  after(delayMs: number, callback: () => void): Timer {
     let isCancelled = false
     const run = () => {
       if (isCancelled || this.#state === 'killed') return
-      if (this.#state === 'paused') this.#due.push(run)
-      else fire()
+      if (this.#state === 'paused') this.#dueCallbacks.push(run)
+      else callback()
     }
     const timer = this.#state === 'killed' ? undefined : this.#globalClock.after(delayMs / this.#rate, run)
     return {
@@ -77,15 +77,15 @@ export class ProcessClock implements Clock {
   resume(): void {
     if (this.#state !== 'paused') return
     this.#state = 'running'
-    const due = this.#due
-    this.#due = []
+    const due = this.#dueCallbacks
+    this.#dueCallbacks = []
     for (const run of due) this.#globalClock.after(0, run)
   }
 
   /** Like SIGKILL: pending timers never fire. */
   kill(): void {
     this.#state = 'killed'
-    this.#due = []
+    this.#dueCallbacks = []
   }
 
   /** Resolves once the process is running. Never resolves if the process is killed. */

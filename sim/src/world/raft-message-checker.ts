@@ -3,7 +3,7 @@ import { MessageType } from '@stratakv/proto/eraftpb'
 import { RaftMessage } from '@stratakv/proto/raft-serverpb'
 
 /** Message types that only a leader sends. */
-const leaderOnly: ReadonlySet<MessageType> = new Set([
+const leaderOnlyTypes: ReadonlySet<MessageType> = new Set([
   MessageType.MsgAppend,
   MessageType.MsgHeartbeat,
   MessageType.MsgSnapshot,
@@ -32,21 +32,21 @@ export class RaftMessageChecker {
     const { regionId, fromPeer, message, isTombstone, extraMsg } = RaftMessage.decode(bytes)
     // Tombstone messages and ExtraMessages carry a placeholder Raft message.
     if (message === undefined || fromPeer === undefined || isTombstone || extraMsg !== undefined) return
-    if (!leaderOnly.has(message.msgType)) return
-    const term = `${regionId}/${message.term}`
-    const leader = this.#leaders.get(term)
-    if (leader === undefined) this.#leaders.set(term, Number(fromPeer.id))
+    if (!leaderOnlyTypes.has(message.msgType)) return
+    const termKey = `${regionId}/${message.term}`
+    const leader = this.#leaders.get(termKey)
+    if (leader === undefined) this.#leaders.set(termKey, Number(fromPeer.id))
     else if (leader !== Number(fromPeer.id)) {
       this.violations.push(
         `region ${regionId} has two leaders in term ${message.term}: peers ${leader} and ${fromPeer.id}`,
       )
     }
     for (const entry of message.entries) {
-      const name = `${regionId}/${entry.term}/${entry.index}`
-      const content = this.#checksum.crc32c(entry.data, entry.entryType)
-      const seen = this.#entries.get(name)
-      if (seen === undefined) this.#entries.set(name, content)
-      else if (seen !== content) {
+      const entryKey = `${regionId}/${entry.term}/${entry.index}`
+      const entryChecksum = this.#checksum.crc32c(entry.data, entry.entryType)
+      const seen = this.#entries.get(entryKey)
+      if (seen === undefined) this.#entries.set(entryKey, entryChecksum)
+      else if (seen !== entryChecksum) {
         this.violations.push(`region ${regionId} has two entries at index ${entry.index} of term ${entry.term}`)
       }
     }

@@ -21,7 +21,7 @@ import { RaftMessageChecker } from './raft-message-checker.ts'
 import { clientOptionsOf } from './region-keys.ts'
 import { SimulatedServers } from './simulated-rpc.ts'
 import { StoreMachine, type StoreTuning } from './simulated-store.ts'
-import { StoreLinks } from './store-link.ts'
+import { SimulatedTransports } from './simulated-transports.ts'
 
 export interface SimulatedClusterOptions extends StoreTuning {
   readonly storeCount: number
@@ -59,7 +59,7 @@ export class SimulatedCluster {
   readonly logger: Logger
   readonly network: Network
   readonly servers: SimulatedServers
-  readonly links: StoreLinks
+  readonly transports: SimulatedTransports
   readonly raftChecker = new RaftMessageChecker(this.checksum)
   readonly machines: readonly StoreMachine[]
   readonly clients: ClientProcess[] = []
@@ -81,16 +81,18 @@ export class SimulatedCluster {
     this.apiVersion = options.config['storage.api-version'] === 2 ? 'V2' : 'V1'
     this.network = new Network(this.clock, random.fork('network'))
     this.servers = new SimulatedServers(this.network)
-    this.links = new StoreLinks(this.network, (from, to, message) => this.raftChecker.observe(from, to, message))
+    this.transports = new SimulatedTransports(this.network, (from, to, message) =>
+      this.raftChecker.observe(from, to, message),
+    )
     this.pdMachines = this.#createPdMachines()
     this.#pdEndpoints = this.pdMachines.map(({ host }) => pdAddressOf(host))
     const config = { ...completeConfig(options.config), ...options.uncheckedConfig }
     const deps = { ...this, globalClock: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
-    this.machines = Array.from({ length: options.storeCount }, (_, at) => {
-      const storeRandom = random.fork(`store ${at + 1}`)
+    this.machines = Array.from({ length: options.storeCount }, (_, index) => {
+      const storeRandom = random.fork(`store ${index + 1}`)
       return new StoreMachine(
         { ...deps, random: storeRandom, tuning: options },
-        at + 1,
+        index + 1,
         this.#randomClockOptions(storeRandom.fork('clock')),
       )
     })
@@ -101,7 +103,7 @@ export class SimulatedCluster {
     const random = this.#random
     const deps = { globalClock: this.clock, random, servers: this.servers, placement }
     if (pdCount === 1) return [new PdMachine(deps, { host: 'pd', clock: { rate: 1, wallOffsetMs: 0 } })]
-    const group = Array.from({ length: pdCount }, (_, at) => `pd-${at + 1}`)
+    const group = Array.from({ length: pdCount }, (_, index) => `pd-${index + 1}`)
     return group.map(
       (host) => new PdMachine(deps, { host, group, clock: this.#randomClockOptions(random.fork(`${host} clock`)) }),
     )
@@ -116,12 +118,12 @@ export class SimulatedCluster {
 
   /** Decommissions a PD machine and starts an empty replacement. Running processes keep their old PD endpoints. */
   replacePdMachine(old: PdMachine, host: Host): void {
-    const at = this.pdMachines.indexOf(old)
+    const index = this.pdMachines.indexOf(old)
     const machine = this.createPdMachine(host)
     old.decommission()
     machine.failures.push(...old.failures)
-    this.pdMachines[at] = machine
-    this.#pdEndpoints[at] = pdAddressOf(host)
+    this.pdMachines[index] = machine
+    this.#pdEndpoints[index] = pdAddressOf(host)
     machine.group = this.pdHosts
     void machine.start()
   }
@@ -169,7 +171,7 @@ export class SimulatedCluster {
     const host = `client-${this.clients.length + 1}`
     const random = this.#random.fork(host)
     const clock = new ProcessClock(this.clock, this.#randomClockOptions(random.fork('clock')))
-    const rpc = this.servers.from(host, clock)
+    const rpc = this.servers.createClient(host, clock)
     const deps = { rpc, clock, random, telemetry: noTelemetry() }
     const placementDriver = this.timestamps.client(deps, { endpoints: this.#pdEndpoints })
     // Fetch the cluster ID eagerly, as `connect` does. If PD is unavailable now, the first request retries.
@@ -189,10 +191,10 @@ export class SimulatedCluster {
   }
 
   #randomClockOptions(random: SeededRandom): { rate: number; wallOffsetMs: number } {
-    const spread = () => randomFraction(random) * 2 - 1
+    const randomSignedFraction = () => randomFraction(random) * 2 - 1
     return {
-      rate: 1 + spread() * this.#options.maxDrift,
-      wallOffsetMs: Math.round(spread() * this.maxWallOffsetMs),
+      rate: 1 + randomSignedFraction() * this.#options.maxDrift,
+      wallOffsetMs: Math.round(randomSignedFraction() * this.maxWallOffsetMs),
     }
   }
 

@@ -14,27 +14,27 @@ const stallPollIntervalMs = 5
 export class SimulatedCompaction implements FlowSignals {
   readonly #disk: MachineDisk
   readonly #clock: ProcessClock
-  readonly #tree: SimulatedLsmTree
+  readonly #lsmTree: SimulatedLsmTree
   #advancedAt: number
 
   constructor(disk: MachineDisk, clock: ProcessClock) {
     this.#disk = disk
     this.#clock = clock
-    this.#tree = new SimulatedLsmTree({ memtableBytes, bytesPerSecond: disk.behavior.compactionBytesPerSecond })
+    this.#lsmTree = new SimulatedLsmTree({ memtableBytes, bytesPerSecond: disk.behavior.compactionBytesPerSecond })
     this.#advancedAt = clock.now()
   }
 
   get stallThresholds(): SimulatedLsmTree['stallThresholds'] {
-    return this.#tree.stallThresholds
+    return this.#lsmTree.stallThresholds
   }
 
   get rangeDeletionCount(): number {
-    return this.#tree.rangeDeletionCount
+    return this.#lsmTree.rangeDeletionCount
   }
 
   backlogs(): readonly CompactionBacklog[] {
     this.#compact()
-    return this.#tree.backlogs()
+    return this.#lsmTree.backlogs()
   }
 
   /** Resolves when the engine can accept the batch. */
@@ -44,7 +44,7 @@ export class SimulatedCompaction implements FlowSignals {
       0,
     )
     this.#compact()
-    while (!this.#tree.write(bytes)) {
+    while (!this.#lsmTree.write(bytes)) {
       await sleep(this.#clock, stallPollIntervalMs)
       this.#compact()
     }
@@ -52,8 +52,8 @@ export class SimulatedCompaction implements FlowSignals {
 
   #compact(): void {
     const now = this.#clock.now()
-    this.#tree.bytesPerSecond = this.#disk.behavior.compactionBytesPerSecond
-    this.#tree.advance(now - this.#advancedAt)
+    this.#lsmTree.bytesPerSecond = this.#disk.behavior.compactionBytesPerSecond
+    this.#lsmTree.advance(now - this.#advancedAt)
     this.#advancedAt = now
   }
 }

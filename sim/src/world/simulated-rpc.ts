@@ -47,14 +47,14 @@ export class SimulatedServers {
   }
 
   /** Creates the RPC client of one process. */
-  from(host: Host, process: ProcessClock): Rpc {
+  createClient(host: Host, process: ProcessClock): Rpc {
     const inner = inProcessRpc({ clock: process }, this.#servers)
     return new SimulatedRpc({
       host,
       process,
       network: this.#network,
       inner,
-      at: (address) => this.#processes.get(address),
+      findServer: (address) => this.#processes.get(address),
     })
   }
 }
@@ -76,7 +76,7 @@ function bindToProcess(binding: MethodBinding, process: ProcessClock): MethodBin
 interface SimulatedRpcDeps extends ServerProcess {
   readonly network: Network
   readonly inner: Rpc
-  readonly at: (address: string) => ServerProcess | undefined
+  readonly findServer: (address: string) => ServerProcess | undefined
 }
 
 class SimulatedRpc implements Rpc {
@@ -103,17 +103,17 @@ class SimulatedRpc implements Rpc {
       const timer =
         timeoutMs === undefined
           ? undefined
-          : process.after(timeoutMs, () => end(() => reject(deadlineExceeded(timeoutMs))))
-      const onAbort = () => end(() => reject(cancelled()))
-      const end = (settle: () => void) => {
+          : process.after(timeoutMs, () => finish(() => reject(deadlineExceeded(timeoutMs))))
+      const onAbort = () => finish(() => reject(cancelled()))
+      const finish = (settle: () => void) => {
         timer?.cancel()
         signal?.removeEventListener('abort', onAbort)
         settle()
       }
       signal?.addEventListener('abort', onAbort)
       this.#deliver(address, method, request, options).then(
-        (response) => end(() => resolve(response)),
-        (error) => end(() => reject(error)),
+        (response) => finish(() => resolve(response)),
+        (error) => finish(() => reject(error)),
       )
     })
   }
@@ -124,19 +124,19 @@ class SimulatedRpc implements Rpc {
     request: Req,
     options: RpcCallOptions,
   ): Promise<Res> {
-    const { network, host, process, inner, at } = this.#deps
-    const target = at(address)
+    const { network, host, process, inner, findServer } = this.#deps
+    const target = findServer(address)
     if (target === undefined) {
-      await sleep(process, network.delayMs())
+      await sleep(process, network.sampleLatencyMs())
       throw unavailable(`connection refused: ${address}`)
     }
     await this.#transmit(host, target.host)
     const duplicateDelaysMs = network.rpcFaults.duplicateDelaysMs?.(method.path)
     if (duplicateDelaysMs !== undefined) {
-      for (const lateMs of duplicateDelaysMs) {
+      for (const duplicateDelayMs of duplicateDelaysMs) {
         // Copy the request, because the caller may reuse the object for its retry.
         const copy = structuredClone(request)
-        void sleep(network.clock, lateMs)
+        void sleep(network.clock, duplicateDelayMs)
           .then(() => inner.unary(address, method, copy))
           .catch(() => {})
       }
@@ -148,7 +148,7 @@ class SimulatedRpc implements Rpc {
     // Either process may have been paused or killed in the meantime.
     const response = await Promise.resolve(inner.unary(address, method, request, options)).catch(
       async (error: unknown) => {
-        await sleep(network.clock, network.delayMs())
+        await sleep(network.clock, network.sampleLatencyMs())
         await process.waitUntilRunning()
         throw error
       },
@@ -172,9 +172,9 @@ class SimulatedRpc implements Rpc {
     options?: RpcCallOptions,
   ): RpcCallStream<Req, Res> {
     if (this.#isClosed) throw new ClosedError('simulated rpc')
-    const { inner, at } = this.#deps
+    const { inner, findServer } = this.#deps
     const stream = inner.stream(address, method, options)
-    const target = at(address)
+    const target = findServer(address)
     return target === undefined ? stream : new SimulatedStream(stream, this.#deps, target, method.path)
   }
 
@@ -190,25 +190,25 @@ class SimulatedRpc implements Rpc {
  */
 class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   readonly #inner: RpcCallStream<Req, Res>
-  readonly #near: SimulatedRpcDeps
-  readonly #far: ServerProcess
+  readonly #client: SimulatedRpcDeps
+  readonly #server: ServerProcess
   readonly #path: string
-  readonly #arrivals = { near: 0, far: 0 }
+  readonly #lastArrivalAt = { near: 0, far: 0 }
   /**
    * FIFO queues of messages in flight. A timer delivers the head of its queue rather than a specific message, because
    * rounding can reorder timers that are set for the same time.
    */
   readonly #inFlight: Record<'near' | 'far', (() => void)[]> = { near: [], far: [] }
   /** Whether a message was lost in each direction. No later message is delivered in that direction. */
-  readonly #hasLost = { near: false, far: false }
+  readonly #hasLostMessage = { near: false, far: false }
   #isEnded = false
   #onEnd: ((error: RpcStatusError | undefined) => void) | undefined
 
-  constructor(inner: RpcCallStream<Req, Res>, near: SimulatedRpcDeps, far: ServerProcess, path: string) {
+  constructor(inner: RpcCallStream<Req, Res>, client: SimulatedRpcDeps, server: ServerProcess, path: string) {
     this.#path = path
     this.#inner = inner
-    this.#near = near
-    this.#far = far
+    this.#client = client
+    this.#server = server
   }
 
   write(message: Req): boolean {
@@ -244,20 +244,20 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
   }
 
   #transmit(to: 'near' | 'far', deliver: () => void): void {
-    if (this.#isEnded || this.#hasLost[to]) return
-    const { network, host } = this.#near
-    const [source, target] = to === 'far' ? [host, this.#far.host] : [this.#far.host, host]
-    const process = to === 'far' ? this.#far.process : this.#near.process
+    if (this.#isEnded || this.#hasLostMessage[to]) return
+    const { network, host } = this.#client
+    const [source, target] = to === 'far' ? [host, this.#server.host] : [this.#server.host, host]
+    const process = to === 'far' ? this.#server.process : this.#client.process
     const [delayMs] = network.sampleDeliveryDelays(source, target)
     const now = network.clock.now()
     if (delayMs === undefined) {
-      this.#hasLost[to] = true
-      this.#near.process.after(connectionTimeoutMs, () => this.#abort())
+      this.#hasLostMessage[to] = true
+      this.#client.process.after(connectionTimeoutMs, () => this.#abort())
       return
     }
     const extraMs = to === 'near' ? (network.rpcFaults.streamDelayMs?.(this.#path, source, target) ?? 0) : 0
-    const arrival = Math.max(this.#arrivals[to], now + delayMs + extraMs)
-    this.#arrivals[to] = arrival
+    const arrival = Math.max(this.#lastArrivalAt[to], now + delayMs + extraMs)
+    this.#lastArrivalAt[to] = arrival
     this.#inFlight[to].push(deliver)
     network.clock.after(arrival - now, () =>
       process.deliver(() => {

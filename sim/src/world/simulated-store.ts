@@ -27,7 +27,7 @@ import type { Host } from './network.ts'
 import { ProcessClock, type ProcessClockOptions } from './process-clock.ts'
 import { SimulatedCompaction } from './simulated-compaction.ts'
 import type { SimulatedServers } from './simulated-rpc.ts'
-import type { StoreLinks } from './store-link.ts'
+import type { SimulatedTransports } from './simulated-transports.ts'
 
 /** Possible delays between the failure of a store and the exit of its process. */
 const exitDelaysMs = [50, 3000]
@@ -54,7 +54,7 @@ export interface StoreMachineDeps {
   readonly globalClock: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
-  readonly links: StoreLinks
+  readonly transports: SimulatedTransports
   readonly checksum: Checksum
   readonly logger: Logger
   readonly config: Config
@@ -87,8 +87,8 @@ export class StoreMachine {
   /** The errors with which the process failed to start or stopped. */
   readonly failures: Error[] = []
 
-  constructor(deps: StoreMachineDeps, at: number, clockOptions: ProcessClockOptions) {
-    this.host = `store-${at}`
+  constructor(deps: StoreMachineDeps, storeNumber: number, clockOptions: ProcessClockOptions) {
+    this.host = `store-${storeNumber}`
     this.#deps = deps
     this.#clockOptions = clockOptions
     this.disk = new MachineDisk(deps.globalClock, deps.random.fork('disk'))
@@ -116,7 +116,7 @@ export class StoreMachine {
   async #open(clock: ProcessClock): Promise<void> {
     const { servers, logger } = this.#deps
     const random = this.#deps.random.fork(`start ${++this.#startCount}`)
-    const rpc = servers.from(this.host, clock)
+    const rpc = servers.createClient(this.host, clock)
     this.#cleanups.push(() => void rpc.close())
     const deps = { rpc, clock, random, logger }
     const endpoints = [...this.#deps.pdEndpoints]
@@ -132,14 +132,14 @@ export class StoreMachine {
   }
 
   async #compose(clock: ProcessClock, random: SeededRandom, rpc: Rpc, placementDriver: PdClient): Promise<void> {
-    const { servers, links, checksum, logger, config } = this.#deps
+    const { servers, transports, checksum, logger, config } = this.#deps
     const fileSystem = this.disk.createFileSystem(clock)
     const engine = await openLoggedEngine(
       {
         fileSystem,
         checksum,
-        readWait: () => this.disk.readDelay(clock),
-        backlog: new SimulatedCompaction(this.disk, clock),
+        readDelay: () => this.disk.readDelay(clock),
+        compaction: new SimulatedCompaction(this.disk, clock),
       },
       '/db',
     )
@@ -167,7 +167,7 @@ export class StoreMachine {
         }),
         transport: ({ storeId }) => {
           this.storeId = storeId
-          const transport = links.connect(storeId, this.host, clock)
+          const transport = transports.connect(storeId, this.host, clock)
           this.#cleanups.push(() => void transport.close())
           return transport
         },
@@ -192,8 +192,8 @@ export class StoreMachine {
     const onUnexpectedError = (path: string, error: unknown) => {
       this.failures.push(new Error(`${path} failed unexpectedly`, { cause: error }))
     }
-    const served = { host: this.host, process: clock }
-    const stopServing = servers.serve(this.address, served, storeMethods(node, onUnexpectedError))
+    const serverProcess = { host: this.host, process: clock }
+    const stopServing = servers.serve(this.address, serverProcess, storeMethods(node, onUnexpectedError))
     this.#cleanups.push(stopServing)
     await node.registerStore({ address: this.address, statusAddress: '' })
     if (clock.isKilled) return

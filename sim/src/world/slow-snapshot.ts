@@ -10,23 +10,23 @@ export type ReadDelay = () => Promise<void> | undefined
  */
 export class SlowSnapshot implements EngineSnapshot {
   readonly #inner: EngineSnapshot
-  readonly #wait: ReadDelay
+  readonly #readDelay: ReadDelay
 
-  constructor(inner: EngineSnapshot, wait: ReadDelay) {
+  constructor(inner: EngineSnapshot, readDelay: ReadDelay) {
     this.#inner = inner
-    this.#wait = wait
+    this.#readDelay = readDelay
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
-    return withDelay(this.#inner.get(cf, key), this.#wait)
+    return withDelay(this.#inner.get(cf, key), this.#readDelay)
   }
 
   getMany(cf: ColumnFamily, keys: readonly Uint8Array[]): MaybePromise<(Uint8Array | undefined)[]> {
-    return withDelay(this.#inner.getMany(cf, keys), this.#wait)
+    return withDelay(this.#inner.getMany(cf, keys), this.#readDelay)
   }
 
   iterate(cf: ColumnFamily, options?: IterateOptions): EngineIterator {
-    return new SlowIterator(this.#inner.iterate(cf, options), this.#wait)
+    return new SlowIterator(this.#inner.iterate(cf, options), this.#readDelay)
   }
 
   release(): void {
@@ -37,11 +37,11 @@ export class SlowSnapshot implements EngineSnapshot {
 /** Delays seeks, but not `next` and `prev`, to simulate readahead. */
 class SlowIterator implements EngineIterator {
   readonly #inner: EngineIterator
-  readonly #wait: ReadDelay
+  readonly #readDelay: ReadDelay
 
-  constructor(inner: EngineIterator, wait: ReadDelay) {
+  constructor(inner: EngineIterator, readDelay: ReadDelay) {
     this.#inner = inner
-    this.#wait = wait
+    this.#readDelay = readDelay
   }
 
   get valid(): boolean {
@@ -57,19 +57,19 @@ class SlowIterator implements EngineIterator {
   }
 
   seek(key: Uint8Array): MaybePromise<boolean> {
-    return withDelay(this.#inner.seek(key), this.#wait)
+    return withDelay(this.#inner.seek(key), this.#readDelay)
   }
 
   seekForPrev(key: Uint8Array): MaybePromise<boolean> {
-    return withDelay(this.#inner.seekForPrev(key), this.#wait)
+    return withDelay(this.#inner.seekForPrev(key), this.#readDelay)
   }
 
   seekToFirst(): MaybePromise<boolean> {
-    return withDelay(this.#inner.seekToFirst(), this.#wait)
+    return withDelay(this.#inner.seekToFirst(), this.#readDelay)
   }
 
   seekToLast(): MaybePromise<boolean> {
-    return withDelay(this.#inner.seekToLast(), this.#wait)
+    return withDelay(this.#inner.seekToLast(), this.#readDelay)
   }
 
   next(): MaybePromise<boolean> {
@@ -85,8 +85,8 @@ class SlowIterator implements EngineIterator {
   }
 }
 
-function withDelay<T>(result: MaybePromise<T>, wait: ReadDelay): MaybePromise<T> {
-  const waiting = wait()
-  if (waiting === undefined) return result
-  return waiting.then(() => result)
+function withDelay<T>(result: MaybePromise<T>, readDelay: ReadDelay): MaybePromise<T> {
+  const delay = readDelay()
+  if (delay === undefined) return result
+  return delay.then(() => result)
 }

@@ -43,7 +43,7 @@ export function createReferenceCompressor(): Compressor {
       const bias = basePosition
       basePosition += end + maxLz4Distance
       const searchEnd = end - lz4LastMatchStart
-      const matchEnd = end - lz4LastLiterals
+      const matchLimit = end - lz4LastLiterals
       table[hashOf(wordAt(data, 0))] = bias
       let at = 1
       let probes = acceleration << 6
@@ -57,17 +57,17 @@ export function createReferenceCompressor(): Compressor {
           continue
         }
         while (at > anchor && at > distance && data[at - 1] === data[at - 1 - distance]) at--
-        let matchStop = at + minLz4MatchBytes
-        while (matchStop < matchEnd && data[matchStop] === data[matchStop - distance]) matchStop++
+        let matchEndOffset = at + minLz4MatchBytes
+        while (matchEndOffset < matchLimit && data[matchEndOffset] === data[matchEndOffset - distance]) matchEndOffset++
 
         const literals = at - anchor
-        const matched = matchStop - at - minLz4MatchBytes
-        target[to++] = (Math.min(literals, lz4LengthMask) << 4) | Math.min(matched, lz4LengthMask)
+        const encodedMatchLength = matchEndOffset - at - minLz4MatchBytes
+        target[to++] = (Math.min(literals, lz4LengthMask) << 4) | Math.min(encodedMatchLength, lz4LengthMask)
         to = writeLiterals(data, anchor, literals, target, to)
         target[to++] = distance
         target[to++] = distance >>> 8
-        if (matched >= lz4LengthMask) to = writeLength(target, to, matched - lz4LengthMask)
-        at = matchStop
+        if (encodedMatchLength >= lz4LengthMask) to = writeLength(target, to, encodedMatchLength - lz4LengthMask)
+        at = matchEndOffset
         anchor = at
         probes = acceleration << 6
         if (at <= searchEnd) table[hashOf(wordAt(data, at - 2))] = at - 2 + bias
@@ -112,9 +112,9 @@ function hashOf(word: number): number {
 /** Writes the part of a length that does not fit into the token. */
 function writeLength(target: Uint8Array, offset: number, rest: number): number {
   let to = offset
-  let left = rest
-  for (; left >= 255; left -= 255) target[to++] = 255
-  target[to++] = left
+  let remaining = rest
+  for (; remaining >= 255; remaining -= 255) target[to++] = 255
+  target[to++] = remaining
   return to
 }
 
@@ -139,21 +139,21 @@ function decompress(block: Uint8Array, rawLength: number): Uint8Array {
   let to = 0
   /** Reads the extra bytes of a length that did not fit into its 4-bit token field. */
   const readExtraLength = (): number => {
-    let rest = 0
-    for (let more = 255; more === 255; rest += more) {
+    let extraLength = 0
+    for (let lengthByte = 255; lengthByte === 255; extraLength += lengthByte) {
       if (at >= end) throw blockError('truncated')
-      more = block[at++]!
+      lengthByte = block[at++]!
     }
-    return rest
+    return extraLength
   }
 
   while (at < end) {
-    const sequence = at
+    const sequenceOffset = at
     const token = block[at++]!
     let literals = token >>> 4
     if (literals === lz4LengthMask) literals += readExtraLength()
     if (literals > end - at) throw blockError('truncated')
-    if (literals > rawLength - to) throw blockError('overlong', sequence)
+    if (literals > rawLength - to) throw blockError('overlong', sequenceOffset)
     if (literals > 64) target.set(block.subarray(at, at + literals), to)
     else for (let copied = 0; copied < literals; copied++) target[to + copied] = block[at + copied]!
     at += literals
@@ -167,13 +167,13 @@ function decompress(block: Uint8Array, rawLength: number): Uint8Array {
     const distance = block[at]! | (block[at + 1]! << 8)
     if (distance === 0 || distance > to) throw blockError('distance', at)
     at += 2
-    let matched = (token & lz4LengthMask) + minLz4MatchBytes
-    if (matched === lz4LengthMask + minLz4MatchBytes) matched += readExtraLength()
-    if (matched > rawLength - to) throw blockError('overlong', sequence)
-    if (distance >= matched && matched > 64) target.copyWithin(to, to - distance, to - distance + matched)
+    let matchLength = (token & lz4LengthMask) + minLz4MatchBytes
+    if (matchLength === lz4LengthMask + minLz4MatchBytes) matchLength += readExtraLength()
+    if (matchLength > rawLength - to) throw blockError('overlong', sequenceOffset)
+    if (distance >= matchLength && matchLength > 64) target.copyWithin(to, to - distance, to - distance + matchLength)
     // Copy byte by byte, because a match may overlap the bytes that it writes.
-    else for (let copied = 0; copied < matched; copied++) target[to + copied] = target[to + copied - distance]!
-    to += matched
+    else for (let copied = 0; copied < matchLength; copied++) target[to + copied] = target[to + copied - distance]!
+    to += matchLength
   }
   throw blockError('truncated')
 }

@@ -24,8 +24,8 @@ export class KeyRangeSet {
       if (compareEnds(range.end, end) > 0) end = range.end
       return false
     })
-    const at = disjoint.findIndex((range) => compareBytes(range.start, start) > 0)
-    this.#ranges = at < 0 ? [...disjoint, { start, end }] : disjoint.toSpliced(at, 0, { start, end })
+    const insertIndex = disjoint.findIndex((range) => compareBytes(range.start, start) > 0)
+    this.#ranges = insertIndex < 0 ? [...disjoint, { start, end }] : disjoint.toSpliced(insertIndex, 0, { start, end })
   }
 
   remove(removed: KeyRange): void {
@@ -52,7 +52,7 @@ export class KeyRangeSet {
   gaps(range: KeyRange): readonly KeyRange[] {
     checkArgument('range', range, keyRangeCheck)
     let gaps: readonly KeyRange[] = isEmpty(range) ? [] : [range]
-    for (const each of this.#ranges) gaps = gaps.flatMap((gap) => subtract(gap, each))
+    for (const covered of this.#ranges) gaps = gaps.flatMap((gap) => subtract(gap, covered))
     return gaps
   }
 }

@@ -45,7 +45,7 @@ export interface MigrationState {
 export const initialMigrationState: MigrationState = { phase: 'none', step: 0, move: 0 }
 
 /** The activity of a client that has sent API V1 raw requests. */
-export interface V1Caller {
+export interface V1ClientActivity {
   /** `host:port`, or `in-process` for calls within the process of the store. */
   readonly address: string
   /** The client's idle time when the report was written, in seconds. */
@@ -66,7 +66,7 @@ export interface StoreReport {
    */
   readonly done: readonly (readonly [start: string, end: string])[]
   /** The most recent API V1 raw clients, latest first. */
-  readonly v1Callers: readonly V1Caller[]
+  readonly v1Callers: readonly V1ClientActivity[]
   /** How long this store has been monitoring API V1 raw requests, in seconds. */
   readonly watchedSeconds: number
   /** Number of keys that this store has compared with their API V2 copies since it started. */

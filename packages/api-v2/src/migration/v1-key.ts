@@ -29,7 +29,7 @@ const timestampBytes = 8
 export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
   checkBytes('key', key)
   if (isReservedKey(key)) return 'reserved'
-  if (!isVersionKey(key)) return 'raw'
+  if (!isVersionedKey(key)) return 'raw'
   // A versioned key of a keyspace whose ID is 65536 or higher.
   if (key[0] === 0x72 || key[0] === 0x78) return 'reserved'
   return isTidbKey(decodeBytes(key).key) ? 'tidb' : 'raw'
@@ -44,11 +44,13 @@ export function isTidbKey(key: Uint8Array): boolean {
   checkBytes('key', key)
   if (key[0] === 0x74) return key.length >= 9 && (key[1] === 0x80 || key[1] === 0xff || key[1] === 0x7f)
   if (key[0] !== 0x6d) return false
-  let marker = groupBytes
-  while (key[marker] === 0xff) marker += groupBytes
-  const type = key.subarray(marker + 1, marker + 9)
+  let markerOffset = groupBytes
+  while (key[markerOffset] === 0xff) markerOffset += groupBytes
+  const type = key.subarray(markerOffset + 1, markerOffset + 9)
   return (
-    isVersionKey(key.subarray(1, marker + 9)) && type.length === 8 && type.subarray(0, 7).every((byte) => byte === 0)
+    isVersionedKey(key.subarray(1, markerOffset + 9)) &&
+    type.length === 8 &&
+    type.subarray(0, 7).every((byte) => byte === 0)
   )
 }
 
@@ -62,12 +64,12 @@ export function isReservedKey(key: Uint8Array): boolean {
 }
 
 /** True when the key looks like a memcomparable-encoded key followed by a timestamp. */
-export function isVersionKey(key: Uint8Array): boolean {
+export function isVersionedKey(key: Uint8Array): boolean {
   checkBytes('key', key)
   const encodedBytes = key.length - timestampBytes
   if (encodedBytes < groupBytes || encodedBytes % groupBytes !== 0) return false
-  for (let marker = groupBytes - 1; marker < encodedBytes - 1; marker += groupBytes) {
-    if (key[marker] !== 0xff) return false
+  for (let markerOffset = groupBytes - 1; markerOffset < encodedBytes - 1; markerOffset += groupBytes) {
+    if (key[markerOffset] !== 0xff) return false
   }
   const padding = 0xff - key[encodedBytes - 1]!
   if (padding < 1 || padding >= groupBytes) return false

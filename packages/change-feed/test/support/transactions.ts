@@ -1,6 +1,5 @@
 import type { RegionId, Timestamp } from '@stratakv/core'
 import {
-  type CommitTimestamps,
   commitKey,
   createLock,
   encodeKey,
@@ -10,6 +9,7 @@ import {
   prewriteKey,
   rollbackLock,
   type Steps,
+  type TxnConcurrencyControl,
   wait,
   withReader,
 } from '@stratakv/mvcc'
@@ -22,7 +22,7 @@ export interface TestMutation {
   readonly value?: string
 }
 
-const noReaders: CommitTimestamps = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
+const noReaders: TxnConcurrencyControl = { maxTs: () => 0n, updateMaxTs() {}, setMemoryLock() {} }
 
 /** Transactions on keys of one region at a time, with the records that a store writes for them. */
 export class TestTransactions {

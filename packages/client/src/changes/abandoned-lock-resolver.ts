@@ -15,7 +15,7 @@ const maxSpanCount = 16
  * Resolves the locks of finished or expired transactions that started at or before `maxStartTs`, in a range of user
  * keys.
  */
-export type ResolveLocks = (upTo: Timestamp, range: KeyRange, signal: AbortSignal) => Promise<unknown>
+export type ResolveLocks = (maxStartTs: Timestamp, range: KeyRange, signal: AbortSignal) => Promise<unknown>
 
 export interface AbandonedLockResolverDeps {
   readonly clock: Clock
@@ -57,14 +57,14 @@ export class AbandonedLockResolver {
   async #poll(): Promise<void> {
     const { slowestSpans, resolveLocks, signal, onFailed } = this.#deps
     const spans = slowestSpans()
-    const lastResolvedTs = spans[0]?.resolved
-    const isStalled = lastResolvedTs !== undefined && lastResolvedTs === this.#lastResolvedTs
-    this.#lastResolvedTs = lastResolvedTs
+    const resolvedTs = spans[0]?.resolvedTs
+    const isStalled = resolvedTs !== undefined && resolvedTs === this.#lastResolvedTs
+    this.#lastResolvedTs = resolvedTs
     try {
       for (const span of isStalled ? spans.slice(0, maxSpanCount) : []) {
         // A blocked region's resolved timestamp is the `start_ts` of its oldest lock, or `start_ts - 1`. Add 1 to
         // cover both cases.
-        await resolveLocks(lastResolvedTs! + 1n, span.source.userRange(span.keys), signal)
+        await resolveLocks(resolvedTs! + 1n, span.source.userRange(span.keys), signal)
       }
     } catch (error) {
       // The region is unavailable, so it delivers no changes anyway. Retry in the next round.

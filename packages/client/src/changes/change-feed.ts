@@ -11,28 +11,28 @@ import {
 } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
-import { type CallScope, type CallScopes, retryPdRequest } from '../call-scope.ts'
+import { type CallScope, type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
 import { CallRejectedError, RetryableRegionError, RouteUnknownError } from '../errors.ts'
 import type { StoreCache } from '../store-cache.ts'
 import { SnapshotTooOldError } from '../txn/errors.ts'
 import type { SafePointCache } from '../txn/safe-point-cache.ts'
 import { AbandonedLockResolver, type ResolveLocks } from './abandoned-lock-resolver.ts'
 import type { ChangeBatch, ChangeRetention } from './change.ts'
+import { ChangeMerger } from './change-merger.ts'
 import type { ChangeSource } from './change-source.ts'
 import { ConsumerSafePoint } from './consumer-safe-point.ts'
 import { ChangesExpiredError } from './errors.ts'
 import { EventStream } from './event-stream.ts'
-import { classifyFeedError, isFatal, type Retry, regionMissRetry } from './feed-error.ts'
-import { MergedChanges } from './merged-changes.ts'
-import { RegionSubscription, type SubscriptionHost } from './region-subscription.ts'
+import { classifyFeedError, isFatal, type RetryPlan, regionMissRetry } from './feed-error.ts'
+import { RegionSubscription, type SubscriptionOwner } from './region-subscription.ts'
 import type { RowReaderDeps } from './row-reader.ts'
-import { isWithinRegion, joinSpans, type Span, splitRangeByRegion } from './span.ts'
+import { isWithinRegion, mergeAdjacentSpans, type Span, splitRangeByRegion } from './span.ts'
 
 export interface ChangeFeedDeps {
   readonly rpc: Rpc
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
-  readonly scopes: CallScopes
+  readonly scopes: CallScopeFactory
   readonly stores: StoreCache
   readonly safePoints: SafePointCache
   /** Takes bytes from an RPC message and returns an array that the caller may keep and modify, copying if necessary. */
@@ -58,13 +58,13 @@ const maxRouteCount = 128
  * Subscribes to all regions in a key range. Each iteration over `Changes` has its own feed. When a region subscription
  * ends, the feed resubscribes to its spans, starting from their resolved timestamp.
  */
-export class ChangeFeed implements SubscriptionHost {
-  readonly merged: MergedChanges
-  readonly rows: RowReaderDeps
+export class ChangeFeed implements SubscriptionOwner {
+  readonly merger: ChangeMerger
+  readonly rowReaderDeps: RowReaderDeps
   readonly #deps: ChangeFeedDeps
   readonly #options: ChangeFeedOptions
   /** Aborted on close, to cancel the feed's pending backoffs and requests. */
-  readonly #abort = new AbortController()
+  readonly #abortController = new AbortController()
   /**
    * Keyed by key kind (raw or transactional) and store address. Each kind needs its own stream, because one region can
    * hold both kinds and a stream allows only one subscription per region.
@@ -76,8 +76,8 @@ export class ChangeFeed implements SubscriptionHost {
    * Spans left unsubscribed because their resolved timestamp reached the cutoff timestamp (see {@link ChangeMerger}).
    * They are resubscribed once the cutoff is cleared.
    */
-  #parked: Span[] = []
-  #requestCount = 0
+  #suspendedSpans: Span[] = []
+  #lastRequestId = 0
   #isPaused = false
   /**
    * When the last batch was emitted. The initial value lets the first batch be emitted as soon as all regions are
@@ -91,24 +91,24 @@ export class ChangeFeed implements SubscriptionHost {
   #safePoint: ConsumerSafePoint | undefined
   readonly #lockResolver: AbandonedLockResolver
   #pendingNext: { resolve(batch: ChangeBatch): void; reject(error: unknown): void } | undefined
-  #closedWith: { readonly error: unknown } | undefined
+  #closeReason: { readonly error: unknown } | undefined
   /** Called once, when the feed has ended. */
   onClosed: () => void = () => {}
 
   constructor(deps: ChangeFeedDeps, options: ChangeFeedOptions) {
     const { from, maxBufferBytes, sources } = options
     this.#deps = deps
-    this.rows = { memory: { bytes: 0 }, toOwned: deps.toOwned }
+    this.rowReaderDeps = { memory: { bytes: 0 }, toOwned: deps.toOwned }
     this.#options = options
-    this.merged = new MergedChanges({ from, maxBytes: maxBufferBytes, maxBatchSize })
+    this.merger = new ChangeMerger({ from, maxBytes: maxBufferBytes, maxBatchSize })
     const spans = sources.map((source): Span => {
-      return { source, keys: source.boundaries, resolved: from, scope: undefined }
+      return { source, keys: source.encodedRange, resolvedTs: from, scope: undefined }
     })
-    this.merged.replace([], spans)
+    this.merger.replace([], spans)
     this.#lockResolver = new AbandonedLockResolver({
       clock: deps.clock,
       resolveLocks: deps.resolveLocks,
-      signal: this.#abort.signal,
+      signal: this.#abortController.signal,
       slowestSpans: () => this.#slowestSpans(),
       onFailed: (error) => this.close(error),
     })
@@ -119,7 +119,7 @@ export class ChangeFeed implements SubscriptionHost {
    * Waits for the next batch. Calls must not run concurrently. Rejects with the error that the feed was closed with.
    */
   next(): Promise<ChangeBatch> {
-    if (this.#closedWith !== undefined) return Promise.reject(this.#closedWith.error)
+    if (this.#closeReason !== undefined) return Promise.reject(this.#closeReason.error)
     // The caller has requested the next batch, so it has finished processing the previous one.
     if (this.#lastCheckpoint !== undefined) this.#safePoint?.advance(this.#lastCheckpoint)
     const batch = this.#takeBatch()
@@ -132,11 +132,11 @@ export class ChangeFeed implements SubscriptionHost {
 
   /** Closes all streams. From then on, `next` rejects with `error`. Only the first call has an effect. */
   close(error: unknown = new ClosedError('change feed')): void {
-    if (this.#closedWith !== undefined) return
-    this.#closedWith = { error }
+    if (this.#closeReason !== undefined) return
+    this.#closeReason = { error }
     this.#safePoint?.close()
     this.#lockResolver.close()
-    this.#abort.abort()
+    this.#abortController.abort()
     for (const subscription of this.#subscriptions.values()) subscription.end()
     this.#subscriptions.clear()
     for (const stream of this.#streams.values()) stream.close()
@@ -190,16 +190,16 @@ export class ChangeFeed implements SubscriptionHost {
     this.#resubscribe(subscription, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [route] })
   }
 
-  onCeilingReached(subscription: RegionSubscription): void {
+  onCutoffReached(subscription: RegionSubscription): void {
     this.#unsubscribe(subscription)
-    this.#parked.push(...subscription.spans)
+    this.#suspendedSpans.push(...subscription.spans)
   }
 
   onFailed(error: unknown): void {
     this.close(error)
   }
 
-  #resubscribe(subscription: RegionSubscription, retry: Retry): void {
+  #resubscribe(subscription: RegionSubscription, retry: RetryPlan): void {
     this.#unsubscribe(subscription)
     for (const span of subscription.spans) void this.#locateAndSubscribe(span, retry)
   }
@@ -222,7 +222,7 @@ export class ChangeFeed implements SubscriptionHost {
           from,
         )
         this.#safePoint = safePoint
-        if (this.#closedWith !== undefined) safePoint.close()
+        if (this.#closeReason !== undefined) safePoint.close()
       }
       for (const span of spans) void this.#locateAndSubscribe(span)
     } catch (error) {
@@ -231,20 +231,20 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   /** Finds the regions of a span and subscribes to them. */
-  async #locateAndSubscribe(span: Span, retry?: Retry): Promise<void> {
+  async #locateAndSubscribe(span: Span, retry?: RetryPlan): Promise<void> {
     try {
       if (retry !== undefined) {
         span.scope ??= this.#openScope()
         await span.scope.backoff(retry.backoff, retry.cause, retry.retryAfterMs)
       }
       // Changes above the cutoff timestamp are dropped, so subscribing now would be useless.
-      if (span.resolved >= this.merged.ceiling) {
-        this.#parked.push(span)
+      if (span.resolvedTs >= this.merger.cutoffTs) {
+        this.#suspendedSpans.push(span)
         return
       }
-      const known = retry?.routes ?? []
-      const routes = known.length > 0 ? known : await this.#loadRoutes(span)
-      if (this.#closedWith === undefined) this.#subscribe(span, routes)
+      const knownRoutes = retry?.routes ?? []
+      const routes = knownRoutes.length > 0 ? knownRoutes : await this.#loadRoutes(span)
+      if (this.#closeReason === undefined) this.#subscribe(span, routes)
     } catch (error) {
       this.close(error)
     }
@@ -264,12 +264,13 @@ export class ChangeFeed implements SubscriptionHost {
   #subscribe(span: Span, routes: readonly RegionWithLeader[]): void {
     const { parts, rest } = splitRangeByRegion(span.keys, routes)
     const spans = parts.map(({ keys }): Span => ({ ...span, keys, scope: span.scope?.fork() }))
-    const others = rest === undefined ? [] : [{ ...span, keys: rest }]
-    this.merged.replace([span], [...spans, ...others])
+    const remainingSpans = rest === undefined ? [] : [{ ...span, keys: rest }]
+    this.merger.replace([span], [...spans, ...remainingSpans])
     for (const [index, { route }] of parts.entries()) this.#subscribeToRegion(spans[index]!, route)
     // If PD returned some regions, fetch the next page of regions immediately. Otherwise PD does not know the region
     // yet, so back off first.
-    for (const other of others) void this.#locateAndSubscribe(other, parts.length > 0 ? undefined : regionMissRetry())
+    for (const remainingSpan of remainingSpans)
+      void this.#locateAndSubscribe(remainingSpan, parts.length > 0 ? undefined : regionMissRetry())
   }
 
   /**
@@ -277,19 +278,19 @@ export class ChangeFeed implements SubscriptionHost {
    * pre-merge range. That subscription is replaced by one that covers both its spans and `span`.
    */
   #subscribeToRegion(span: Span, route: RegionWithLeader): void {
-    const earlier = this.#subscriptions.get(subscriptionKey(span, route))
-    if (earlier !== undefined) this.#unsubscribe(earlier)
-    const old = [span]
-    for (const other of earlier?.spans ?? []) {
+    const existing = this.#subscriptions.get(subscriptionKey(span, route))
+    if (existing !== undefined) this.#unsubscribe(existing)
+    const spansToMerge = [span]
+    for (const existingSpan of existing?.spans ?? []) {
       // The region's range may also have shrunk since then. A store silently clips a subscription to its region, so
       // keys outside the region must be located again.
-      if (isWithinRegion(other.keys, route)) old.push(other)
-      else void this.#locateAndSubscribe(other, regionMissRetry())
+      if (isWithinRegion(existingSpan.keys, route)) spansToMerge.push(existingSpan)
+      else void this.#locateAndSubscribe(existingSpan, regionMissRetry())
     }
-    const spans = joinSpans(old)
-    this.merged.replace(old, spans)
+    const spans = mergeAdjacentSpans(spansToMerge)
+    this.merger.replace(spansToMerge, spans)
     const { clusterId } = this.#options
-    const subscription = new RegionSubscription(this, { requestId: ++this.#requestCount, clusterId, route, spans })
+    const subscription = new RegionSubscription(this, { requestId: ++this.#lastRequestId, clusterId, route, spans })
     this.#subscriptions.set(subscriptionKey(span, route), subscription)
     void this.#send(subscription)
   }
@@ -312,36 +313,36 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   #getStream(subscription: RegionSubscription, address: string): EventStream {
-    const name = `${subscription.spans[0]!.source.kind} ${address}`
-    const known = this.#streams.get(name)
-    if (known !== undefined) return known
+    const streamKey = `${subscription.spans[0]!.source.kind} ${address}`
+    const existing = this.#streams.get(streamKey)
+    if (existing !== undefined) return existing
     const stream: EventStream = new EventStream({
       rpc: this.#deps.rpc,
       address,
-      onMessageEnd: () => this.#onStreamMessage(stream),
+      onMessageDispatched: () => this.#onStreamMessage(stream),
       onEnd: () => {
-        this.#streams.delete(name)
+        this.#streams.delete(streamKey)
       },
     })
     if (this.#isPaused) stream.pause()
-    this.#streams.set(name, stream)
+    this.#streams.set(streamKey, stream)
     return stream
   }
 
   #openScope(): CallScope {
     // A feed retries indefinitely, until the caller stops it.
-    return this.#deps.scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal: this.#abort.signal })
+    return this.#deps.scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal: this.#abortController.signal })
   }
 
-  #onStreamMessage(from: EventStream): void {
-    if (this.#closedWith !== undefined) return
-    this.#limitMemory()
+  #onStreamMessage(sender: EventStream): void {
+    if (this.#closeReason !== undefined) return
+    this.#enforceMemoryLimit()
     const pendingNext = this.#pendingNext
     const batch = pendingNext && this.#takeBatch()
     if (batch !== undefined) {
       this.#pendingNext = undefined
       pendingNext?.resolve(batch)
-    } else if (pendingNext !== undefined) this.#requestResolvedTsFromOthers(from)
+    } else if (pendingNext !== undefined) this.#requestResolvedTsFromOthers(sender)
     this.#pauseOrResume()
   }
 
@@ -350,23 +351,23 @@ export class ChangeFeed implements SubscriptionHost {
    * resolved timestamps, once per blocked change. `sender`, the stream that just delivered a message, is skipped,
    * because a store advances its resolved timestamp promptly after sending a change anyway.
    */
-  #requestResolvedTsFromOthers(from: EventStream): void {
-    const { blockedTs } = this.merged
+  #requestResolvedTsFromOthers(sender: EventStream): void {
+    const { blockedTs } = this.merger
     if (blockedTs === undefined || blockedTs === this.#resolvedTsRequestedFor) return
     this.#resolvedTsRequestedFor = blockedTs
     if (this.#streams.size < 2) return
     const lagging = new Set<EventStream>()
     for (const { stream, spans } of this.#subscriptions.values()) {
-      if (stream !== undefined && stream !== from && spans.some(({ resolved }) => resolved < blockedTs))
+      if (stream !== undefined && stream !== sender && spans.some(({ resolvedTs }) => resolvedTs < blockedTs))
         lagging.add(stream)
     }
     for (const stream of lagging) stream.requestResolvedTs()
   }
 
   #takeBatch(): ChangeBatch | undefined {
-    const batch = this.merged.take()
+    const batch = this.merger.take()
     if (batch === undefined) return undefined
-    if (this.merged.liftCeiling()) this.#unpark()
+    if (this.merger.tryClearCutoff()) this.#resubscribeSuspendedSpans()
     this.#pauseOrResume()
     const now = this.#deps.clock.now()
     if (batch.changes.length === 0 && now - this.#lastBatchAt < this.#options.checkpointIntervalMs) return undefined
@@ -376,28 +377,28 @@ export class ChangeFeed implements SubscriptionHost {
   }
 
   #slowestSpans(): readonly Span[] {
-    const { frontier } = this.merged
+    const { frontier } = this.merger
     const spans = [...this.#subscriptions.values()].flatMap((subscription) => subscription.spans)
-    return spans.filter(({ source, resolved }) => source.kind === 'txn' && resolved === frontier)
+    return spans.filter(({ source, resolvedTs }) => source.kind === 'txn' && resolvedTs === frontier)
   }
 
-  #limitMemory(): void {
-    if (this.merged.shrink()) for (const subscription of this.#subscriptions.values()) subscription.onChangesDropped()
-    if (this.rows.memory.bytes <= this.#options.maxBufferBytes) return
+  #enforceMemoryLimit(): void {
+    if (this.merger.shrink()) for (const subscription of this.#subscriptions.values()) subscription.onChangesDropped()
+    if (this.rowReaderDeps.memory.bytes <= this.#options.maxBufferBytes) return
     for (const subscription of this.#subscriptions.values()) subscription.dropPrewrites()
   }
 
   /** Resubscribes to all spans whose changes were discarded above the cutoff timestamp. */
-  #unpark(): void {
+  #resubscribeSuspendedSpans(): void {
     for (const subscription of [...this.#subscriptions.values()])
-      if (subscription.hasDroppedChanges) this.onCeilingReached(subscription)
-    const spans = this.#parked
-    this.#parked = []
+      if (subscription.hasDroppedChanges) this.onCutoffReached(subscription)
+    const spans = this.#suspendedSpans
+    this.#suspendedSpans = []
     for (const span of spans) void this.#locateAndSubscribe(span)
   }
 
   #pauseOrResume(): void {
-    const shouldPause = this.#pendingNext === undefined && this.merged.isFull
+    const shouldPause = this.#pendingNext === undefined && this.merger.isFull
     if (shouldPause === this.#isPaused) return
     this.#isPaused = shouldPause
     for (const stream of this.#streams.values()) {

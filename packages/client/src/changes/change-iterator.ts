@@ -11,21 +11,21 @@ export function iterateBatches(
   open: (signal: AbortSignal) => Promise<ChangeFeed>,
   signal: AbortSignal | undefined,
 ): AsyncIterableIterator<ChangeBatch, void> {
-  const stop = new AbortController()
+  const abortController = new AbortController()
   let isReturned = false
   const generator = run()
 
   async function* run(): AsyncGenerator<ChangeBatch, void, undefined> {
-    const abort = () => stop.abort(signal?.reason)
+    const abort = () => abortController.abort(signal?.reason)
     signal?.addEventListener('abort', abort)
     if (signal?.aborted) abort()
     let feed: ChangeFeed | undefined
     try {
-      const opened = await open(stop.signal)
+      const opened = await open(abortController.signal)
       feed = opened
-      const close = () => opened.close(new CallAbortedError(stop.signal.reason))
-      stop.signal.addEventListener('abort', close)
-      if (stop.signal.aborted) close()
+      const close = () => opened.close(new CallAbortedError(abortController.signal.reason))
+      abortController.signal.addEventListener('abort', close)
+      if (abortController.signal.aborted) close()
       for (;;) yield await opened.next()
     } catch (error) {
       if (!isReturned) throw error
@@ -39,7 +39,7 @@ export function iterateBatches(
     next: () => generator.next(),
     return() {
       isReturned = true
-      stop.abort()
+      abortController.abort()
       return generator.return()
     },
     [Symbol.asyncIterator]() {

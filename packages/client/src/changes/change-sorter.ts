@@ -17,15 +17,15 @@ export class ChangeSorter {
   /** Length of the sorted prefix. */
   #sortedCount = 0
   #bytes = 0
-  #firstTimestamp: Timestamp = maxTimestamp
+  #minTimestamp: Timestamp = maxTimestamp
 
   get bytes(): number {
     return this.#bytes
   }
 
   /** The lowest buffered timestamp, or `maxTimestamp` if the buffer is empty. */
-  get firstTimestamp(): Timestamp {
-    return this.#firstTimestamp
+  get minTimestamp(): Timestamp {
+    return this.#minTimestamp
   }
 
   add(change: Change): void {
@@ -36,7 +36,7 @@ export class ChangeSorter {
     }
     changes.push(change)
     this.#bytes += sizeOf(change)
-    if (change.timestamp < this.#firstTimestamp) this.#firstTimestamp = change.timestamp
+    if (change.timestamp < this.#minTimestamp) this.#minTimestamp = change.timestamp
   }
 
   /**
@@ -44,20 +44,20 @@ export class ChangeSorter {
    * never between two changes with the same timestamp.
    */
   take(timestamp: Timestamp, maxCount: number): Change[] {
-    if (this.#firstTimestamp > timestamp) return []
+    if (this.#minTimestamp > timestamp) return []
     this.#sort()
     const changes = this.#changes
     const taken: Change[] = []
-    let at = 0
-    for (; at < changes.length; at++) {
-      const change = changes[at]!
+    let index = 0
+    for (; index < changes.length; index++) {
+      const change = changes[index]!
       if (change.timestamp > timestamp) break
       const last = taken[taken.length - 1]
       if (taken.length >= maxCount && last!.timestamp !== change.timestamp) break
       this.#bytes -= sizeOf(change)
       if (last === undefined || compareChanges(last, change) !== 0) taken.push(change)
     }
-    this.#setChanges(changes.slice(at))
+    this.#setChanges(changes.slice(index))
     return taken
   }
 
@@ -71,11 +71,12 @@ export class ChangeSorter {
     const changes = this.#changes
     let keptCount = 0
     let keptBytes = 0
-    for (let at = 0, bytes = 0; at < changes.length; ) {
-      const { timestamp } = changes[at]!
-      for (; at < changes.length && changes[at]!.timestamp === timestamp; at++) bytes += sizeOf(changes[at]!)
+    for (let index = 0, bytes = 0; index < changes.length; ) {
+      const { timestamp } = changes[index]!
+      for (; index < changes.length && changes[index]!.timestamp === timestamp; index++)
+        bytes += sizeOf(changes[index]!)
       if (keptCount > 0 && bytes > maxBytes) break
-      keptCount = at
+      keptCount = index
       keptBytes = bytes
     }
     if (keptCount === changes.length) return undefined
@@ -93,7 +94,7 @@ export class ChangeSorter {
   #setChanges(changes: Change[]): void {
     this.#changes = changes
     this.#sortedCount = changes.length
-    this.#firstTimestamp = changes[0]?.timestamp ?? maxTimestamp
+    this.#minTimestamp = changes[0]?.timestamp ?? maxTimestamp
   }
 }
 

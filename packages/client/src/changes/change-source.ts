@@ -2,7 +2,7 @@ import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange } from '@stratakv/ap
 import { compareBytes, concatBytes, emptyBytes, type KeyRange, keyInRange } from '@stratakv/core'
 import { ChangeDataRequest_KvAPI as KvApi } from '@stratakv/proto/cdcpb'
 import { InvalidArgumentError } from '../errors.ts'
-import { boundaryRange, firstKeyFrom } from '../txn/region-boundary.ts'
+import { encodeTxnRange, firstKeyFrom } from '../txn/region-boundary.ts'
 import type { ChangeKind } from './change.ts'
 
 /** The subscribed key range for one key kind (raw or transactional). */
@@ -11,11 +11,11 @@ export interface ChangeSource {
   /** The `kv_api` value of the CDC request for this key kind. */
   readonly api: KvApi
   /** The range, encoded like region boundaries. */
-  readonly boundaries: KeyRange
+  readonly encodedRange: KeyRange
   /** Converts a row's key to the user key. Returns `undefined` if it is outside the range. */
   userKey(key: Uint8Array): Uint8Array | undefined
   /** Converts an encoded subrange of this source's range to user keys. */
-  userRange(boundaries: KeyRange): KeyRange
+  userRange(encodedRange: KeyRange): KeyRange
 }
 
 /**
@@ -31,14 +31,14 @@ export function changeSources(
 ): readonly ChangeSource[] {
   if (keyspaceId !== undefined) {
     const kinds: readonly ChangeKind[] = kind === undefined ? ['txn', 'raw'] : [kind]
-    return kinds.map((one) => keyspaceSource(one, keyspaceId, range))
+    return kinds.map((keyKind) => keyspaceSource(keyKind, keyspaceId, range))
   }
   if (kind === 'raw') throw new InvalidArgumentError('kind', 'is raw, but change capture for raw keys requires API V2')
   return [
     {
       kind: 'txn',
       api: KvApi.TiDB,
-      boundaries: boundaryRange(range),
+      encodedRange: encodeTxnRange(range),
       userKey: (key) => keyIfInRange(key, range),
       userRange: ({ start, end }) => ({ start: firstKeyFrom(start), end: firstKeyFrom(end) }),
     },
@@ -48,22 +48,24 @@ export function changeSources(
 /** Creates the source for a keyspace. Stored keys carry the keyspace prefix, which is stripped from user keys. */
 function keyspaceSource(kind: ChangeKind, keyspaceId: number, { start, end }: KeyRange): ChangeSource {
   const prefix = keyspacePrefix(kind, keyspaceId)
-  const stored: KeyRange = {
+  const prefixedRange: KeyRange = {
     start: concatBytes(prefix, start),
     end: end.length === 0 ? keyspaceRange(kind, keyspaceId).end : concatBytes(prefix, end),
   }
   return {
     kind,
     api: kind === 'raw' ? KvApi.RawKV : KvApi.TxnKV,
-    boundaries: boundaryRange(stored),
-    userKey: (key) => keyIfInRange(key, stored)?.subarray(keyspacePrefixBytes),
-    userRange(boundaries) {
-      const last = firstKeyFrom(boundaries.end)
+    encodedRange: encodeTxnRange(prefixedRange),
+    userKey: (key) => keyIfInRange(key, prefixedRange)?.subarray(keyspacePrefixBytes),
+    userRange(encodedRange) {
+      const endKey = firstKeyFrom(encodedRange.end)
       return {
-        start: firstKeyFrom(boundaries.start).subarray(keyspacePrefixBytes),
+        start: firstKeyFrom(encodedRange.start).subarray(keyspacePrefixBytes),
         // A range that extends to the end of the keyspace has an empty (unbounded) end in user keys.
         end:
-          compareBytes(last, keyspaceRange(kind, keyspaceId).end) < 0 ? last.subarray(keyspacePrefixBytes) : emptyBytes,
+          compareBytes(endKey, keyspaceRange(kind, keyspaceId).end) < 0
+            ? endKey.subarray(keyspacePrefixBytes)
+            : emptyBytes,
       }
     },
   }

@@ -8,7 +8,7 @@ import {
   type Timestamp,
 } from '@stratakv/core'
 import { ByteSlab, toByteRange } from '../bytes.ts'
-import { type CallScopes, retryPdRequest } from '../call-scope.ts'
+import { type CallScopeFactory, retryPdRequest } from '../call-scope.ts'
 import { InvalidArgumentError, RouteUnknownError } from '../errors.ts'
 import { StoreCache } from '../store-cache.ts'
 import { SafePointCache } from '../txn/safe-point-cache.ts'
@@ -28,7 +28,7 @@ export interface ChangesClientDeps {
   readonly rpc: Rpc
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
-  readonly scopes: CallScopes
+  readonly scopes: CallScopeFactory
   /**
    * True if the stores run in this process. Their responses then point into the stores' own buffers, so results must be
    * copied.
@@ -45,7 +45,7 @@ export class ChangesClient {
   readonly #deps: ChangesClientDeps
   readonly #stores: StoreCache
   readonly #safePoints: SafePointCache
-  readonly #results = new ByteSlab()
+  readonly #resultSlab = new ByteSlab()
   readonly #feeds = new Set<ChangeFeed>()
   #isClosed = false
 
@@ -62,9 +62,9 @@ export class ChangesClient {
       throw new InvalidArgumentError('options.start', 'must be less than options.end: an empty range has no changes')
     }
     // Copy the options, because iterations start later and the caller may modify the object before then.
-    const copied = { ...options, retention: options.retention && { ...options.retention } }
-    const sources = changeSources(range, copied.kind, this.#deps.keyspaceId)
-    const batches = () => iterateBatches((signal) => this.#open(sources, copied, signal), copied.signal)
+    const optionsCopy = { ...options, retention: options.retention && { ...options.retention } }
+    const sources = changeSources(range, optionsCopy.kind, this.#deps.keyspaceId)
+    const batches = () => iterateBatches((signal) => this.#open(sources, optionsCopy, signal), optionsCopy.signal)
     return {
       batches(...extraArgs) {
         checkNoExtraArguments(0, extraArgs)
@@ -93,7 +93,7 @@ export class ChangesClient {
         ...this.#deps,
         stores: this.#stores,
         safePoints: this.#safePoints,
-        toOwned: (bytes) => (this.#deps.sharesMessages ? this.#results.copy(bytes) : bytes),
+        toOwned: (bytes) => (this.#deps.sharesMessages ? this.#resultSlab.copy(bytes) : bytes),
       },
       {
         clusterId,

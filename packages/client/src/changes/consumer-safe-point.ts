@@ -12,7 +12,7 @@ const renewalsPerTtl = 3
  */
 const maxRenewalSeconds = 60
 /** Prefix of the service IDs, so that consumer names cannot collide with the IDs of other services. */
-const namePrefix = 'changes/'
+const serviceIdPrefix = 'changes/'
 
 export interface ConsumerSafePointDeps {
   readonly placementDriver: PlacementDriver
@@ -29,31 +29,31 @@ export interface ConsumerSafePointDeps {
 /** A service safe point that keeps GC from deleting the changes a consumer has not processed yet. */
 export class ConsumerSafePoint {
   readonly #deps: ConsumerSafePointDeps
-  readonly #consumer: ChangeRetention
-  #from: Timestamp
+  readonly #retention: ChangeRetention
+  #safePointTs: Timestamp
   #timer: Timer | undefined
   #isClosed = false
 
-  private constructor(deps: ConsumerSafePointDeps, consumer: ChangeRetention, from: Timestamp) {
+  private constructor(deps: ConsumerSafePointDeps, retention: ChangeRetention, from: Timestamp) {
     this.#deps = deps
-    this.#consumer = consumer
-    this.#from = from
+    this.#retention = retention
+    this.#safePointTs = from
   }
 
   /** Resolves once all existing changes after `from` are protected. @throws ChangesExpiredError */
   static async open(
     deps: ConsumerSafePointDeps,
-    consumer: ChangeRetention,
+    retention: ChangeRetention,
     from: Timestamp,
   ): Promise<ConsumerSafePoint> {
-    const safePoint = new ConsumerSafePoint(deps, consumer, from)
+    const safePoint = new ConsumerSafePoint(deps, retention, from)
     await safePoint.#renew()
     return safePoint
   }
 
   /** Allows GC of the changes up to `timestamp`. PD is updated at the next renewal. */
   advance(timestamp: Timestamp): void {
-    this.#from = timestamp
+    this.#safePointTs = timestamp
   }
 
   /** Stops renewing. The changes stay protected for the consumer's TTL. Idempotent. */
@@ -64,22 +64,22 @@ export class ConsumerSafePoint {
 
   async #renew(): Promise<void> {
     const { placementDriver, clock, scope } = this.#deps
-    const { name, ttlSeconds: seconds } = this.#consumer
+    const { name, ttlSeconds: retentionSeconds } = this.#retention
     const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
-    const from = this.#from
-    const renewalSeconds = Math.min(seconds / renewalsPerTtl, maxRenewalSeconds)
+    const from = this.#safePointTs
+    const renewalSeconds = Math.min(retentionSeconds / renewalsPerTtl, maxRenewalSeconds)
     // Changes must stay protected for the full retention time after the consumer stops. Add one renewal interval to
     // the TTL, because the consumer may stop just before the next renewal. Add one more second, because PD rounds its
     // clock down to whole seconds.
-    const ttlSeconds = seconds + Math.ceil(renewalSeconds) + 1
-    const update = () => placementDriver.updateServiceSafePoint(`${namePrefix}${name}`, from, ttlSeconds)
-    const lowest = await retryPdRequest(scope, update, wrapError)
+    const ttlSeconds = retentionSeconds + Math.ceil(renewalSeconds) + 1
+    const update = () => placementDriver.updateServiceSafePoint(`${serviceIdPrefix}${name}`, from, ttlSeconds)
+    const minSafePoint = await retryPdRequest(scope, update, wrapError)
     // PD silently ignores a service safe point below the current minimum.
-    if (lowest.safePoint > from) throw new ChangesExpiredError(from, lowest.safePoint)
+    if (minSafePoint.safePoint > from) throw new ChangesExpiredError(from, minSafePoint.safePoint)
     if (this.#isClosed) return
-    const renewLater = () => {
+    const renew = () => {
       this.#renew().catch(this.#deps.onFailed)
     }
-    this.#timer = clock.after(renewalSeconds * 1000, renewLater)
+    this.#timer = clock.after(renewalSeconds * 1000, renew)
   }
 }

@@ -19,7 +19,7 @@ export interface EventStreamDeps {
   readonly rpc: Rpc
   readonly address: string
   /** Called after each message from the store, once its rows and timestamps have been dispatched. */
-  readonly onMessageEnd: () => void
+  readonly onMessageDispatched: () => void
   /** Called once when the stream ends, before the subscriptions are notified of the disconnect. */
   readonly onEnd: () => void
 }
@@ -109,15 +109,15 @@ export class EventStream {
     if (resolvedTs !== undefined) {
       for (const regionId of resolvedTs.regions) this.#subscriptions.get(regionId)?.onResolved(resolvedTs.ts)
     }
-    this.#deps.onMessageEnd()
+    this.#deps.onMessageDispatched()
   }
 
   #end(error: RpcStatusError | undefined): void {
     if (this.#isEnded) return
     this.#isEnded = true
     this.#deps.onEnd()
-    const lost = [...this.#subscriptions.values()]
+    const disconnected = [...this.#subscriptions.values()]
     this.#subscriptions.clear()
-    for (const subscription of lost) subscription.onDisconnected(error)
+    for (const subscription of disconnected) subscription.onDisconnected(error)
   }
 }

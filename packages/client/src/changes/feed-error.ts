@@ -2,14 +2,14 @@ import { type RegionWithLeader, type RpcStatusError, rpcStatus, type StoreId } f
 import { regionFromMessage } from '@stratakv/proto'
 import type { Error as FeedError } from '@stratakv/proto/cdcpb'
 import * as errorpb from '@stratakv/proto/errorpb'
-import type { BackoffKind } from '../backoff-curve.ts'
+import type { BackoffKind } from '../backoff-config.ts'
 import { RetryableRegionError, RouteUnknownError } from '../errors.ts'
 import { nonRetryableStatuses } from '../region-dispatcher.ts'
 import { classifyRegionError, toRetryableRegionError } from '../region-error-policy.ts'
 import { ChangesExpiredError, ChangesUnavailableError } from './errors.ts'
 
 /** How to retry after a subscription has ended. */
-export interface Retry {
+export interface RetryPlan {
   readonly backoff: BackoffKind
   readonly cause: Error
   /** The backoff requested by the store, or 0 if none. */
@@ -24,7 +24,7 @@ export function isFatal({ status }: RpcStatusError): boolean {
 }
 
 /** Returns a {@link RetryPlan} that backs off and then reloads the routes from PD. */
-export function regionMissRetry(): Retry {
+export function regionMissRetry(): RetryPlan {
   const cause = new RouteUnknownError('region of the subscribed range')
   return { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [] }
 }
@@ -33,7 +33,7 @@ export function regionMissRetry(): Retry {
  * Decides how to retry, given a subscription's error, its route and its store.
  * @throws ChangesExpiredError, ChangesUnavailableError if the error is not retryable
  */
-export function classifyFeedError(error: FeedError, route: RegionWithLeader, storeId: StoreId): Retry {
+export function classifyFeedError(error: FeedError, route: RegionWithLeader, storeId: StoreId): RetryPlan {
   const regionId = route.region.id
   const { compatibility, clusterIdMismatch, duplicateRequest, congested, changesCollected } = error
   if (changesCollected !== undefined) {
@@ -56,7 +56,7 @@ export function classifyFeedError(error: FeedError, route: RegionWithLeader, sto
   const regionError = errorpb.Error.create({ notLeader, regionNotFound, epochNotMatch, serverIsBusy })
   const { action, backoff, label } = classifyRegionError(regionError)
   const cause = toRetryableRegionError(regionError, label, regionId)
-  const retry = (routes: readonly RegionWithLeader[]): Retry => {
+  const retry = (routes: readonly RegionWithLeader[]): RetryPlan => {
     return { backoff, cause, retryAfterMs: cause.retryAfterMs, routes }
   }
   switch (action) {
@@ -77,16 +77,16 @@ function routeToLeader({ region }: RegionWithLeader, peerId: number | undefined)
 }
 
 function currentRoutes(
-  current: readonly RegionWithLeader['region'][],
+  currentRegions: readonly RegionWithLeader['region'][],
   route: RegionWithLeader,
   storeId: StoreId,
 ): readonly RegionWithLeader[] {
   const { id, epoch } = route.region
-  const isBehind = current.some(
-    (one) => one.id === id && (one.epoch.version < epoch.version || one.epoch.confVer < epoch.confVer),
+  const isStoreBehind = currentRegions.some(
+    (region) => region.id === id && (region.epoch.version < epoch.version || region.epoch.confVer < epoch.confVer),
   )
   // The store has not yet applied the epoch change that the route already reflects, so retry the same route.
-  if (isBehind) return [route]
+  if (isStoreBehind) return [route]
   // The store reports these regions because it is, or recently was, their leader.
-  return current.map((region) => ({ region, leader: region.peers.find((peer) => peer.storeId === storeId) }))
+  return currentRegions.map((region) => ({ region, leader: region.peers.find((peer) => peer.storeId === storeId) }))
 }

@@ -1,8 +1,8 @@
 import type { ClusterId, MaybePromise, RegionWithLeader, RpcStatusError, Timestamp } from '@stratakv/core'
 import { isPromise } from '@stratakv/core'
 import { ChangeDataRequest, type Event_Row, type Error as FeedError } from '@stratakv/proto/cdcpb'
+import type { ChangeMerger } from './change-merger.ts'
 import type { EventStream, Subscription } from './event-stream.ts'
-import type { MergedChanges } from './merged-changes.ts'
 import { RowReader, type RowReaderDeps } from './row-reader.ts'
 import type { Span } from './span.ts'
 
@@ -13,9 +13,9 @@ import type { Span } from './span.ts'
 const protocolVersion = '6.1.0'
 
 /** The feed that owns a subscription. Each `on...` callback ends the subscription. */
-export interface SubscriptionHost {
-  readonly merged: MergedChanges
-  readonly rows: RowReaderDeps
+export interface SubscriptionOwner {
+  readonly merger: ChangeMerger
+  readonly rowReaderDeps: RowReaderDeps
   /** Throws if changes after `timestamp` may have been garbage collected. */
   checkSafePoint(timestamp: Timestamp): MaybePromise<void>
   /** The store has ended the subscription. */
@@ -27,7 +27,7 @@ export interface SubscriptionHost {
    * The subscription's resolved timestamp has reached the cutoff timestamp (see {@link ChangeMerger}), so its further
    * changes would be discarded.
    */
-  onCeilingReached(subscription: RegionSubscription): void
+  onCutoffReached(subscription: RegionSubscription): void
   /** A non-retryable error occurred. */
   onFailed(error: unknown): void
 }
@@ -48,8 +48,8 @@ export class RegionSubscription implements Subscription {
   readonly spans: readonly Span[]
   /** The stream that carries the subscription. Undefined until the store's address is known. */
   stream: EventStream | undefined
-  readonly #host: SubscriptionHost
-  readonly #rows: RowReader
+  readonly #owner: SubscriptionOwner
+  readonly #rowReader: RowReader
   #state: 'scanning' | 'checking' | 'live' | 'ended' = 'scanning'
   /** The latest resolved timestamp received from the store. */
   #resolvedTs: Timestamp = 0n
@@ -61,20 +61,20 @@ export class RegionSubscription implements Subscription {
   /** True if changes above the cutoff timestamp arrived and were discarded. */
   #hasDroppedChanges = false
 
-  constructor(host: SubscriptionHost, { requestId, clusterId, route, spans }: SubscriptionOptions) {
-    const { source, resolved } = spans[0]!
+  constructor(owner: SubscriptionOwner, { requestId, clusterId, route, spans }: SubscriptionOptions) {
+    const { source, resolvedTs } = spans[0]!
     const { id: regionId, epoch } = route.region
     this.requestId = requestId
     this.route = route
     this.spans = spans
-    this.#host = host
-    this.#maxDeliveredTs = resolved
-    this.#rows = new RowReader(source, host.rows)
+    this.#owner = owner
+    this.#maxDeliveredTs = resolvedTs
+    this.#rowReader = new RowReader(source, owner.rowReaderDeps)
     this.request = ChangeDataRequest.create({
       header: { clusterId, ticdcVersion: protocolVersion },
       regionId,
       regionEpoch: { confVer: epoch.confVer, version: epoch.version },
-      checkpointTs: resolved,
+      checkpointTs: resolvedTs,
       startKey: spans[0]!.keys.start,
       endKey: spans[spans.length - 1]!.keys.end,
       requestId,
@@ -92,7 +92,7 @@ export class RegionSubscription implements Subscription {
 
   /** Frees the memory of all values that are not committed yet. */
   dropPrewrites(): void {
-    this.#rows.dropPrewrites()
+    this.#rowReader.dropPrewrites()
   }
 
   /**
@@ -101,37 +101,37 @@ export class RegionSubscription implements Subscription {
    */
   end(): void {
     this.#state = 'ended'
-    this.#rows.dropPrewrites()
+    this.#rowReader.dropPrewrites()
   }
 
   onRows(rows: readonly Event_Row[]): void {
     if (this.#state === 'ended') return
-    const { merged } = this.#host
-    const isComplete = this.#rows.read(rows, (change) => {
-      if (!merged.add(change)) this.#hasDroppedChanges = true
+    const { merger } = this.#owner
+    const isComplete = this.#rowReader.read(rows, (change) => {
+      if (!merger.add(change)) this.#hasDroppedChanges = true
       if (change.timestamp > this.#maxDeliveredTs) this.#maxDeliveredTs = change.timestamp
     })
-    if (!isComplete) this.#host.onValueMissing(this)
-    else if (this.#rows.isInitialized && this.#state === 'scanning') this.#checkSafePointAndGoLive()
+    if (!isComplete) this.#owner.onValueMissing(this)
+    else if (this.#rowReader.isInitialized && this.#state === 'scanning') this.#checkSafePointAndGoLive()
   }
 
   onResolved(timestamp: Timestamp): void {
-    if (this.#state === 'ended' || !this.#rows.isInitialized) return
+    if (this.#state === 'ended' || !this.#rowReader.isInitialized) return
     if (timestamp > this.#resolvedTs) this.#resolvedTs = timestamp
     if (this.#state === 'live') this.#advance()
   }
 
   onError(error: FeedError): void {
-    if (this.#state !== 'ended') this.#host.onRejected(this, error)
+    if (this.#state !== 'ended') this.#owner.onRejected(this, error)
   }
 
   onDisconnected(error: RpcStatusError | undefined): void {
-    if (this.#state !== 'ended') this.#host.onDisconnected(this, error)
+    if (this.#state !== 'ended') this.#owner.onDisconnected(this, error)
   }
 
   /** Called after the feed has dropped its newest buffered changes to free memory. */
   onChangesDropped(): void {
-    if (this.#maxDeliveredTs > this.#host.merged.ceiling) this.#hasDroppedChanges = true
+    if (this.#maxDeliveredTs > this.#owner.merger.cutoffTs) this.#hasDroppedChanges = true
   }
 
   /**
@@ -147,19 +147,19 @@ export class RegionSubscription implements Subscription {
       this.#advance()
     }
     try {
-      const checked = this.#host.checkSafePoint(this.request.checkpointTs)
-      if (isPromise(checked)) checked.then(goLive, (error: unknown) => this.#host.onFailed(error))
+      const checked = this.#owner.checkSafePoint(this.request.checkpointTs)
+      if (isPromise(checked)) checked.then(goLive, (error: unknown) => this.#owner.onFailed(error))
       else goLive()
     } catch (error) {
-      this.#host.onFailed(error)
+      this.#owner.onFailed(error)
     }
   }
 
   #advance(): void {
-    const { merged } = this.#host
-    const { ceiling } = merged
-    const reached = this.#hasDroppedChanges && this.#resolvedTs > ceiling ? ceiling : this.#resolvedTs
-    for (const span of this.spans) merged.advance(span, reached)
-    if (this.#hasDroppedChanges && reached >= ceiling) this.#host.onCeilingReached(this)
+    const { merger } = this.#owner
+    const { cutoffTs } = merger
+    const cappedResolvedTs = this.#hasDroppedChanges && this.#resolvedTs > cutoffTs ? cutoffTs : this.#resolvedTs
+    for (const span of this.spans) merger.advance(span, cappedResolvedTs)
+    if (this.#hasDroppedChanges && cappedResolvedTs >= cutoffTs) this.#owner.onCutoffReached(this)
   }
 }

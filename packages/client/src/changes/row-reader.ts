@@ -112,10 +112,10 @@ export class RowReader {
   /** Removes the prewrite that `row` belongs to. */
   #removePrewrite(row: Event_Row): Event_Row | undefined {
     if (this.#prewrites.size === 0) return undefined
-    const name = prewriteKey(row)
-    const prewrite = this.#prewrites.get(name)
+    const mapKey = prewriteKey(row)
+    const prewrite = this.#prewrites.get(mapKey)
     if (prewrite === undefined) return undefined
-    this.#prewrites.delete(name)
+    this.#prewrites.delete(mapKey)
     this.#trackBytes(-sizeOf(prewrite))
     return prewrite
   }

@@ -8,13 +8,13 @@ export interface Span {
   /** The range, encoded like region boundaries. */
   readonly keys: KeyRange
   /** All changes to these keys up to this timestamp have arrived. */
-  resolved: Timestamp
+  resolvedTs: Timestamp
   /** Backoff state accumulated since the span's subscription was last live. Undefined if there has been no backoff. */
   scope: CallScope | undefined
 }
 
 /** The part of a range that one region holds. */
-export interface RoutedKeys {
+export interface RoutedRange {
   readonly keys: KeyRange
   readonly route: RegionWithLeader
 }
@@ -26,8 +26,8 @@ export interface RoutedKeys {
 export function splitRangeByRegion(
   keys: KeyRange,
   routes: readonly RegionWithLeader[],
-): { readonly parts: readonly RoutedKeys[]; readonly rest: KeyRange | undefined } {
-  const parts: RoutedKeys[] = []
+): { readonly parts: readonly RoutedRange[]; readonly rest: KeyRange | undefined } {
+  const parts: RoutedRange[] = []
   let rest = keys
   for (;;) {
     const { start, end } = rest
@@ -50,16 +50,16 @@ export function isWithinRegion(keys: KeyRange, route: RegionWithLeader): boolean
 }
 
 /** Merges adjacent spans. All resulting spans get the lowest resolved timestamp of the input. */
-export function joinSpans(spans: readonly Span[]): readonly Span[] {
-  let { resolved } = spans[0]!
-  for (const span of spans) if (span.resolved < resolved) resolved = span.resolved
+export function mergeAdjacentSpans(spans: readonly Span[]): readonly Span[] {
+  let { resolvedTs } = spans[0]!
+  for (const span of spans) if (span.resolvedTs < resolvedTs) resolvedTs = span.resolvedTs
   const joined: Span[] = []
   for (const span of [...spans].sort((left, right) => compareBytes(left.keys.start, right.keys.start))) {
     const last = joined[joined.length - 1]
     const { start, end } = span.keys
     if (last !== undefined && last.keys.end.length > 0 && equalBytes(last.keys.end, start)) {
       joined[joined.length - 1] = { ...last, keys: { start: last.keys.start, end } }
-    } else joined.push({ ...span, resolved })
+    } else joined.push({ ...span, resolvedTs })
   }
   return joined
 }

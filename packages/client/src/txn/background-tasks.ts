@@ -35,9 +35,9 @@ export class BackgroundTasks {
    */
   start(task: (signal: AbortSignal) => Promise<void>): boolean {
     if (this.#isClosed || this.#running.size >= this.#options.maxTasks) return false
-    const abort = new AbortController()
-    const running = task(abort.signal).then(ignore, ignore)
-    this.#running.set(running, abort)
+    const controller = new AbortController()
+    const running = task(controller.signal).then(ignore, ignore)
+    this.#running.set(running, controller)
     void running.then(() => this.#running.delete(running))
     return true
   }
@@ -57,7 +57,7 @@ export class BackgroundTasks {
 
   #stop(): void {
     this.#isClosed = true
-    for (const abort of this.#running.values()) abort.abort()
+    for (const controller of this.#running.values()) controller.abort()
   }
 }
 

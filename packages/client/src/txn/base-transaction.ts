@@ -68,7 +68,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   /** Returns the value of `key`, or `undefined` if it does not exist. */
   async get(key: Bytes, options?: TxnCallOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
     this.checkActive()
-    const buffered = this.buffer.read(this.env.bytes.call.copyArgument('key', key))
+    const buffered = this.buffer.read(this.env.bytes.callSlab.copyArgument('key', key))
     checkArgument('options', options, validCallOptions)
     checkNoExtraArguments(2, extraArgs)
     if (buffered === undefined) return await this.#snapshot.get(key, options)
@@ -82,15 +82,15 @@ export abstract class BaseTransaction implements AsyncDisposable {
     ...extraArgs: []
   ): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
-    const buffered = this.env.bytes.call.copyKeys(keys).map((key) => this.buffer.read(key))
+    const buffered = this.env.bytes.callSlab.copyKeys(keys).map((key) => this.buffer.read(key))
     checkArgument('options', options, validCallOptions)
     checkNoExtraArguments(2, extraArgs)
     const missing = keys.filter((_, index) => buffered[index] === undefined)
     const stored = missing.length === 0 ? [] : await this.#snapshot.batchGet(missing, options)
     let next = 0
-    return buffered.map((read) => {
-      if (read === undefined) return stored[next++]
-      return read === 'deleted' ? undefined : new Uint8Array(read)
+    return buffered.map((bufferedValue) => {
+      if (bufferedValue === undefined) return stored[next++]
+      return bufferedValue === 'deleted' ? undefined : new Uint8Array(bufferedValue)
     })
   }
 
@@ -103,10 +103,10 @@ export abstract class BaseTransaction implements AsyncDisposable {
     options?: TxnScanOptions,
     ...extraArgs: []
   ): AsyncGenerator<KeyValue, void, undefined> {
-    const bytes = toByteRange(this.env.bytes.call, range)
+    const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
     checkNoExtraArguments(2, extraArgs)
-    return this.#scan(bytes, { ...options, reverse: false })
+    return this.#scan(keyRange, { ...options, reverse: false })
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
@@ -115,10 +115,10 @@ export abstract class BaseTransaction implements AsyncDisposable {
     options?: TxnScanOptions,
     ...extraArgs: []
   ): AsyncGenerator<KeyValue, void, undefined> {
-    const bytes = toByteRange(this.env.bytes.call, range)
+    const keyRange = toByteRange(this.env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
     checkNoExtraArguments(2, extraArgs)
-    return this.#scan(bytes, { ...options, reverse: true })
+    return this.#scan(keyRange, { ...options, reverse: true })
   }
 
   /**
@@ -129,8 +129,8 @@ export abstract class BaseTransaction implements AsyncDisposable {
   put(key: Bytes, value: Bytes, ...extraArgs: []): void {
     checkNoExtraArguments(2, extraArgs)
     this.checkActive()
-    const { written } = this.env.bytes
-    this.buffer.put(written.copyArgument('key', key), written.copyArgument('value', value))
+    const { writeSlab } = this.env.bytes
+    this.buffer.put(writeSlab.copyArgument('key', key), writeSlab.copyArgument('value', value))
   }
 
   /**
@@ -141,15 +141,15 @@ export abstract class BaseTransaction implements AsyncDisposable {
   insert(key: Bytes, value: Bytes, ...extraArgs: []): void {
     checkNoExtraArguments(2, extraArgs)
     this.checkActive()
-    const { written } = this.env.bytes
-    this.buffer.insert(written.copyArgument('key', key), written.copyArgument('value', value))
+    const { writeSlab } = this.env.bytes
+    this.buffer.insert(writeSlab.copyArgument('key', key), writeSlab.copyArgument('value', value))
   }
 
   /** Deletes `key`. A missing key is not an error. @throws the errors of `put` */
   delete(key: Bytes, ...extraArgs: []): void {
     checkNoExtraArguments(1, extraArgs)
     this.checkActive()
-    this.buffer.delete(this.env.bytes.written.copyArgument('key', key))
+    this.buffer.delete(this.env.bytes.writeSlab.copyArgument('key', key))
   }
 
   /**
@@ -186,12 +186,12 @@ export abstract class BaseTransaction implements AsyncDisposable {
   async rollback(): Promise<void> {
     if (this.#state === 'rolled-back') return
     this.checkActive()
-    await this.abandon()
+    await this.abort()
   }
 
   /** Rolls the transaction back unless `commit` or `rollback` was called. */
   async [Symbol.asyncDispose](): Promise<void> {
-    if (this.#state === 'active') await this.abandon()
+    if (this.#state === 'active') await this.abort()
   }
 
   /** True if the transaction has nothing to commit. */
@@ -209,7 +209,7 @@ export abstract class BaseTransaction implements AsyncDisposable {
   protected abstract releaseLocks(): Promise<void>
 
   /** Ends an active transaction without a commit. */
-  protected abandon(): Promise<void> {
+  protected abort(): Promise<void> {
     this.#state = 'rolled-back'
     return this.releaseLocks()
   }
@@ -219,12 +219,12 @@ export abstract class BaseTransaction implements AsyncDisposable {
   }
 
   async *#scan(
-    bytes: KeyRange,
+    keyRange: KeyRange,
     options: TxnScanOptions & { readonly reverse: boolean },
   ): AsyncGenerator<KeyValue, void, undefined> {
     this.checkActive()
-    yield* bufferedScan(this.buffer, bytes, options, (scanOptions) =>
-      scanPairs(this.env, this.#reads, bytes, { ...scanOptions, reverse: options.reverse }),
+    yield* bufferedScan(this.buffer, keyRange, options, (scanOptions) =>
+      scanPairs(this.env, this.#reads, keyRange, { ...scanOptions, reverse: options.reverse }),
     )
   }
 }

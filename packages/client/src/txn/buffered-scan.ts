@@ -1,6 +1,6 @@
 import { compareBytes, emptyBytes, type KeyRange } from '@stratakv/core'
 import type { KeyValue } from '../raw-options.ts'
-import type { BufferedKey, MemBuffer } from './mem-buffer.ts'
+import type { BufferedEntry, MemBuffer } from './mem-buffer.ts'
 import { defaultScanPageSize, type TxnScanOptions } from './snapshot-scan.ts'
 
 /**
@@ -31,7 +31,7 @@ export async function* bufferedScan(
 }
 
 async function* mergeBufferedWrites(
-  writes: readonly BufferedKey[],
+  writes: readonly BufferedEntry[],
   storedPairs: AsyncGenerator<KeyValue, void, undefined>,
   { reverse, keyOnly }: { readonly reverse: boolean; readonly keyOnly: boolean },
 ): AsyncGenerator<KeyValue, void, undefined> {
@@ -42,20 +42,20 @@ async function* mergeBufferedWrites(
       const order = compareBytes(writes[next]!.key, pair.key)
       if (reverse ? order < 0 : order > 0) break
       isOverwritten = order === 0
-      const buffered = pairOf(writes[next]!, keyOnly)
+      const buffered = toKeyValue(writes[next]!, keyOnly)
       if (buffered !== undefined) yield buffered
     }
     if (!isOverwritten) yield pair
   }
   for (; next < writes.length; next++) {
-    const buffered = pairOf(writes[next]!, keyOnly)
+    const buffered = toKeyValue(writes[next]!, keyOnly)
     if (buffered !== undefined) yield buffered
   }
 }
 
 /** Returns `undefined` for a deleted key. */
-function pairOf({ key, read }: BufferedKey, keyOnly: boolean): KeyValue | undefined {
-  if (read === 'deleted') return undefined
+function toKeyValue({ key, value }: BufferedEntry, keyOnly: boolean): KeyValue | undefined {
+  if (value === 'deleted') return undefined
   // Return copies, because the commit still needs the buffer's bytes.
-  return { key: new Uint8Array(key), value: keyOnly ? emptyBytes : new Uint8Array(read) }
+  return { key: new Uint8Array(key), value: keyOnly ? emptyBytes : new Uint8Array(value) }
 }

@@ -22,8 +22,8 @@ export class BypassedLocks {
   /** Adds transactions by start timestamp. Returns false if all were already known. */
   add(ignorable: readonly Timestamp[], accessible: readonly Timestamp[]): boolean {
     let isNew = false
-    for (const startTs of ignorable) isNew = addTo(this.#ignorable, startTs) || isNew
-    for (const startTs of accessible) isNew = addTo(this.#accessible, startTs) || isNew
+    for (const startTs of ignorable) isNew = addWithEviction(this.#ignorable, startTs) || isNew
+    for (const startTs of accessible) isNew = addWithEviction(this.#accessible, startTs) || isNew
     return isNew
   }
 
@@ -33,7 +33,7 @@ export class BypassedLocks {
   }
 }
 
-function addTo(known: Set<Timestamp>, startTs: Timestamp): boolean {
+function addWithEviction(known: Set<Timestamp>, startTs: Timestamp): boolean {
   if (known.has(startTs)) return false
   if (known.size >= maxTransactionCount) {
     const [oldest] = known

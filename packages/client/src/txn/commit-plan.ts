@@ -22,7 +22,7 @@ export const managedLockTtlMs = 20_000
 /** Heartbeats stop at this transaction age, so that a hung client cannot block others forever. */
 export const maxTransactionAgeMs = 3_600_000
 /** Lock TTL for a 1 MiB transaction. The TTL grows with the square root of the transaction's size. */
-const lockTtlMsPerRootMiB = 6000
+const lockTtlFactorMs = 6000
 
 export interface CommitPlan {
   /** All mutations. `check-not-exists` mutations are only prewritten, never committed. */
@@ -42,9 +42,9 @@ export interface CommitPlan {
  * key if none does.
  */
 export function planCommit(mutations: readonly Mutation[]): CommitPlan {
-  const locking = mutations.filter(writesLock)
-  const primary = (locking[0] ?? mutations[0]!).key
-  const secondaries = locking.slice(1).map(({ key }) => key)
+  const lockingMutations = mutations.filter(writesLock)
+  const primary = (lockingMutations[0] ?? mutations[0]!).key
+  const secondaries = lockingMutations.slice(1).map(({ key }) => key)
   let keyBytes = 0
   let bytes = 0
   for (const { key, value } of mutations) {
@@ -53,7 +53,7 @@ export function planCommit(mutations: readonly Mutation[]): CommitPlan {
   }
   const fitsAsyncCommit =
     // A `check-not-exists` mutation writes no lock, so it has nowhere to record its min_commit_ts.
-    locking.length === mutations.length &&
+    lockingMutations.length === mutations.length &&
     mutations.length <= maxAsyncCommitKeyCount &&
     keyBytes <= maxAsyncCommitKeyBytes
   return { mutations, primary, secondaries, fitsAsyncCommit, bytes }
@@ -67,8 +67,8 @@ export function writesLock({ kind }: Mutation): boolean {
  * Computes the lock TTL. It is measured from the start timestamp, so the transaction's current age (`ageMs`) is added.
  */
 export function lockTtlMs(bytes: number, ageMs: number): number {
-  const bySize = bytes < maxBatchBytes ? minLockTtlMs : Math.floor(lockTtlMsPerRootMiB * Math.sqrt(bytes / 2 ** 20))
-  return Math.min(Math.max(bySize, minLockTtlMs), managedLockTtlMs) + Math.ceil(ageMs)
+  const sizeBasedTtlMs = bytes < maxBatchBytes ? minLockTtlMs : Math.floor(lockTtlFactorMs * Math.sqrt(bytes / 2 ** 20))
+  return Math.min(Math.max(sizeBasedTtlMs, minLockTtlMs), managedLockTtlMs) + Math.ceil(ageMs)
 }
 
 /** Splits the mutations of one region into requests, in order. `indexes` are their positions in `mutations`. */

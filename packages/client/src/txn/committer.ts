@@ -133,19 +133,19 @@ export class Committer {
   }
 
   /** Commits the secondary keys in the background, or inline if the background task limit is reached. */
-  async #commitInBackground(scope: CallScope, commitTs: Timestamp, rest: readonly Mutation[]): Promise<void> {
-    if (rest.length === 0) return
-    const work = (inner: CallScope) => this.#commitSecondaries(inner, commitTs, rest)
+  async #commitInBackground(scope: CallScope, commitTs: Timestamp, mutations: readonly Mutation[]): Promise<void> {
+    if (mutations.length === 0) return
+    const work = (taskScope: CallScope) => this.#commitSecondaries(taskScope, commitTs, mutations)
     if (this.#env.background.start((signal) => work(this.#env.openScope(signal)))) return
     // Errors are ignored: the transaction is committed in any case.
     await work(scope).catch(() => {})
   }
 
-  async #commitSecondaries(scope: CallScope, commitTs: Timestamp, rest: readonly Mutation[]): Promise<void> {
-    await this.#forEachBatch(scope, rest, async (part, region, batch) => {
+  async #commitSecondaries(scope: CallScope, commitTs: Timestamp, mutations: readonly Mutation[]): Promise<void> {
+    await this.#forEachBatch(scope, mutations, async (childScope, region, batch) => {
       const request = this.#commitRequest(commitTs, batch)
-      const response = await this.#env.regions.callRegion(part, txnCommands.commit, region, request)
-      if (response === 'stale-route') return this.#commitSecondaries(part, commitTs, batch)
+      const response = await this.#env.regions.callRegion(childScope, txnCommands.commit, region, request)
+      if (response === 'stale-route') return this.#commitSecondaries(childScope, commitTs, batch)
       if (response.error !== undefined) this.#env.onLostSecondary(extractKeyError(response.error, this.#txn.startTs))
     })
   }
@@ -157,20 +157,24 @@ export class Committer {
   }
 
   async #rollBack(scope: CallScope, mutations: readonly Mutation[]): Promise<void> {
-    await this.#forEachBatch(scope, mutations, async (part, region, batch) => {
+    await this.#forEachBatch(scope, mutations, async (childScope, region, batch) => {
       const request = kvrpcpb.BatchRollbackRequest.create({
         startVersion: this.#txn.startTs,
         keys: batch.map(({ key }) => key),
       })
-      const response = await this.#env.regions.callRegion(part, txnCommands.batchRollback, region, request)
-      if (response === 'stale-route') return this.#rollBack(part, batch)
+      const response = await this.#env.regions.callRegion(childScope, txnCommands.batchRollback, region, request)
+      if (response === 'stale-route') return this.#rollBack(childScope, batch)
     })
   }
 
   async #forEachBatch(
     scope: CallScope,
     mutations: readonly Mutation[],
-    send: (part: CallScope, region: Parameters<TxnEnv['regions']['callRegion']>[2], batch: Mutation[]) => Promise<void>,
+    send: (
+      childScope: CallScope,
+      region: Parameters<TxnEnv['regions']['callRegion']>[2],
+      batch: Mutation[],
+    ) => Promise<void>,
   ): Promise<void> {
     if (mutations.length === 0) return
     const groups = await this.#env.regions.groupByRegion(
@@ -212,7 +216,7 @@ export class Committer {
   }
 
   #cacheCommitTs(commitTs: Timestamp): Timestamp {
-    this.#env.locks.cacheStatus(this.#txn.startTs, { type: 'committed', commitTs })
+    this.#env.lockResolver.cacheStatus(this.#txn.startTs, { type: 'committed', commitTs })
     return commitTs
   }
 }

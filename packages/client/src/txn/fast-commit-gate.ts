@@ -1,7 +1,7 @@
 import type { Clock, Instant } from '@stratakv/core'
 
 /** How long async commit and 1PC stay disabled after a fallback, in milliseconds. */
-const pauseMs = 60_000
+const cooldownMs = 60_000
 
 /**
  * Decides whether to attempt async commit and one-phase commit (1PC), in which the stores choose the commit timestamp.
@@ -10,17 +10,17 @@ const pauseMs = 60_000
  */
 export class FastCommitGate {
   readonly #clock: Clock
-  #pausedUntil: Instant = Number.NEGATIVE_INFINITY
+  #disabledUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(deps: { readonly clock: Clock }) {
     this.#clock = deps.clock
   }
 
   get isEnabled(): boolean {
-    return this.#clock.now() >= this.#pausedUntil
+    return this.#clock.now() >= this.#disabledUntil
   }
 
   onFallback(): void {
-    this.#pausedUntil = this.#clock.now() + pauseMs
+    this.#disabledUntil = this.#clock.now() + cooldownMs
   }
 }

@@ -32,7 +32,7 @@ export class HeldLocks {
   #primary: Uint8Array | undefined
   #forUpdateTs: Timestamp
   #heartbeat: LockHeartbeat | undefined
-  #runningCount = 0
+  #pendingCallCount = 0
   /**
    * Set once the transaction can no longer commit, because it deadlocked or lost a lock. All later calls fail with this
    * error.
@@ -52,7 +52,7 @@ export class HeldLocks {
 
   /** True if the transaction holds no locks and no running call could acquire any. */
   get isIdle(): boolean {
-    return this.#held.size === 0 && this.#runningCount === 0
+    return this.#held.size === 0 && this.#pendingCallCount === 0
   }
 
   /**
@@ -73,7 +73,7 @@ export class HeldLocks {
    * commits optimistically, and the prewrite checks these keys for write conflicts.
    * @throws the errors of LockAcquisition
    */
-  lockWritten(scope: CallScope, waitMs: number): Promise<void> {
+  lockWrittenKeys(scope: CallScope, waitMs: number): Promise<void> {
     return this.#serialize(scope, async () => {
       if (this.#held.size === 0) return
       const written = this.#buffer.mutations().map(({ kind, key }): Mutation => ({ kind, key, value: emptyBytes }))
@@ -90,10 +90,10 @@ export class HeldLocks {
     this.#heartbeat?.stop()
     const primary = keyToString(this.#primary!)
     const mutations = this.#buffer.mutations().map(withoutExistenceCheck)
-    const at = mutations.findIndex(({ key }) => keyToString(key) === primary)
-    assert(at >= 0, 'every locked key must be in the buffer')
-    const [first] = mutations.splice(at, 1)
-    return { txn: { ...this.#txn, forUpdateTs: this.#forUpdateTs }, mutations: [first!, ...mutations] }
+    const primaryIndex = mutations.findIndex(({ key }) => keyToString(key) === primary)
+    assert(primaryIndex >= 0, 'every locked key must be in the buffer')
+    const [primaryMutation] = mutations.splice(primaryIndex, 1)
+    return { txn: { ...this.#txn, forUpdateTs: this.#forUpdateTs }, mutations: [primaryMutation!, ...mutations] }
   }
 
   /**
@@ -118,10 +118,10 @@ export class HeldLocks {
   }
 
   async #serialize(scope: CallScope, work: () => Promise<void>): Promise<void> {
-    this.#runningCount++
-    const before = this.#lastCall
+    this.#pendingCallCount++
+    const previousCall = this.#lastCall
     const call = (async () => {
-      await before
+      await previousCall
       if (this.#fatalError !== undefined) throw this.#fatalError
       scope.throwIfAborted()
       // Wait for pending rollbacks, because a late rollback could remove a lock that this call reacquires.
@@ -138,15 +138,15 @@ export class HeldLocks {
     try {
       await call
     } finally {
-      this.#runningCount--
+      this.#pendingCallCount--
     }
   }
 
-  async #acquire(scope: CallScope, wanted: readonly Mutation[], waitMs: number): Promise<void> {
+  async #acquire(scope: CallScope, mutations: readonly Mutation[], waitMs: number): Promise<void> {
     const missing = new Map<string, Mutation>()
-    for (const mutation of wanted) {
-      const name = keyToString(mutation.key)
-      if (!this.#held.has(name)) missing.set(name, mutation)
+    for (const mutation of mutations) {
+      const mapKey = keyToString(mutation.key)
+      if (!this.#held.has(mapKey)) missing.set(mapKey, mutation)
     }
     if (missing.size === 0) return
     // Lock in key order, so that if two transactions want the same keys, one of them waits at the first key without
@@ -182,13 +182,13 @@ export class HeldLocks {
       this.#primary = undefined
     }
     const { background } = this.#env
-    let running: Promise<void> | undefined
-    const start = (signal: AbortSignal | undefined) => {
-      running = this.#removeLocks(this.#env.openScope(signal), keys)
-      return running
+    let rollback: Promise<void> | undefined
+    const startRollback = (signal: AbortSignal | undefined) => {
+      rollback = this.#removeLocks(this.#env.openScope(signal), keys)
+      return rollback
     }
-    if (!background.start(start)) start(undefined)
-    const pendingRollbacks = Promise.all([this.#pendingRollbacks, running]).then(() => {})
+    if (!background.start(startRollback)) startRollback(undefined)
+    const pendingRollbacks = Promise.all([this.#pendingRollbacks, rollback]).then(() => {})
     // The promise is awaited later. Until then, a failure must not count as an unhandled rejection.
     pendingRollbacks.catch(() => {})
     this.#pendingRollbacks = pendingRollbacks
@@ -198,15 +198,15 @@ export class HeldLocks {
     const { regions } = this.#env
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
-      const part = scope.fork()
+      const childScope = scope.fork()
       const regionKeys = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.PessimisticRollbackRequest.create({
         startVersion: this.#txn.startTs,
         forUpdateTs: this.#forUpdateTs,
         keys: regionKeys,
       })
-      const response = await regions.callRegion(part, txnCommands.pessimisticRollback, region, request)
-      if (response === 'stale-route') return this.#removeLocks(part, regionKeys)
+      const response = await regions.callRegion(childScope, txnCommands.pessimisticRollback, region, request)
+      if (response === 'stale-route') return this.#removeLocks(childScope, regionKeys)
       if (response.errors.length > 0) throw extractKeyError(response.errors[0]!, this.#txn.startTs)
     })
   }

@@ -13,7 +13,7 @@ import {
 /**
  * Matches the error message for lost pessimistic locks, for which TiKV has no KeyError field (`src/storage/errors.rs`).
  */
-const lostLockText = /PessimisticLock(NotFound|RolledBack)/
+const lostLockPattern = /PessimisticLock(NotFound|RolledBack)/
 
 /**
  * Converts a key error other than a lock to a client error. Older stores send text where newer ones set fields, and
@@ -35,7 +35,7 @@ export function extractKeyError(error: KeyError, startTs: Timestamp): StrataErro
     return new DeadlockError(startTs, deadlock.lockKey, deadlock.lockTs, waitChain)
   }
   if (retryable !== '') return new TransactionRolledBackError(startTs, retryable)
-  if (lostLockText.test(abort)) return new TransactionRolledBackError(startTs, abort)
+  if (lostLockPattern.test(abort)) return new TransactionRolledBackError(startTs, abort)
   const safePoint = /is below the GC safe point (\d+)/.exec(abort)?.[1]
   if (safePoint !== undefined) return new SnapshotTooOldError(startTs, BigInt(safePoint))
   if (abort !== '') return apiVersionMismatch(abort) ?? new KeyRejectedError(abort)

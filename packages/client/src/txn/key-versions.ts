@@ -26,15 +26,15 @@ export interface KeyVersions {
   readonly versions: readonly KeyVersion[]
 }
 
-const kind = { name: 'txn_versions', isWrite: false }
+const versionsKind = { name: 'txn_versions', isWrite: false }
 
 /** See `TikvClient.versions`. */
 export function readVersions(env: TxnEnv, key: Bytes, { signal }: TxnCallOptions): Promise<KeyVersions> {
-  const keyBytes = env.bytes.call.copyArgument('key', key)
-  return env.call(kind, signal, async (scope) => {
+  const keyBytes = env.bytes.callSlab.copyArgument('key', key)
+  return env.call(versionsKind, signal, async (scope) => {
     const request = kvrpcpb.MvccGetByKeyRequest.create({ key: keyBytes })
     const response = await env.regions.callKey(scope, txnCommands.mvccGetByKey, encodeBytes(keyBytes), request)
-    throwIfServerError(kind, response)
+    throwIfServerError(versionsKind, response)
     const { lock, writes, values } = response.info ?? kvrpcpb.MvccInfo.create()
     // Long values are stored separately from their write records.
     const longValues = new Map(values.map(({ startTs, value }) => [startTs, value]))

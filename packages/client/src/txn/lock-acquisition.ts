@@ -78,8 +78,8 @@ export class LockAcquisition {
   async run(scope: CallScope, keys: readonly Mutation[]): Promise<void> {
     const batches = await this.#splitIntoBatches(scope, keys)
     // Lock the primary first, because other clients check it when they encounter any other lock of this transaction.
-    const first = batches.findIndex((batch) => this.#isFirstLock(batch.keys))
-    if (first >= 0) await this.#lockBatch(scope, batches.splice(first, 1)[0]!)
+    const primaryBatchIndex = batches.findIndex((batch) => this.#isFirstLock(batch.keys))
+    if (primaryBatchIndex >= 0) await this.#lockBatch(scope, batches.splice(primaryBatchIndex, 1)[0]!)
     await inParallel(batches, maxRequestsInFlight, (batch) => this.#lockBatch(scope.fork(), batch))
   }
 
@@ -138,16 +138,16 @@ export class LockAcquisition {
     error: kvrpcpb.KeyError,
     sentAt: Instant,
   ): Promise<void> {
-    const { clock, locks } = this.#env
+    const { clock, lockResolver } = this.#env
     const { deadline } = this.#options
     if (error.conflict !== undefined && !isWritten(keys[0]!)) {
       // A newer version of the key was committed. Retry with a newer for_update_ts to lock that version.
-      const now = await fetchTimestamp(this.#env, scope)
-      if (now > this.#forUpdateTs) this.#forUpdateTs = now
+      const latestTs = await fetchTimestamp(this.#env, scope)
+      if (latestTs > this.#forUpdateTs) this.#forUpdateTs = latestTs
       return
     }
     if (error.locked === undefined) throw extractKeyError(error, this.#txn.startTs)
-    const blocking = await locks.resolveForWrite(scope, [error.locked])
+    const blocking = await lockResolver.resolveForWrite(scope, [error.locked])
     if (blocking === undefined) return
     const failure = new KeyLockedError(blocking.key, blocking.lockVersion)
     if (clock.now() >= deadline) throw failure

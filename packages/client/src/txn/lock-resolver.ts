@@ -13,7 +13,7 @@ import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
 import { fetchTimestamp } from './fetch-timestamp.ts'
 import { extractKeyError } from './key-error.ts'
-import { LockRemoval } from './lock-removal.ts'
+import { LockRemover } from './lock-remover.ts'
 import { inParallel } from './parallel.ts'
 import { type AsyncCommitStatus, SecondaryLocks } from './secondary-locks.ts'
 import { type FinalTxnStatus, parsePrimaryStatus, type TxnStatus, ttlLeftMs } from './txn-status.ts'
@@ -58,14 +58,14 @@ export class LockResolver {
   readonly #deps: LockResolverDeps
   readonly #options: LockResolverOptions
   readonly #resolvedCache = new Map<Timestamp, FinalTxnStatus>()
-  readonly #removal: LockRemoval
-  readonly #actions: Counter
+  readonly #remover: LockRemover
+  readonly #actionCounter: Counter
 
   constructor(deps: LockResolverDeps, options: LockResolverOptions = defaultLockResolverOptions) {
     this.#deps = deps
     this.#options = options
-    this.#removal = new LockRemoval(deps.regions)
-    this.#actions = deps.telemetry.counter({
+    this.#remover = new LockRemover(deps.regions)
+    this.#actionCounter = deps.telemetry.counter({
       name: 'tikv_client_lock_resolver_actions_total',
       help: 'Lock resolver actions, by type.',
       labels: ['type'],
@@ -92,7 +92,7 @@ export class LockResolver {
         const isVisible = status.type === 'committed' && status.commitTs <= readTs
         if (isVisible) accessible.push(lock.lockVersion)
         else ignorable.push(lock.lockVersion)
-        for (const finished of txnLocks) removable.set(finished, status)
+        for (const txnLock of txnLocks) removable.set(txnLock, status)
       } else if (status.type === 'alive' && status.isMinCommitTsPushed) ignorable.push(lock.lockVersion)
       else blocking = lock
     }
@@ -105,7 +105,7 @@ export class LockResolver {
    */
   async resolveForWrite(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<kvrpcpb.LockInfo | undefined> {
     const { removed, alive } = await this.resolve(scope, locks)
-    this.#actions.add(removed, 'removed')
+    this.#actionCounter.add(removed, 'removed')
     return alive[0]
   }
 
@@ -117,16 +117,16 @@ export class LockResolver {
     const alive: kvrpcpb.LockInfo[] = []
     const finished = new Map<kvrpcpb.LockInfo, FinalTxnStatus>()
     for (const txnLocks of groupByTransaction(locks)) {
-      let shared: TxnStatus | undefined
+      let prewriteStatus: TxnStatus | undefined
       for (const lock of txnLocks) {
         const isPessimistic = lock.lockType === kvrpcpb.Op.PessimisticLock
         // All prewrite locks of a transaction have the same status, so it is looked up once. Each pessimistic lock is
         // checked separately, because it may be stale while the transaction is still running.
         const status: TxnStatus =
-          (isPessimistic ? undefined : shared) ?? (await this.getTxnStatusFromLock(scope, lock, 0n))
-        if (!isPessimistic) shared = status
+          (isPessimistic ? undefined : prewriteStatus) ?? (await this.getTxnStatusFromLock(scope, lock, 0n))
+        if (!isPessimistic) prewriteStatus = status
         if (status.type === 'alive') alive.push(lock)
-        else if (isPessimistic) await this.#removal.rollbackPessimisticLock(scope, lock)
+        else if (isPessimistic) await this.#remover.rollbackPessimisticLock(scope, lock)
         else {
           assert(status.type !== 'stale-lock', 'only a pessimistic lock can be stale')
           finished.set(lock, status)
@@ -139,7 +139,7 @@ export class LockResolver {
 
   /** Commits or rolls back the locked keys, depending on the status of their transactions. */
   remove(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
-    return this.#removal.remove(scope, finished)
+    return this.#remover.remove(scope, finished)
   }
 
   /**
@@ -147,9 +147,9 @@ export class LockResolver {
    * which pushes the transaction's min_commit_ts past that timestamp. A writer passes 0.
    */
   async getTxnStatusFromLock(scope: CallScope, lock: kvrpcpb.LockInfo, callerStartTs: Timestamp): Promise<TxnStatus> {
-    const known = this.#resolvedCache.get(lock.lockVersion)
-    if (known !== undefined) return known
-    this.#actions.add(1, 'query_txn_status')
+    const cached = this.#resolvedCache.get(lock.lockVersion)
+    if (cached !== undefined) return cached
+    this.#actionCounter.add(1, 'query_txn_status')
     const resolvingPessimisticLock = lock.lockType === kvrpcpb.Op.PessimisticLock
     let forceSyncCommit = false
     let rollbackIfNotExist = false
@@ -185,11 +185,11 @@ export class LockResolver {
       }
       if (response.error !== undefined) throw extractKeyError(response.error, lock.lockVersion)
       const primaryStatus = parsePrimaryStatus(response, lock.lockVersion, currentTs, { forceSyncCommit })
-      if (primaryStatus.type !== 'async-commit') return this.#cache(lock.lockVersion, primaryStatus)
+      if (primaryStatus.type !== 'async-commit') return this.#cacheIfFinal(lock.lockVersion, primaryStatus)
       const outcome = await this.#checkSecondaries(scope, primaryStatus.primaryLock)
       if (outcome.type !== 'not-async') {
         await this.#finishAsyncCommit(scope, primaryStatus.primaryLock, outcome)
-        return this.#cache(lock.lockVersion, outcome)
+        return this.#cacheIfFinal(lock.lockVersion, outcome)
       }
       forceSyncCommit = true
     }
@@ -197,37 +197,38 @@ export class LockResolver {
 
   /** Caches a final status that another part of this client has determined. */
   cacheStatus(startTs: Timestamp, status: FinalTxnStatus): void {
-    this.#cache(startTs, status)
+    this.#cacheIfFinal(startTs, status)
   }
 
   async #checkSecondaries(scope: CallScope, primaryLock: kvrpcpb.LockInfo): Promise<AsyncCommitStatus> {
-    this.#actions.add(1, 'query_secondaries')
-    const found = new SecondaryLocks(primaryLock)
-    await this.#checkSecondaryKeys(scope, primaryLock, primaryLock.secondaries, found)
-    return found.outcome()
+    this.#actionCounter.add(1, 'query_secondaries')
+    const secondaryLocks = new SecondaryLocks(primaryLock)
+    await this.#checkSecondaryKeys(scope, primaryLock, primaryLock.secondaries, secondaryLocks)
+    return secondaryLocks.outcome()
   }
 
   async #checkSecondaryKeys(
     scope: CallScope,
     primaryLock: kvrpcpb.LockInfo,
     keys: readonly Uint8Array[],
-    found: SecondaryLocks,
+    secondaryLocks: SecondaryLocks,
   ): Promise<void> {
     if (keys.length === 0) return
     const { regions } = this.#deps
     const groups = await regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
       const regionKeys = indexes.map((index) => keys[index]!)
-      const part = scope.fork()
+      const childScope = scope.fork()
       const response = await regions.callRegion(
-        part,
+        childScope,
         txnCommands.checkSecondaryLocks,
         region,
         kvrpcpb.CheckSecondaryLocksRequest.create({ keys: regionKeys, startVersion: primaryLock.lockVersion }),
       )
-      if (response === 'stale-route') return this.#checkSecondaryKeys(part, primaryLock, regionKeys, found)
+      if (response === 'stale-route')
+        return this.#checkSecondaryKeys(childScope, primaryLock, regionKeys, secondaryLocks)
       if (response.error !== undefined) throw extractKeyError(response.error, primaryLock.lockVersion)
-      found.add(regionKeys.length, response)
+      secondaryLocks.add(regionKeys.length, response)
     })
   }
 
@@ -237,10 +238,10 @@ export class LockResolver {
    */
   #finishAsyncCommit(scope: CallScope, primaryLock: kvrpcpb.LockInfo, status: FinalTxnStatus): Promise<void> {
     const keys = [primaryLock.primaryLock, ...primaryLock.secondaries]
-    return this.#removal.resolveKeys(scope, primaryLock.lockVersion, keys, status)
+    return this.#remover.resolveKeys(scope, primaryLock.lockVersion, keys, status)
   }
 
-  #cache<F extends TxnStatus>(startTs: Timestamp, status: F): F {
+  #cacheIfFinal<F extends TxnStatus>(startTs: Timestamp, status: F): F {
     if (status.type !== 'committed' && status.type !== 'rolled-back') return status
     if (this.#resolvedCache.size >= this.#options.resolvedCacheSize && !this.#resolvedCache.has(startTs)) {
       const [oldest] = this.#resolvedCache.keys()
@@ -252,11 +253,11 @@ export class LockResolver {
 }
 
 function groupByTransaction(locks: readonly kvrpcpb.LockInfo[]): Iterable<readonly kvrpcpb.LockInfo[]> {
-  const found = new Map<Timestamp, kvrpcpb.LockInfo[]>()
+  const groups = new Map<Timestamp, kvrpcpb.LockInfo[]>()
   for (const lock of locks) {
-    const txnLocks = found.get(lock.lockVersion)
-    if (txnLocks === undefined) found.set(lock.lockVersion, [lock])
+    const txnLocks = groups.get(lock.lockVersion)
+    if (txnLocks === undefined) groups.set(lock.lockVersion, [lock])
     else txnLocks.push(lock)
   }
-  return found.values()
+  return groups.values()
 }

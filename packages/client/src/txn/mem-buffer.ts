@@ -12,15 +12,15 @@ export interface Mutation {
    * For `lock` only: the value that a pessimistic transaction read when it locked the key. Later reads in the
    * transaction return this value.
    */
-  readonly lockedValue?: BufferedRead
+  readonly lockedValue?: BufferedValue
 }
 
 /** The result of a read from the buffer: a value, or a marker that the key does not exist. */
-export type BufferedRead = Uint8Array | 'deleted'
+export type BufferedValue = Uint8Array | 'deleted'
 
-export interface BufferedKey {
+export interface BufferedEntry {
   readonly key: Uint8Array
-  readonly read: BufferedRead
+  readonly value: BufferedValue
 }
 
 /** The values of the keys that a pessimistic transaction has locked, with `undefined` for missing keys. */
@@ -42,7 +42,7 @@ export const defaultMemBufferLimits: MemBufferLimits = {
   maxTransactionBytes: 100 * 1024 * 1024,
 }
 
-const noValue = new Uint8Array(0)
+const emptyValue = new Uint8Array(0)
 
 /**
  * Buffers a transaction's mutations until it commits, merging successive writes to a key into one. It performs no I/O.
@@ -69,7 +69,7 @@ export class MemBuffer {
   }
 
   /** Returns the buffered value or deletion for `key`, or `undefined` if the snapshot must be read. */
-  read(key: Uint8Array): BufferedRead | undefined {
+  read(key: Uint8Array): BufferedValue | undefined {
     const entry = this.#entries.get(keyToString(key))
     return entry === undefined ? undefined : visibleValue(entry)
   }
@@ -81,11 +81,11 @@ export class MemBuffer {
 
   /** @throws EntryTooLargeError, TransactionTooLargeError */
   put(key: Uint8Array, value: Uint8Array): void {
-    const name = keyToString(key)
-    const before = this.#entries.get(name)
+    const mapKey = keyToString(key)
+    const existing = this.#entries.get(mapKey)
     // If the key was inserted earlier in this transaction, the commit must still check that it does not exist.
-    const kind = before !== undefined && mustNotExist(before) ? 'insert' : 'put'
-    this.#set(name, { kind, key, value })
+    const kind = existing !== undefined && mustNotExist(existing) ? 'insert' : 'put'
+    this.#set(mapKey, { kind, key, value })
   }
 
   /**
@@ -93,20 +93,20 @@ export class MemBuffer {
    * EntryTooLargeError, TransactionTooLargeError
    */
   insert(key: Uint8Array, value: Uint8Array): void {
-    const name = keyToString(key)
-    const before = this.#entries.get(name)
-    if (before !== undefined && visibleValue(before) instanceof Uint8Array) throw new KeyExistsError(key)
+    const mapKey = keyToString(key)
+    const existing = this.#entries.get(mapKey)
+    if (existing !== undefined && visibleValue(existing) instanceof Uint8Array) throw new KeyExistsError(key)
     // If this transaction has deleted the key, it can be inserted regardless of the stored value, so a plain put is
     // enough.
-    this.#set(name, { kind: before?.kind === 'delete' ? 'put' : 'insert', key, value })
+    this.#set(mapKey, { kind: existing?.kind === 'delete' ? 'put' : 'insert', key, value })
   }
 
   /** @throws EntryTooLargeError, TransactionTooLargeError */
   delete(key: Uint8Array): void {
-    const name = keyToString(key)
-    const before = this.#entries.get(name)
-    const kind = before !== undefined && mustNotExist(before) ? 'check-not-exists' : 'delete'
-    this.#set(name, { kind, key, value: noValue })
+    const mapKey = keyToString(key)
+    const existing = this.#entries.get(mapKey)
+    const kind = existing !== undefined && mustNotExist(existing) ? 'check-not-exists' : 'delete'
+    this.#set(mapKey, { kind, key, value: emptyValue })
   }
 
   /**
@@ -117,17 +117,17 @@ export class MemBuffer {
    */
   lock(keys: readonly Uint8Array[]): void {
     const added: string[] = []
-    const bytes = this.#bytes
+    const previousBytes = this.#bytes
     try {
       for (const key of keys) {
-        const name = keyToString(key)
-        if (this.#entries.has(name)) continue
-        this.#set(name, { kind: 'lock', key, value: noValue })
-        added.push(name)
+        const mapKey = keyToString(key)
+        if (this.#entries.has(mapKey)) continue
+        this.#set(mapKey, { kind: 'lock', key, value: emptyValue })
+        added.push(mapKey)
       }
     } catch (error) {
-      for (const name of added) this.#entries.delete(name)
-      this.#bytes = bytes
+      for (const mapKey of added) this.#entries.delete(mapKey)
+      this.#bytes = previousBytes
       throw error
     }
   }
@@ -142,10 +142,10 @@ export class MemBuffer {
     const added: Mutation[] = []
     let bytes = this.#bytes
     for (const [key, value] of values) {
-      const before = this.#entries.get(keyToString(key))
-      if (value !== undefined && before !== undefined && mustNotExist(before)) throw new KeyExistsError(key)
-      if (before !== undefined) continue
-      const entry: Mutation = { kind: 'lock', key, value: noValue, lockedValue: value ?? 'deleted' }
+      const existing = this.#entries.get(keyToString(key))
+      if (value !== undefined && existing !== undefined && mustNotExist(existing)) throw new KeyExistsError(key)
+      if (existing !== undefined) continue
+      const entry: Mutation = { kind: 'lock', key, value: emptyValue, lockedValue: value ?? 'deleted' }
       added.push(entry)
       bytes += bytesOf(entry)
     }
@@ -157,22 +157,22 @@ export class MemBuffer {
 
   /** All mutations in key order. */
   mutations(): Mutation[] {
-    return this.#sortedKeys().map((name) => this.#entries.get(name)!)
+    return this.#sortedKeys().map((mapKey) => this.#entries.get(mapKey)!)
   }
 
   /** Returns the buffered values and deletions in `[start, end)`, in key order. An empty `end` is unbounded. */
-  range(start: Uint8Array, end: Uint8Array): BufferedKey[] {
+  range(start: Uint8Array, end: Uint8Array): BufferedEntry[] {
     if (this.#entries.size === 0) return []
     const sortedKeys = this.#sortedKeys()
     const from = lowerBoundIndex(sortedKeys, keyToString(start))
     const to = end.length === 0 ? sortedKeys.length : lowerBoundIndex(sortedKeys, keyToString(end))
-    const found: BufferedKey[] = []
+    const entries: BufferedEntry[] = []
     for (let index = from; index < to; index++) {
       const entry = this.#entries.get(sortedKeys[index]!)!
-      const read = visibleValue(entry)
-      if (read !== undefined) found.push({ key: entry.key, read })
+      const value = visibleValue(entry)
+      if (value !== undefined) entries.push({ key: entry.key, value })
     }
-    return found
+    return entries
   }
 
   #sortedKeys(): readonly string[] {
@@ -181,15 +181,15 @@ export class MemBuffer {
     return this.#sorted
   }
 
-  #set(name: string, entry: Mutation): void {
+  #set(mapKey: string, entry: Mutation): void {
     const { maxEntryBytes } = this.#limits
-    const before = this.#entries.get(name)
+    const existing = this.#entries.get(mapKey)
     const entryBytes = bytesOf(entry)
     if (entryBytes > maxEntryBytes) throw new EntryTooLargeError(entry.key, entryBytes, maxEntryBytes)
-    const bytes = this.#bytes + entryBytes - (before === undefined ? 0 : bytesOf(before))
-    this.#checkLimits(this.#entries.size + (before === undefined ? 1 : 0), bytes)
-    if (before === undefined) this.#sorted = undefined
-    this.#entries.set(name, entry)
+    const bytes = this.#bytes + entryBytes - (existing === undefined ? 0 : bytesOf(existing))
+    this.#checkLimits(this.#entries.size + (existing === undefined ? 1 : 0), bytes)
+    if (existing === undefined) this.#sorted = undefined
+    this.#entries.set(mapKey, entry)
     this.#bytes = bytes
     assert(this.#bytes >= 0, 'the buffer size must not be negative')
   }
@@ -213,7 +213,7 @@ function bytesOf({ key, value, lockedValue }: Mutation): number {
 }
 
 /** Returns the value that a read sees for this mutation, or `undefined` if the read must go to the snapshot. */
-function visibleValue({ kind, value, lockedValue }: Mutation): BufferedRead | undefined {
+function visibleValue({ kind, value, lockedValue }: Mutation): BufferedValue | undefined {
   switch (kind) {
     case 'put':
     case 'insert':
@@ -226,12 +226,12 @@ function visibleValue({ kind, value, lockedValue }: Mutation): BufferedRead | un
   }
 }
 
-function lowerBoundIndex(sortedKeys: readonly string[], name: string): number {
+function lowerBoundIndex(sortedKeys: readonly string[], target: string): number {
   let low = 0
   let high = sortedKeys.length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if (sortedKeys[middle]! < name) low = middle + 1
+    if (sortedKeys[middle]! < target) low = middle + 1
     else high = middle
   }
   return low

@@ -1,5 +1,5 @@
 import { checkArgument, checkNoExtraArguments, is, type Timestamp } from '@stratakv/core'
-import { type Bytes, validBytes } from '../bytes.ts'
+import { type Bytes, bytesInputCheck } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { BaseTransaction, defaultLockWaitTimeoutMs, type TransactionOptions } from './base-transaction.ts'
 import { Committer } from './committer.ts'
@@ -42,7 +42,7 @@ export class PessimisticTransaction extends BaseTransaction {
 
   /** Locks one key and returns its latest value, or `undefined` if it does not exist. See `lock`. */
   async getForUpdate(key: Bytes, options?: LockOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
-    checkArgument('key', key, validBytes)
+    checkArgument('key', key, bytesInputCheck)
     const [value] = await this.lock([key], options, ...extraArgs)
     return value
   }
@@ -59,22 +59,22 @@ export class PessimisticTransaction extends BaseTransaction {
    */
   async lock(keys: readonly Bytes[], options?: LockOptions, ...extraArgs: []): Promise<(Uint8Array | undefined)[]> {
     this.checkActive()
-    const keyBytes = this.env.bytes.written.copyKeys(keys)
+    const keyBytes = this.env.bytes.writeSlab.copyKeys(keys)
     checkArgument('options', options, validLockOptions)
     checkNoExtraArguments(2, extraArgs)
     const { lockWaitTimeoutMs = this.#lockWaitTimeoutMs, signal } = options ?? {}
     const rollbackSignal = this.#rollbackAbort.signal
-    const eitherSignal = signal === undefined ? rollbackSignal : AbortSignal.any([signal, rollbackSignal])
+    const combinedSignal = signal === undefined ? rollbackSignal : AbortSignal.any([signal, rollbackSignal])
     try {
-      await this.env.call(lockKind, eitherSignal, (scope) => this.#locks.lock(scope, keyBytes, lockWaitTimeoutMs))
+      await this.env.call(lockKind, combinedSignal, (scope) => this.#locks.lock(scope, keyBytes, lockWaitTimeoutMs))
     } catch (error) {
       // The transaction can no longer commit, and others may be waiting for its locks.
-      if (this.state === 'active' && isRetryableTxnError(error, this.startTs)) await this.abandon()
+      if (this.state === 'active' && isRetryableTxnError(error, this.startTs)) await this.abort()
       throw error
     }
     return keyBytes.map((key) => {
-      const read = this.buffer.read(key)
-      return read instanceof Uint8Array ? new Uint8Array(read) : undefined
+      const value = this.buffer.read(key)
+      return value instanceof Uint8Array ? new Uint8Array(value) : undefined
     })
   }
 
@@ -84,7 +84,7 @@ export class PessimisticTransaction extends BaseTransaction {
 
   protected async commitBuffer(scope: CallScope): Promise<Timestamp | undefined> {
     try {
-      await this.#locks.lockWritten(scope, this.#lockWaitTimeoutMs)
+      await this.#locks.lockWrittenKeys(scope, this.#lockWaitTimeoutMs)
     } catch (error) {
       await this.#locks.release()
       throw error

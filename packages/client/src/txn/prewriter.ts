@@ -96,11 +96,11 @@ export class Prewriter {
     try {
       await this.#prewrite(scope, [...mutations.keys()], { isFirstAttempt: true })
     } catch (error) {
-      const canBeCommitted = this.#asyncCommit || this.#onePhase || this.#mayHaveOnePhaseCommitted
+      const prewriteCanCommit = this.#asyncCommit || this.#onePhase || this.#mayHaveOnePhaseCommitted
       const uncertainCount = this.#uncertain.size
       // With async commit or 1PC, the prewrite alone can commit the transaction, but only if it succeeded for every
       // key. So the outcome is undetermined only if each key is either locked or possibly locked.
-      if (canBeCommitted && uncertainCount > 0 && this.#lockedCount + uncertainCount === mutations.length) {
+      if (prewriteCanCommit && uncertainCount > 0 && this.#lockedCount + uncertainCount === mutations.length) {
         throw new UndeterminedCommitError(this.#txn.startTs, error)
       }
       throw error
@@ -206,7 +206,7 @@ export class Prewriter {
     // newer start timestamp.
     const younger = locks.find(({ lockVersion }) => lockVersion > startTs)
     if (younger !== undefined) throw new WriteConflictError(startTs, younger.key, younger.lockVersion, 0n)
-    const blocking = await this.#env.locks.resolveForWrite(scope, locks)
+    const blocking = await this.#env.lockResolver.resolveForWrite(scope, locks)
     if (blocking === undefined) return
     await scope.backoff('txn-lock', new KeyLockedError(blocking.key, blocking.lockVersion))
   }

@@ -2,13 +2,13 @@ import { checkArgument, compareBytes, emptyBytes, is, type KeyRange, type Region
 import { encodeBytes } from '@stratakv/wasm'
 
 const groupBytes = 8
-const fullMarker = 0xff
+const fullGroupMarker = 0xff
 
 /**
  * Converts a range of transactional keys to memcomparable encoding, so that it can be compared with region boundaries.
  * An empty bound is unbounded.
  */
-export function boundaryRange({ start, end }: KeyRange): KeyRange {
+export function encodeTxnRange({ start, end }: KeyRange): KeyRange {
   return {
     start: start.length === 0 ? emptyBytes : encodeBytes(start),
     end: end.length === 0 ? emptyBytes : encodeBytes(end),
@@ -25,11 +25,11 @@ export function boundaryRange({ start, end }: KeyRange): KeyRange {
  *
  * @param range an encoded range
  */
-export function keysWithin(region: Region, range: KeyRange): KeyRange | undefined {
+export function intersectWithRegion(region: Region, range: KeyRange): KeyRange | undefined {
   const lower = compareBytes(region.startKey, range.start) > 0 ? region.startKey : range.start
   const start = firstKeyFrom(lower)
-  if (!isBelow(encodeBytes(start), region.endKey) || !isBelow(encodeBytes(start), range.end)) return undefined
-  const upper = isBelow(range.end, region.endKey) && range.end.length > 0 ? range.end : region.endKey
+  if (!isBeforeEnd(encodeBytes(start), region.endKey) || !isBeforeEnd(encodeBytes(start), range.end)) return undefined
+  const upper = isBeforeEnd(range.end, region.endKey) && range.end.length > 0 ? range.end : region.endKey
   if (upper.length === 0) return { start, end: emptyBytes }
   const end = firstKeyFrom(upper)
   // TiKV rejects a range that extends beyond the region.
@@ -43,10 +43,10 @@ export function keysWithin(region: Region, range: KeyRange): KeyRange | undefine
 export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
   checkArgument('boundary', boundary, is.bytes)
   const key: number[] = []
-  for (let at = 0; at < boundary.length; at += groupBytes + 1) {
-    const group = boundary.subarray(at, at + groupBytes)
-    const marker = boundary[at + groupBytes]
-    if (marker === fullMarker) {
+  for (let offset = 0; offset < boundary.length; offset += groupBytes + 1) {
+    const group = boundary.subarray(offset, offset + groupBytes)
+    const marker = boundary[offset + groupBytes]
+    if (marker === fullGroupMarker) {
       key.push(...group)
       continue
     }
@@ -55,9 +55,9 @@ export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
     while (length > 0 && group[length - 1] === 0) length--
     if (marker !== undefined) {
       // The marker encodes the length of the key's last group, so a greater marker requires a longer last group.
-      length = Math.max(length, marker - (fullMarker - groupBytes))
-      const hasSameMarker = marker === fullMarker - groupBytes + length
-      const hasMore = at + groupBytes + 1 < boundary.length
+      length = Math.max(length, marker - (fullGroupMarker - groupBytes))
+      const hasSameMarker = marker === fullGroupMarker - groupBytes + length
+      const hasMore = offset + groupBytes + 1 < boundary.length
       key.push(...group.subarray(0, length))
       // In this case the key's encoding is a proper prefix of the boundary, and therefore below it. Use the key's
       // successor, which is the key with a zero byte appended.
@@ -69,7 +69,7 @@ export function firstKeyFrom(boundary: Uint8Array): Uint8Array {
 }
 
 /** `end` is exclusive. An empty `end` means no limit. */
-function isBelow(boundary: Uint8Array, end: Uint8Array): boolean {
+function isBeforeEnd(boundary: Uint8Array, end: Uint8Array): boolean {
   return end.length === 0 || compareBytes(boundary, end) < 0
 }
 

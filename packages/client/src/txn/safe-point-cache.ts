@@ -17,7 +17,7 @@ export interface SafePointCacheDeps {
 export class SafePointCache {
   readonly #deps: SafePointCacheDeps
   #safePoint: Timestamp = 0n
-  #freshUntil: Instant = Number.NEGATIVE_INFINITY
+  #expiresAt: Instant = Number.NEGATIVE_INFINITY
   #refreshing: Promise<void> | undefined
 
   constructor(deps: SafePointCacheDeps) {
@@ -30,13 +30,13 @@ export class SafePointCache {
    * @throws SnapshotTooOldError, BackoffExhaustedError, CallAbortedError
    */
   check(scope: CallScope, readTs: Timestamp): MaybePromise<void> {
-    if (this.#deps.clock.now() < this.#freshUntil) return this.#throwIfTooOld(readTs)
+    if (this.#deps.clock.now() < this.#expiresAt) return this.#throwIfTooOld(readTs)
     const wrapError = (cause: unknown) => new TimestampUnavailableError('safe point', cause)
-    return retryPdRequest(scope, () => this.#refreshOnce(), wrapError).then(() => this.#throwIfTooOld(readTs))
+    return retryPdRequest(scope, () => this.#refreshSingleFlight(), wrapError).then(() => this.#throwIfTooOld(readTs))
   }
 
   /** Concurrent reads that find the cache expired share one request. */
-  #refreshOnce(): Promise<void> {
+  #refreshSingleFlight(): Promise<void> {
     this.#refreshing ??= this.#refresh().finally(() => {
       this.#refreshing = undefined
     })
@@ -51,7 +51,7 @@ export class SafePointCache {
     // well, because older GC implementations do not advance the transaction safe point.
     const safePoints = await Promise.all([placementDriver.advanceTxnSafePoint(0n), placementDriver.gcSafePoint()])
     for (const safePoint of safePoints) if (safePoint > this.#safePoint) this.#safePoint = safePoint
-    this.#freshUntil = requestedAt + maxSafePointAgeMs
+    this.#expiresAt = requestedAt + maxSafePointAgeMs
   }
 
   #throwIfTooOld(readTs: Timestamp): void {

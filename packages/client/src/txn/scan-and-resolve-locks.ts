@@ -5,7 +5,7 @@ import { keyAfter } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
 import { txnCommands } from './commands.ts'
 import { extractKeyError } from './key-error.ts'
-import { boundaryRange, keysWithin } from './region-boundary.ts'
+import { encodeTxnRange, intersectWithRegion } from './region-boundary.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
 export interface ResolveLocksOptions extends TxnCallOptions {
@@ -48,12 +48,14 @@ export class ScanAndResolveLocks {
   }
 
   async run(range: KeyRange): Promise<ResolveLocksResult> {
-    const { start, end } = boundaryRange(range)
+    const { start, end } = encodeTxnRange(range)
     let from: Uint8Array | undefined = start
     while (from !== undefined && (end.length === 0 || compareBytes(from, end) < 0)) {
-      const at: Uint8Array = from
+      const pageStart: Uint8Array = from
       // Each page is a separate call with its own backoff budget.
-      from = await this.#env.call(resolveLocksKind, this.#options.signal, (scope) => this.#resolvePage(scope, at, end))
+      from = await this.#env.call(resolveLocksKind, this.#options.signal, (scope) =>
+        this.#resolvePage(scope, pageStart, end),
+      )
     }
     return {
       removedCount: this.#removedCount,
@@ -68,10 +70,10 @@ export class ScanAndResolveLocks {
    */
   async #resolvePage(scope: CallScope, from: Uint8Array, end: Uint8Array): Promise<Uint8Array | undefined> {
     const limit = this.#options.pageSize ?? defaultLockPageSize
-    const { regions, locks } = this.#env
+    const { regions, lockResolver } = this.#env
     const region = await regions.locateWithPrefetch(scope, from, end)
     const nextRegionStart = region.endKey.length === 0 ? undefined : region.endKey
-    const range = keysWithin(region, { start: from, end })
+    const range = intersectWithRegion(region, { start: from, end })
     if (range === undefined) return nextRegionStart
     const { start: startKey, end: endKey } = range
     const request = kvrpcpb.ScanLockRequest.create({ maxVersion: this.#maxTs, startKey, endKey, limit })
@@ -84,7 +86,7 @@ export class ScanAndResolveLocks {
       await scope.backoff('txn-lock-fast', extractKeyError(response.error, this.#maxTs))
       return from
     }
-    const { removed, alive } = await locks.resolve(scope, response.locks)
+    const { removed, alive } = await lockResolver.resolve(scope, response.locks)
     this.#removedCount += removed
     this.#aliveCount += alive.length
     for (const { lockVersion } of alive) {

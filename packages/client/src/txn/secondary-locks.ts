@@ -38,8 +38,8 @@ export class SecondaryLocks {
         `transaction ${this.#startTs}: a key is committed at ${status.commitTs}, before its min_commit_ts ${this.#commitTs}`,
       )
     }
-    const before = this.#status
-    if (before !== undefined && before.type !== 'not-async' && !isSameStatus(before, status)) {
+    const previousStatus = this.#status
+    if (previousStatus !== undefined && previousStatus.type !== 'not-async' && !isSameStatus(previousStatus, status)) {
       throw new ProtocolViolationError(`transaction ${this.#startTs}: its keys have conflicting commit statuses`)
     }
     // A committed or rolled-back key takes precedence over a regular 2PC lock (`not-async`), because the primary would

@@ -1,9 +1,9 @@
 import { assert, isPromise, type MaybePromise, type Timestamp } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
+import { splitOversizedRequest } from '../adaptive-page-size.ts'
 import type { CallScope } from '../call-scope.ts'
-import type { ReadFrom } from '../follower-reads.ts'
-import { splitOversizedRequest } from '../page-size.ts'
+import type { ReadFrom } from '../follower-reader.ts'
 import { BypassedLocks } from './bypassed-locks.ts'
 import { txnCommands } from './commands.ts'
 import { KeyLockedError } from './errors.ts'
@@ -64,9 +64,9 @@ export class SnapshotReads {
 
   /** Returns the values, keyed by `keyToString(key)`. Missing keys are omitted. */
   async batchGet(scope: CallScope, keys: readonly Uint8Array[]): Promise<Map<string, Uint8Array>> {
-    const found = new Map<string, Uint8Array>()
-    await this.#readInto(scope, keys, found)
-    return found
+    const values = new Map<string, Uint8Array>()
+    await this.#readInto(scope, keys, values)
+    return values
   }
 
   /**
@@ -75,8 +75,8 @@ export class SnapshotReads {
    */
   context(): kvrpcpb.Context | undefined {
     const [isolationLevel, replicaRead, staleRead] = [this.#isolation, this.#replicaRead, this.#staleRead]
-    const isPlain = isolationLevel === kvrpcpb.IsolationLevel.SI && !replicaRead && !staleRead
-    if (this.#bypassed.isEmpty && isPlain) return undefined
+    const isDefault = isolationLevel === kvrpcpb.IsolationLevel.SI && !replicaRead && !staleRead
+    if (this.#bypassed.isEmpty && isDefault) return undefined
     const { resolvedLocks, committedLocks } = this.#bypassed.toContextFields()
     return kvrpcpb.Context.create({ isolationLevel, replicaRead, staleRead, resolvedLocks, committedLocks })
   }
@@ -92,20 +92,20 @@ export class SnapshotReads {
    * a lock still blocks the read.
    */
   async resolveReadLocks(scope: CallScope, locks: readonly kvrpcpb.LockInfo[]): Promise<void> {
-    const { locks: resolver, background } = this.#env
+    const { lockResolver: resolver, background } = this.#env
     const outcome = await resolver.resolveForRead(scope, this.timestamp, locks)
-    const isNew = this.#bypassed.add(outcome.ignorable, outcome.accessible)
+    const hasNewBypassedLocks = this.#bypassed.add(outcome.ignorable, outcome.accessible)
     if (outcome.removable.size > 0) {
       // The store should bypass the locks listed in a request's `resolved_locks` and `committed_locks`. If a lock that
       // was already listed still blocked the read, the store does not support that field, so the lock must be removed
       // before the retry rather than in the background.
       const remove = (signal: AbortSignal) => resolver.remove(this.#env.openScope(signal), outcome.removable)
-      if (!isNew || !background.start(remove)) await resolver.remove(scope, outcome.removable)
+      if (!hasNewBypassedLocks || !background.start(remove)) await resolver.remove(scope, outcome.removable)
     }
     if (outcome.blocking !== undefined) {
       const { key, lockVersion } = outcome.blocking
       await scope.backoff('txn-lock-fast', new KeyLockedError(key, lockVersion))
-    } else if (!isNew && outcome.removable.size === 0) {
+    } else if (!hasNewBypassedLocks && outcome.removable.size === 0) {
       // The lock should have been bypassed but still blocked the read. An immediate retry would change nothing.
       await scope.backoff('txn-lock-fast', new KeyLockedError(locks[0]!.key, locks[0]!.lockVersion))
     }
@@ -116,17 +116,17 @@ export class SnapshotReads {
     return this.#env.safePoints.check(scope, this.timestamp)
   }
 
-  async #readInto(scope: CallScope, keys: readonly Uint8Array[], found: Map<string, Uint8Array>): Promise<void> {
+  async #readInto(scope: CallScope, keys: readonly Uint8Array[], values: Map<string, Uint8Array>): Promise<void> {
     if (keys.length === 0) return
     const groups = await this.#env.regions.groupByRegion(scope, keys.map(encodeBytes))
     const requests = groups.flatMap(({ region, indexes }) =>
-      splitIntoSlices(indexes, maxBatchGetKeyCount).map((part) => ({
+      splitIntoChunks(indexes, maxBatchGetKeyCount).map((chunk) => ({
         region,
-        keys: part.map((index) => keys[index]!),
+        keys: chunk.map((index) => keys[index]!),
       })),
     )
     await inParallel(requests, maxRequestsInFlight, async ({ region, keys: regionKeys }) => {
-      const part = requests.length === 1 ? scope : scope.fork()
+      const childScope = requests.length === 1 ? scope : scope.fork()
       const request = kvrpcpb.BatchGetRequest.create({
         context: this.context(),
         keys: regionKeys,
@@ -135,36 +135,36 @@ export class SnapshotReads {
       let response: kvrpcpb.BatchGetResponse | 'stale-route'
       let lock: kvrpcpb.LockInfo | undefined
       try {
-        response = await this.#env.regions.callRegion(part, txnCommands.batchGet, region, request)
+        response = await this.#env.regions.callRegion(childScope, txnCommands.batchGet, region, request)
         if (response !== 'stale-route' && response.error !== undefined) lock = this.extractLock(response.error)
       } catch (error) {
-        const smaller = splitOversizedRequest(error, regionKeys)
-        if (smaller === undefined) throw error
-        for (const subset of smaller) await this.#readInto(part, subset, found)
+        const subsets = splitOversizedRequest(error, regionKeys)
+        if (subsets === undefined) throw error
+        for (const subset of subsets) await this.#readInto(childScope, subset, values)
         return
       }
-      if (lock !== undefined) await this.resolveReadLocks(part, [lock])
-      if (response === 'stale-route' || lock !== undefined) return this.#readInto(part, regionKeys, found)
+      if (lock !== undefined) await this.resolveReadLocks(childScope, [lock])
+      if (response === 'stale-route' || lock !== undefined) return this.#readInto(childScope, regionKeys, values)
       const locks: kvrpcpb.LockInfo[] = []
       for (const { error, key, value } of response.pairs) {
-        if (error === undefined) found.set(keyToString(key), value)
+        if (error === undefined) values.set(keyToString(key), value)
         else locks.push(this.extractLock(error))
       }
       if (locks.length === 0) return
-      await this.resolveReadLocks(part, locks)
+      await this.resolveReadLocks(childScope, locks)
       return this.#readInto(
-        part,
+        childScope,
         locks.map(({ key }) => key),
-        found,
+        values,
       )
     })
   }
 }
 
-function splitIntoSlices<T>(items: readonly T[], maxCount: number): (readonly T[])[] {
+function splitIntoChunks<T>(items: readonly T[], maxCount: number): (readonly T[])[] {
   assert(maxCount > 0, 'maxCount must be positive')
   if (items.length <= maxCount) return [items]
-  const found: T[][] = []
-  for (let at = 0; at < items.length; at += maxCount) found.push(items.slice(at, at + maxCount))
-  return found
+  const chunks: T[][] = []
+  for (let offset = 0; offset < items.length; offset += maxCount) chunks.push(items.slice(offset, offset + maxCount))
+  return chunks
 }

@@ -1,14 +1,14 @@
 import { compareBytes, emptyBytes, is, type KeyRange, type Region } from '@stratakv/core'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { encodeBytes } from '@stratakv/wasm'
+import { AdaptivePageSize } from '../adaptive-page-size.ts'
 import { keyAfter } from '../bytes.ts'
 import type { CallScope } from '../call-scope.ts'
-import { PageSize } from '../page-size.ts'
 import { type KeyValue, maxScanPageSize } from '../raw-options.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { txnCommands } from './commands.ts'
 import { keyToString } from './key-to-string.ts'
-import { boundaryRange, keysWithin } from './region-boundary.ts'
+import { encodeTxnRange, intersectWithRegion } from './region-boundary.ts'
 import type { SnapshotReads } from './snapshot-reads.ts'
 import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 
@@ -63,7 +63,7 @@ class SnapshotScan {
   readonly #reads: SnapshotReads
   readonly #keyOnly: boolean
   readonly #reverse: boolean
-  readonly #pageSize: PageSize
+  readonly #pageSize: AdaptivePageSize
   /**
    * Bounds of the remaining range. They are encoded, because a region may end at bytes that are not a valid
    * transactional key.
@@ -74,7 +74,7 @@ class SnapshotScan {
   #isDone = false
 
   constructor(regions: RegionRequests, reads: SnapshotReads, range: KeyRange, options: DirectedScanOptions) {
-    const { start, end } = boundaryRange(range)
+    const { start, end } = encodeTxnRange(range)
     this.#regions = regions
     this.#reads = reads
     this.#start = start
@@ -82,7 +82,7 @@ class SnapshotScan {
     this.#keyOnly = options.keyOnly ?? false
     this.#reverse = options.reverse
     this.#remainingCount = options.limit ?? Number.POSITIVE_INFINITY
-    this.#pageSize = new PageSize(options.pageSize ?? defaultScanPageSize)
+    this.#pageSize = new AdaptivePageSize(options.pageSize ?? defaultScanPageSize)
     this.#isDone = end.length > 0 && compareBytes(start, end) >= 0
   }
 
@@ -90,7 +90,7 @@ class SnapshotScan {
   async nextPage(scope: CallScope): Promise<readonly KeyValue[] | undefined> {
     while (!this.#isDone && this.#remainingCount > 0) {
       const region = await this.#locate(scope)
-      const range = keysWithin(region, { start: this.#start, end: this.#end })
+      const range = intersectWithRegion(region, { start: this.#start, end: this.#end })
       if (range === undefined) {
         this.#advancePastRegion(region)
         continue
@@ -104,7 +104,7 @@ class SnapshotScan {
       }
       const { pairs } = result
       this.#pageSize.observe(pairs)
-      const page = await this.#readThroughLocks(scope, pairs)
+      const page = await this.#rereadLockedKeys(scope, pairs)
       if (pairs.length < limit) this.#advancePastRegion(region)
       else this.#advancePastKey(pairs.at(-1)!)
       if (page.length === 0) continue
@@ -152,11 +152,11 @@ class SnapshotScan {
   }
 
   /** Locked keys are returned without a value, so they are read again after their locks are resolved. */
-  async #readThroughLocks(scope: CallScope, pairs: readonly kvrpcpb.KvPair[]): Promise<KeyValue[]> {
+  async #rereadLockedKeys(scope: CallScope, pairs: readonly kvrpcpb.KvPair[]): Promise<KeyValue[]> {
     const locks = pairs.flatMap(({ error }) => (error === undefined ? [] : [this.#reads.extractLock(error)]))
     if (locks.length === 0) return pairs.map(({ key, value }) => ({ key, value }))
     await this.#reads.resolveReadLocks(scope, locks)
-    const found = await this.#reads.batchGet(
+    const values = await this.#reads.batchGet(
       scope,
       locks.map(({ key }) => key),
     )
@@ -167,8 +167,9 @@ class SnapshotScan {
         continue
       }
       const lockedKey = error.locked!.key
-      const read = found.get(keyToString(lockedKey))
-      if (read !== undefined) page.push({ key: lockedKey, value: this.#keyOnly ? emptyBytes : read })
+      const lockedKeyValue = values.get(keyToString(lockedKey))
+      if (lockedKeyValue !== undefined)
+        page.push({ key: lockedKey, value: this.#keyOnly ? emptyBytes : lockedKeyValue })
     }
     return page
   }

@@ -31,7 +31,7 @@ export class Snapshot {
 
   /** Returns the value of `key`, or `undefined` if it does not exist. */
   async get(key: Bytes, options?: TxnCallOptions, ...extraArgs: []): Promise<Uint8Array | undefined> {
-    const keyBytes = this.#env.bytes.call.copyArgument('key', key)
+    const keyBytes = this.#env.bytes.callSlab.copyArgument('key', key)
     checkArgument('options', options, validCallOptions)
     checkNoExtraArguments(2, extraArgs)
     return await this.#env.call(kinds.get, options?.signal, async (scope) => {
@@ -47,14 +47,14 @@ export class Snapshot {
     options?: TxnCallOptions,
     ...extraArgs: []
   ): Promise<(Uint8Array | undefined)[]> {
-    const keyBytes = this.#env.bytes.call.copyKeys(keys)
+    const keyBytes = this.#env.bytes.callSlab.copyKeys(keys)
     checkArgument('options', options, validCallOptions)
     checkNoExtraArguments(2, extraArgs)
     return await this.#env.call(kinds.batchGet, options?.signal, async (scope) => {
-      const found = await this.#reads.batchGet(scope, keyBytes)
+      const values = await this.#reads.batchGet(scope, keyBytes)
       await this.#reads.checkSafePoint(scope)
       return keyBytes.map((key) => {
-        const value = found.get(keyToString(key))
+        const value = values.get(keyToString(key))
         return value === undefined ? undefined : this.#env.bytes.toOwned(value)
       })
     })
@@ -69,10 +69,10 @@ export class Snapshot {
     options?: TxnScanOptions,
     ...extraArgs: []
   ): AsyncGenerator<KeyValue, void, undefined> {
-    const bytes = toByteRange(this.#env.bytes.call, range)
+    const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
     checkNoExtraArguments(2, extraArgs)
-    return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: false })
+    return scanPairs(this.#env, this.#reads, keyRange, { ...options, reverse: false })
   }
 
   /** Like `scan`, but iterates over `[start, end)` in descending key order. */
@@ -81,10 +81,10 @@ export class Snapshot {
     options?: TxnScanOptions,
     ...extraArgs: []
   ): AsyncGenerator<KeyValue, void, undefined> {
-    const bytes = toByteRange(this.#env.bytes.call, range)
+    const keyRange = toByteRange(this.#env.bytes.callSlab, range)
     checkArgument('options', options, validScanOptions)
     checkNoExtraArguments(2, extraArgs)
-    return scanPairs(this.#env, this.#reads, bytes, { ...options, reverse: true })
+    return scanPairs(this.#env, this.#reads, keyRange, { ...options, reverse: true })
   }
 }
 

@@ -16,7 +16,7 @@ export class Transaction extends BaseTransaction {
    */
   lock(...keys: readonly Bytes[]): void {
     this.checkActive()
-    this.buffer.lock(this.env.bytes.written.copyKeys(keys))
+    this.buffer.lock(this.env.bytes.writeSlab.copyKeys(keys))
   }
 
   protected commitBuffer(scope: CallScope): Promise<Timestamp | undefined> {

@@ -1,12 +1,12 @@
 import { is } from '@stratakv/core'
-import { validReadFrom } from '../follower-reads.ts'
+import { validReadFrom } from '../follower-reader.ts'
 import type { BackgroundTasksOptions } from './background-tasks.ts'
 import type { LockResolverOptions } from './lock-resolver.ts'
 import type { ResolveLocksOptions } from './scan-and-resolve-locks.ts'
 import type { RunOptions, SnapshotAtOptions, TxnClientOptions } from './txn-client.ts'
 
 /** Rejects generator functions: their body would never run, and an empty transaction would be committed. */
-export const validWork = is.satisfying(
+export const validTxnCallback = is.satisfying(
   'a function that is not a generator',
   (value) => typeof value === 'function' && !Object.prototype.toString.call(value).includes('Generator'),
 )

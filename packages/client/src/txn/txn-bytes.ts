@@ -6,13 +6,13 @@ import { ByteSlab } from '../bytes.ts'
  */
 export class TxnBytes {
   /** Holds copies of arguments that are needed only during one call. */
-  readonly call = new ByteSlab()
+  readonly callSlab = new ByteSlab()
   /**
    * Holds copies of written keys and values. They are retained until the commit, or longer if an in-process store keeps
    * references to them.
    */
-  readonly written = new ByteSlab()
-  readonly #results = new ByteSlab()
+  readonly writeSlab = new ByteSlab()
+  readonly #resultSlab = new ByteSlab()
   readonly #sharesMessages: boolean
 
   /**
@@ -24,6 +24,6 @@ export class TxnBytes {
 
   /** Returns the bytes in a form that the caller may keep and modify, copying them if necessary. */
   toOwned(bytes: Uint8Array): Uint8Array {
-    return this.#sharesMessages ? this.#results.copy(bytes) : bytes
+    return this.#sharesMessages ? this.#resultSlab.copy(bytes) : bytes
   }
 }

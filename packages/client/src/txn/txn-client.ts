@@ -10,7 +10,7 @@ import {
 } from '@stratakv/core'
 import { type Bytes, type KeyRangeInput, toByteRange } from '../bytes.ts'
 import { CallRunner } from '../call-runner.ts'
-import type { CallScopes } from '../call-scope.ts'
+import type { CallScopeFactory } from '../call-scope.ts'
 import type { RegionRequests } from '../region-requests.ts'
 import { BackgroundTasks, type BackgroundTasksOptions, defaultBackgroundTasksOptions } from './background-tasks.ts'
 import type { TransactionOptions } from './base-transaction.ts'
@@ -32,7 +32,7 @@ import type { TxnCallOptions, TxnEnv } from './txn-env.ts'
 export interface TxnClientDeps {
   readonly regions: RegionRequests
   readonly placementDriver: PlacementDriver
-  readonly scopes: CallScopes
+  readonly scopes: CallScopeFactory
   readonly clock: Clock
   readonly telemetry: Telemetry
   /**
@@ -95,8 +95,8 @@ export class TxnClient {
   readonly #env: TxnEnv
   readonly #calls: CallRunner
 
-  constructor(deps: TxnClientDeps, given: Partial<TxnClientOptions> = {}) {
-    const options = withDefaults(defaultTxnClientOptions, given)
+  constructor(deps: TxnClientDeps, overrides: Partial<TxnClientOptions> = {}) {
+    const options = withDefaults(defaultTxnClientOptions, overrides)
     const { regions, placementDriver, scopes, clock, telemetry, sharesMessages } = deps
     const lostSecondaries = telemetry.counter({
       name: 'tikv_client_txn_lost_secondaries_total',
@@ -110,7 +110,7 @@ export class TxnClient {
       regions,
       placementDriver,
       clock,
-      locks: new LockResolver({ regions, placementDriver, telemetry }, options.lockResolver),
+      lockResolver: new LockResolver({ regions, placementDriver, telemetry }, options.lockResolver),
       safePoints: new SafePointCache({ placementDriver, clock }),
       fastCommitGate: new FastCommitGate({ clock }),
       background: new BackgroundTasks({ clock }, options.background),
@@ -193,7 +193,7 @@ export class TxnClient {
     range: KeyRangeInput = {},
     options: ResolveLocksOptions = {},
   ): Promise<ResolveLocksResult> {
-    return new ScanAndResolveLocks(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.call, range))
+    return new ScanAndResolveLocks(this.#env, safePoint, options).run(toByteRange(this.#env.bytes.callSlab, range))
   }
 
   /**

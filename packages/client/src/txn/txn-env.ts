@@ -21,7 +21,7 @@ export interface TxnEnv {
   readonly placementDriver: PlacementDriver
   readonly clock: Clock
   readonly bytes: TxnBytes
-  readonly locks: LockResolver
+  readonly lockResolver: LockResolver
   readonly safePoints: SafePointCache
   readonly fastCommitGate: FastCommitGate
   readonly background: BackgroundTasks

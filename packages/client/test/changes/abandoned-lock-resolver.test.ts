@@ -17,7 +17,7 @@ describe('locks that stall a change feed', () => {
   let failed: unknown
 
   beforeEach(() => {
-    span = { source, keys: source.boundaries, resolved: 10n, scope: undefined }
+    span = { source, keys: source.encodedRange, resolvedTs: 10n, scope: undefined }
     searches = []
     failure = undefined
     failed = undefined
@@ -56,7 +56,7 @@ describe('locks that stall a change feed', () => {
   it('are not resolved while the feed advances', async () => {
     const end = watch()
     for (let round = 0; round < 5; round++) {
-      span.resolved++
+      span.resolvedTs++
       await clock.advance(maxStalledMs)
     }
     expect(searches).toEqual([])

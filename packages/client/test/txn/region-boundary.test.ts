@@ -2,7 +2,7 @@ import { compareBytes, type Region } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { firstKeyFrom, keysWithin } from '../../src/txn/region-boundary.ts'
+import { firstKeyFrom, intersectWithRegion } from '../../src/txn/region-boundary.ts'
 
 const text = (word: string) => new TextEncoder().encode(word)
 const bytes = (...values: number[]) => Uint8Array.from(values)
@@ -43,14 +43,14 @@ it('decodes a boundary that is an encoded key', () => {
 
 it('uses an empty end for a region that ends at a raw key', () => {
   const region = regionOf(encodeBytes(text('a')), text('raw:city'))
-  expect(keysWithin(region, all)).toEqual({ start: text('a'), end: bytes() })
-  expect(keysWithin(region, { start: encodeBytes(text('b')), end: encodeBytes(text('c')) })).toEqual({
+  expect(intersectWithRegion(region, all)).toEqual({ start: text('a'), end: bytes() })
+  expect(intersectWithRegion(region, { start: encodeBytes(text('b')), end: encodeBytes(text('c')) })).toEqual({
     start: text('b'),
     end: text('c'),
   })
 })
 
 it('skips a region between two raw keys that contains no transactional key', () => {
-  expect(keysWithin(regionOf(text('raw:city'), text('raw:city:x')), all)).toBeUndefined()
-  expect(keysWithin(regionOf(bytes(), bytes(0)), all)).toBeUndefined()
+  expect(intersectWithRegion(regionOf(text('raw:city'), text('raw:city:x')), all)).toBeUndefined()
+  expect(intersectWithRegion(regionOf(bytes(), bytes(0)), all)).toBeUndefined()
 })

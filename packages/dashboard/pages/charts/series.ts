@@ -29,25 +29,25 @@ export function busiestCommands(histories: readonly StoreHistory[]): string[] {
   const sums = new Map<string, number>()
   for (const [name, values] of histories.flatMap(({ report }) => Object.entries(report?.metrics ?? {}))) {
     if (!name.startsWith('rate:')) continue
-    const kind = name.slice('rate:'.length)
-    sums.set(kind, (sums.get(kind) ?? 0) + values.reduce<number>((sum, value) => sum + (value ?? 0), 0))
+    const commandType = name.slice('rate:'.length)
+    sums.set(commandType, (sums.get(commandType) ?? 0) + values.reduce<number>((sum, value) => sum + (value ?? 0), 0))
   }
-  const busy = [...sums].filter(([, sum]) => sum > 0).sort(([, left], [, right]) => right - left)
-  return busy.slice(0, maxCommandTypes).map(([kind]) => kind)
+  const ranked = [...sums].filter(([, sum]) => sum > 0).sort(([, left], [, right]) => right - left)
+  return ranked.slice(0, maxCommandTypes).map(([commandType]) => commandType)
 }
 
 /** Returns one series per command type across all stores: the sum of `rate`, or the maximum of `p99_ms`. */
 export function seriesByCommand(
   histories: readonly StoreHistory[],
-  kinds: readonly string[],
+  commandTypes: readonly string[],
   metric: 'rate' | 'p99_ms',
 ): SeriesSet {
   const combine = metric === 'rate' ? (left: number, right: number) => left + right : Math.max
   return buildSeriesSet(
     histories,
-    kinds.map((kind) => ({
-      name: kind,
-      metrics: histories.map((history) => valuesByTime(history, `${metric}:${kind}`)),
+    commandTypes.map((commandType) => ({
+      name: commandType,
+      metrics: histories.map((history) => valuesByTime(history, `${metric}:${commandType}`)),
       combine,
     })),
   )
@@ -55,14 +55,14 @@ export function seriesByCommand(
 
 /** Returns failed requests per second, with one series for each store that has failures. */
 export function failureSeries(histories: readonly StoreHistory[]): SeriesSet {
-  const failing = histories.map((history) => {
+  const sources = histories.map((history) => {
     const names = Object.keys(history.report?.metrics ?? {}).filter((name) => name.startsWith('failures:'))
     const metrics = names.map((name) => valuesByTime(history, name))
     return { name: `Store ${history.storeId}`, metrics, combine: (left: number, right: number) => left + right }
   })
   return buildSeriesSet(
     histories,
-    failing.filter(({ metrics }) => metrics.length > 0),
+    sources.filter(({ metrics }) => metrics.length > 0),
   )
 }
 
@@ -130,19 +130,23 @@ export function findPeak({ times, series }: SeriesSet): Peak | undefined {
  * Returns the store with the highest value at `timeMs` among the metrics whose names start with `metricPrefix`. Charts
  * use this to link from a peak to that store's profile.
  */
-export function findPeakStore(histories: readonly StoreHistory[], metric: string, timeMs: number): number | undefined {
-  let found: { readonly storeId: number; readonly value: number } | undefined
+export function findPeakStore(
+  histories: readonly StoreHistory[],
+  metricPrefix: string,
+  timeMs: number,
+): number | undefined {
+  let peak: { readonly storeId: number; readonly value: number } | undefined
   for (const { storeId, report } of histories) {
     if (report === undefined) continue
     const index = Math.floor((timeMs - report.from) / report.interval_ms)
     for (const [name, values] of Object.entries(report.metrics)) {
       const value = values[index]
-      if (name.startsWith(metric) && typeof value === 'number' && value > (found?.value ?? -1)) {
-        found = { storeId, value }
+      if (name.startsWith(metricPrefix) && typeof value === 'number' && value > (peak?.value ?? -1)) {
+        peak = { storeId, value }
       }
     }
   }
-  return found?.storeId
+  return peak?.storeId
 }
 
 /**
@@ -150,12 +154,12 @@ export function findPeakStore(histories: readonly StoreHistory[], metric: string
  * interval.
  */
 export function tableRows({ times, series }: SeriesSet, maxRowCount: number) {
-  const length = Math.max(1, Math.ceil(times.length / maxRowCount))
-  return Array.from({ length: Math.ceil(times.length / length) }, (_, row) => ({
-    timeMs: times[row * length]!,
+  const pointsPerRow = Math.max(1, Math.ceil(times.length / maxRowCount))
+  return Array.from({ length: Math.ceil(times.length / pointsPerRow) }, (_, row) => ({
+    timeMs: times[row * pointsPerRow]!,
     values: series.map(({ values }) => {
-      const known = values.slice(row * length, (row + 1) * length).filter((value) => value !== null)
-      return known.length === 0 ? undefined : Math.max(...known)
+      const samples = values.slice(row * pointsPerRow, (row + 1) * pointsPerRow).filter((value) => value !== null)
+      return samples.length === 0 ? undefined : Math.max(...samples)
     }),
   }))
 }

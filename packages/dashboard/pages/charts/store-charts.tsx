@@ -6,7 +6,7 @@ import { TimeSeriesChart } from './time-series-chart.tsx'
 /** Charts of resource usage, with one series per store. */
 export function StoreCharts({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const peakStoreFinder = (metric: string) => (timeMs: number) => findPeakStore(histories, metric, timeMs)
-  const shared = { emptyText: 'No data.' }
+  const commonProps = { emptyText: 'No data.' }
   return (
     <>
       <TimeSeriesChart
@@ -14,33 +14,33 @@ export function StoreCharts({ histories }: { readonly histories: readonly StoreH
         seriesSet={seriesByStore(histories, 'cpu_cores')}
         format={(cores) => cores.toFixed(2)}
         getProfileStore={peakStoreFinder('cpu_cores')}
-        {...shared}
+        {...commonProps}
       />
       <TimeSeriesChart
         title="Event loop delay"
         seriesSet={seriesByStore(histories, 'loop_delay_p99_ms')}
         format={formatMs}
         getProfileStore={peakStoreFinder('loop_delay_p99_ms')}
-        {...shared}
+        {...commonProps}
       />
       <TimeSeriesChart
         title="Memory"
         seriesSet={seriesByStore(histories, 'memory_bytes')}
         format={formatBytes}
         getProfileStore={peakStoreFinder('memory_bytes')}
-        {...shared}
+        {...commonProps}
       />
       <TimeSeriesChart
         title="Available disk space"
         seriesSet={seriesByStore(histories, 'disk_available_bytes')}
         format={formatBytes}
-        {...shared}
+        {...commonProps}
       />
       <TimeSeriesChart
         title="Leaders"
         seriesSet={seriesByStore(histories, 'leaders')}
         format={formatCount}
-        {...shared}
+        {...commonProps}
       />
     </>
   )

@@ -19,10 +19,10 @@ export interface TimeRangeSelection {
 }
 
 /** Reads the time range from the URL parameters, ignoring invalid values. */
-export function parseTimeRange(read: (name: string) => string | undefined): TimeRangeSelection {
-  const span = read('span') ?? ''
+export function parseTimeRange(getParam: (name: string) => string | undefined): TimeRangeSelection {
+  const span = getParam('span') ?? ''
   const [fromMs, toMs] = ['from', 'to'].map((name) => {
-    const text = read(name) ?? ''
+    const text = getParam(name) ?? ''
     return /^\d{1,15}$/.test(text) ? Number(text) : undefined
   })
   return {

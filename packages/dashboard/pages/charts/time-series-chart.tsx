@@ -51,7 +51,7 @@ export function TimeSeriesChart({ title, seriesSet, format, getProfileStore, emp
             {seriesSet.series.map(({ name, values }, index) => (
               <li key={name}>
                 <i class={`series-color series-${index % 6}`} />
-                {name} <span class="muted">{formatValue(values[cursor ?? lastIndex(values)], format)}</span>
+                {name} <span class="muted">{formatValue(values[cursor ?? lastNonNullIndex(values)], format)}</span>
               </li>
             ))}
           </ul>
@@ -102,7 +102,7 @@ function Plot({ label, seriesSet, format, setCursor, profileUrlAt }: PlotProps) 
   /** Holds the callbacks of the latest render, because the uPlot instance outlives a render. */
   const latest = useRef({ format, profileUrlAt })
   latest.current = { format, profileUrlAt }
-  const names = seriesSet.series.map(({ name }) => name).join()
+  const seriesNames = seriesSet.series.map(({ name }) => name).join()
   useLayoutEffect(() => {
     const element = container.current!
     const chart = new uPlot(
@@ -117,25 +117,25 @@ function Plot({ label, seriesSet, format, setCursor, profileUrlAt }: PlotProps) 
     plot.current = chart
     // uPlot suppresses the click that ends a drag.
     chart.over.addEventListener('click', () => {
-      const profile = latest.current.profileUrlAt(timeAt(chart, chart.cursor.left ?? 0))
-      if (profile !== undefined) navigate(profile)
+      const profileUrl = latest.current.profileUrlAt(timeAt(chart, chart.cursor.left ?? 0))
+      if (profileUrl !== undefined) navigate(profileUrl)
     })
     const resizeObserver = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }))
     resizeObserver.observe(element)
-    const scheme = matchMedia('(prefers-color-scheme: dark)')
+    const darkModeQuery = matchMedia('(prefers-color-scheme: dark)')
     const redraw = () => chart.redraw()
-    scheme.addEventListener('change', redraw)
+    darkModeQuery.addEventListener('change', redraw)
     return () => {
       resizeObserver.disconnect()
-      scheme.removeEventListener('change', redraw)
+      darkModeQuery.removeEventListener('change', redraw)
       chart.destroy()
     }
-  }, [names])
+  }, [seriesNames])
   useEffect(() => plot.current?.setData(toPlotData(seriesSet)), [seriesSet])
   return <div ref={container} class="chart-field" role="img" aria-label={label} />
 }
 
-interface PlotEvents {
+interface PlotCallbacks {
   readonly format: (value: number) => string
   readonly onCursorMove: (index: number | undefined) => void
   readonly onSelectRange: (fromMs: number, toMs: number) => void
@@ -145,8 +145,8 @@ interface PlotEvents {
  * Builds the uPlot options. Colors come from the style sheet: the axes use the container's colors, and the series use
  * the legend's.
  */
-function toPlotOptions(element: HTMLElement, seriesCount: number, events: PlotEvents): uPlot.Options {
-  const text = () => getComputedStyle(element).color
+function toPlotOptions(element: HTMLElement, seriesCount: number, callbacks: PlotCallbacks): uPlot.Options {
+  const textColor = () => getComputedStyle(element).color
   const grid = { stroke: () => getComputedStyle(element).borderTopColor, width: 1 }
   const color = (index: number) => () =>
     getComputedStyle(element.closest('figure')!.querySelectorAll('.series-color')[index] ?? element).color
@@ -164,18 +164,19 @@ function toPlotOptions(element: HTMLElement, seriesCount: number, events: PlotEv
     scales: { y: { range: (_, __, highest) => [0, highest > 0 ? highest * 1.1 : 1] } },
     axes: [
       {
-        stroke: text,
+        stroke: textColor,
         grid,
         ticks: grid,
         size: 32,
-        values: (_, ticks, __, ___, seconds) => ticks.map((tick) => formatTick(tick * 1000, seconds)),
+        values: (_, ticks, __, ___, tickIntervalSeconds) =>
+          ticks.map((tick) => formatTick(tick * 1000, tickIntervalSeconds)),
       },
       {
-        stroke: text,
+        stroke: textColor,
         grid,
         ticks: grid,
         size: 70,
-        values: (_, ticks) => ticks.map((tick) => events.format(tick)),
+        values: (_, ticks) => ticks.map((tick) => callbacks.format(tick)),
       },
     ],
     series: [
@@ -187,11 +188,11 @@ function toPlotOptions(element: HTMLElement, seriesCount: number, events: PlotEv
       })),
     ],
     hooks: {
-      setCursor: [({ cursor }) => events.onCursorMove(cursor.idx ?? undefined)],
+      setCursor: [({ cursor }) => callbacks.onCursorMove(cursor.idx ?? undefined)],
       setSelect: [
         (chart) => {
           const { left, width } = chart.select
-          if (width > 0) events.onSelectRange(timeAt(chart, left), timeAt(chart, left + width))
+          if (width > 0) callbacks.onSelectRange(timeAt(chart, left), timeAt(chart, left + width))
         },
       ],
     },
@@ -208,7 +209,7 @@ function toPlotData({ times, series }: SeriesSet): uPlot.AlignedData {
 }
 
 /** Returns the index of the last non-null value. The latest interval usually has no value yet. */
-function lastIndex(values: readonly (number | null)[]): number {
+function lastNonNullIndex(values: readonly (number | null)[]): number {
   return values.findLastIndex((value) => value !== null)
 }
 
@@ -217,12 +218,16 @@ function formatValue(value: number | null | undefined, format: (value: number) =
 }
 
 /** Formats a tick as a time of day, or as a date if it falls on midnight or the ticks are at least a day apart. */
-function formatTick(unixMs: number, seconds: number): string {
+function formatTick(unixMs: number, tickIntervalSeconds: number): string {
   const date = new Date(unixMs)
   const isMidnight = date.getHours() === 0 && date.getMinutes() === 0
-  if (isMidnight || seconds >= 86_400) return date.toLocaleDateString(undefined, { day: 'numeric', month: 'short' })
-  const clock = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
-  return date.toLocaleTimeString(undefined, seconds < 60 ? { ...clock, second: '2-digit' } : clock)
+  if (isMidnight || tickIntervalSeconds >= 86_400)
+    return date.toLocaleDateString(undefined, { day: 'numeric', month: 'short' })
+  const timeFormat = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const
+  return date.toLocaleTimeString(
+    undefined,
+    tickIntervalSeconds < 60 ? { ...timeFormat, second: '2-digit' } : timeFormat,
+  )
 }
 
 function formatClockTime(unixMs: number): string {

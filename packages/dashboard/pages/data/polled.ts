@@ -26,19 +26,19 @@ export function usePolled<T>(path: string | undefined, pollIntervalMs = 5000): P
  * result is discarded. Does nothing if `requestKey` is undefined.
  */
 export function usePolling<T>(
-  name: string | undefined,
-  read: (signal: AbortSignal) => Promise<T>,
+  requestKey: string | undefined,
+  fetchValue: (signal: AbortSignal) => Promise<T>,
   pollIntervalMs = 5000,
 ): Polled<T> {
   const [polled, setPolled] = useState<Polled<T>>(initialState)
   useEffect(() => {
     setPolled(initialState)
-    if (name === undefined) return undefined
+    if (requestKey === undefined) return undefined
     const abortController = new AbortController()
     let timer: ReturnType<typeof setTimeout> | undefined
     const poll = async () => {
       try {
-        const value = await read(abortController.signal)
+        const value = await fetchValue(abortController.signal)
         if (abortController.signal.aborted) return
         setPolled({ value, receivedAtMs: Date.now(), error: undefined })
       } catch (error) {
@@ -58,7 +58,7 @@ export function usePolling<T>(
       clearTimeout(timer)
       document.removeEventListener('visibilitychange', onVisibilityChange)
     }
-  }, [name, pollIntervalMs])
+  }, [requestKey, pollIntervalMs])
   return polled
 }
 

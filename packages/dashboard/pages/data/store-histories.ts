@@ -23,14 +23,15 @@ const intervalMs = 10_000
 export function useStoreHistories(
   storeIds: readonly number[],
   lookbackMs: number,
-  time?: { readonly fromMs: number; readonly toMs: number },
+  fixedRange?: { readonly fromMs: number; readonly toMs: number },
 ): Polled<readonly StoreHistory[]> {
-  const name = storeIds.length === 0 ? undefined : `${storeIds} ${lookbackMs} ${time?.fromMs} ${time?.toMs}`
+  const requestKey =
+    storeIds.length === 0 ? undefined : `${storeIds} ${lookbackMs} ${fixedRange?.fromMs} ${fixedRange?.toMs}`
   return usePolling(
-    name,
+    requestKey,
     (signal) => {
-      const toMs = time?.toMs ?? Date.now()
-      const query = time === undefined ? `from=${toMs - lookbackMs}` : `from=${time.fromMs}&to=${toMs}`
+      const toMs = fixedRange?.toMs ?? Date.now()
+      const query = fixedRange === undefined ? `from=${toMs - lookbackMs}` : `from=${fixedRange.fromMs}&to=${toMs}`
       return Promise.all(storeIds.map((storeId) => readHistory(storeId, query, signal)))
     },
     intervalMs,

@@ -21,15 +21,15 @@ const maxShownCount = 200
 export const flowControlPage: Page = { name: 'flow-control', title: 'Flow control', Content: FlowControl }
 
 function FlowControl() {
-  const flows: PolledFlowControl = useStoreResponses<FlowControlStatus>('flow-control')
-  const reachable = flows.value?.filter(({ value }) => value !== undefined) ?? []
+  const statuses: PolledFlowControl = useStoreResponses<FlowControlStatus>('flow-control')
+  const reachable = statuses.value?.filter(({ value }) => value !== undefined) ?? []
   const selected = reachable.find(({ storeId }) => String(storeId) === urlParam('store')) ?? reachable[0]
   return (
     <>
-      <Stores flows={flows} selectedId={selected?.storeId} />
+      <Stores flows={statuses} selectedId={selected?.storeId} />
       {selected?.value !== undefined && (
         <>
-          <FlowCharts flow={selected.value} storeId={selected.storeId} receivedAtMs={flows.receivedAtMs!} />
+          <FlowCharts flow={selected.value} storeId={selected.storeId} receivedAtMs={statuses.receivedAtMs!} />
           <FlowControlEvents flow={selected.value} storeId={selected.storeId} />
         </>
       )}
@@ -73,7 +73,7 @@ function Stores({ flows, selectedId }: { readonly flows: PolledFlowControl; read
   )
 }
 
-interface StoreFlow {
+interface StoreFlowControlProps {
   readonly flow: FlowControlStatus
   readonly storeId: number
 }
@@ -82,7 +82,7 @@ interface StoreFlow {
  * Charts of one store's write limit and compaction backlog. @param receivedAtMs when `flow` was received, in Unix
  * milliseconds
  */
-function FlowCharts({ flow, storeId, receivedAtMs }: StoreFlow & { readonly receivedAtMs: number }) {
+function FlowCharts({ flow, storeId, receivedAtMs }: StoreFlowControlProps & { readonly receivedAtMs: number }) {
   const { times, bytesPerSecond, pendingBytes, level0Files } = useMemo(
     () => toFlowSeries(flow, receivedAtMs),
     [flow, receivedAtMs],
@@ -122,9 +122,9 @@ function FlowCharts({ flow, storeId, receivedAtMs }: StoreFlow & { readonly rece
   )
 }
 
-function FlowControlEvents({ flow: { steps }, storeId }: StoreFlow) {
+function FlowControlEvents({ flow: { steps }, storeId }: StoreFlowControlProps) {
   const shown = steps
-    .map((step, index) => ({ ...step, index }))
+    .map((event, index) => ({ ...event, index }))
     .slice(-maxShownCount)
     .reverse()
   return (

@@ -47,7 +47,7 @@ export interface FlowSeries {
 /** Converts the flow control events to series that extend to `nowMs` (Unix milliseconds). */
 export function toFlowSeries(flow: FlowControlStatus, nowMs: number): FlowSeries {
   const points = [
-    ...flow.steps.map((step) => ({ ...step, seconds: Date.parse(step.time) / 1000 })),
+    ...flow.steps.map((event) => ({ ...event, seconds: Date.parse(event.time) / 1000 })),
     { ...flow, seconds: nowMs / 1000 },
   ]
   // If several events share a millisecond, keep only the last.

@@ -16,7 +16,7 @@ interface StepChartProps {
 const heightPx = 150
 const axisWidthPx = 76
 /** Minimum spacing between ticks on the time axis: the width of a date and time label. */
-const timeSpacePx = 150
+const timeTickSpacingPx = 150
 /** Tick increments that give round byte sizes. */
 const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
@@ -44,7 +44,7 @@ export function StepChart({ title, summary, times, values, formatValue }: StepCh
         cursor: { sync: { key: 'flow-control' }, drag: { x: false, y: false } },
         scales: { y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 1] } },
         axes: [
-          { ...axis, space: timeSpacePx, values: (_plot, ticks) => ticks.map((tick) => formatTime(tick * 1000)) },
+          { ...axis, space: timeTickSpacingPx, values: (_plot, ticks) => ticks.map((tick) => formatTime(tick * 1000)) },
           {
             ...axis,
             size: axisWidthPx,
@@ -68,12 +68,12 @@ export function StepChart({ title, summary, times, values, formatValue }: StepCh
     plot.current = chart
     const resizeObserver = new ResizeObserver(() => chart.setSize({ width: width(), height: heightPx }))
     resizeObserver.observe(element)
-    const scheme = matchMedia('(prefers-color-scheme: dark)')
+    const darkModeQuery = matchMedia('(prefers-color-scheme: dark)')
     const redraw = () => chart.redraw(false)
-    scheme.addEventListener('change', redraw)
+    darkModeQuery.addEventListener('change', redraw)
     return () => {
       resizeObserver.disconnect()
-      scheme.removeEventListener('change', redraw)
+      darkModeQuery.removeEventListener('change', redraw)
       chart.destroy()
     }
   }, [])

@@ -25,7 +25,7 @@ interface HeatmapChartProps {
 /** A drag of at most this many pixels counts as a click. */
 const maxClickPixels = 4
 
-const arrows: Readonly<Record<string, readonly [right: number, down: number]>> = {
+const arrowKeyDeltas: Readonly<Record<string, readonly [right: number, down: number]>> = {
   ArrowLeft: [-1, 0],
   ArrowRight: [1, 0],
   ArrowUp: [0, -1],
@@ -40,7 +40,7 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
   const { canvas, size } = useCanvas(model, view)
   const [selection, setSelection] = useState<HeatmapSelection>()
   const [dragStart, setDragStart] = useState<{ readonly x: number; readonly y: number }>()
-  const text = useMemo(() => describeHeatmap(model, view.type), [model, view.type])
+  const description = useMemo(() => describeHeatmap(model, view.type), [model, view.type])
   const [rows, columns] = useMemo(() => [rowPoints(model), timePoints(model)], [model])
   // Decode the keys once, not on every mouse move.
   const maxTickCount = Math.max(1, Math.floor(size.height / 24))
@@ -51,8 +51,8 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
   }
 
   const select = ({ column, row }: HeatmapCell) => updateUrl({ at: model.times[column]!, key: model.keys[row]! })
-  const zoom = (to: HeatmapSelection) => {
-    const { fromMs, toMs, startKey, endKey } = rangeOf(model, to)
+  const zoom = (area: HeatmapSelection) => {
+    const { fromMs, toMs, startKey, endKey } = rangeOf(model, area)
     setSelection(undefined)
     updateUrl({ from: fromMs, to: toMs, k0: startKey || undefined, k1: endKey || undefined })
   }
@@ -69,7 +69,7 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
   }
   const onPointerMove = (event: PointerEvent) => {
     const cursor = cellOf(event)
-    setSelection((before) => ({ anchor: dragStart === undefined ? cursor : (before?.anchor ?? cursor), cursor }))
+    setSelection((previous) => ({ anchor: dragStart === undefined ? cursor : (previous?.anchor ?? cursor), cursor }))
   }
   const onPointerUp = (event: PointerEvent) => {
     if (dragStart === undefined || selection === undefined) return
@@ -84,9 +84,9 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
   }
   const onKeyDown = (event: KeyboardEvent) => {
     const cursor = selection?.cursor ?? selected ?? { column: model.times.length - 2, row: 0 }
-    const arrow = arrows[event.key]
-    if (arrow !== undefined) {
-      const next = selection === undefined ? cursor : moveCursor(model, cursor, ...arrow)
+    const delta = arrowKeyDeltas[event.key]
+    if (delta !== undefined) {
+      const next = selection === undefined ? cursor : moveCursor(model, cursor, ...delta)
       setSelection({ anchor: event.shiftKey ? (selection?.anchor ?? cursor) : next, cursor: next })
     } else if (event.key === 'Enter') {
       const isArea =
@@ -110,7 +110,7 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
         <canvas
           ref={canvas}
           role="img"
-          aria-label={text}
+          aria-label={description}
           aria-describedby="heatmap-keys"
           tabIndex={0}
           onPointerDown={onPointerDown}

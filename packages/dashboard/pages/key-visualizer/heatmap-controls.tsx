@@ -13,19 +13,19 @@ export function HeatmapControls({ view }: { readonly view: HeatmapView }) {
         label="Time"
         value={view.span}
         options={toSelectOptions(spans)}
-        change={(span) => ({ span, from: undefined, to: undefined })}
+        toUrlChange={(span) => ({ span, from: undefined, to: undefined })}
       />
       <UrlSelect
         label="Metric"
         value={view.type}
         options={toSelectOptions(trafficTypes)}
-        change={(type) => ({ type })}
+        toUrlChange={(type) => ({ type })}
       />
       <UrlSelect
         label="Colors"
         value={view.palette}
         options={toSelectOptions(palettes)}
-        change={(palette) => ({ palette })}
+        toUrlChange={(palette) => ({ palette })}
       />
       <Field label="Brightness">
         <input

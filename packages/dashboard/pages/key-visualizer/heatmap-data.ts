@@ -24,7 +24,7 @@ export function useHeatmap(view: HeatmapView): Polled<HeatmapModel> {
         setPolled({ value: toHeatmapModel(response), receivedAtMs: Date.now(), error: undefined })
       } catch (error) {
         if (abortController.signal.aborted) return
-        setPolled((before) => ({ ...before, error: error instanceof Error ? error.message : String(error) }))
+        setPolled((previous) => ({ ...previous, error: error instanceof Error ? error.message : String(error) }))
       }
     }
     void poll()

@@ -87,17 +87,17 @@ export function pixelLevels(
   model: Pick<HeatmapModel, 'times' | 'columns' | 'rowSums' | 'maxRate'>,
   { width, height }: ImageSize,
 ): Float32Array {
-  const lines = columnLevels(model, height)
+  const scanlines = columnLevels(model, height)
   const columnCount = model.columns.length
-  const spans = Array.from({ length: width }, (_, x) => columnsAt(model.times, x / width, (x + 1) / width))
-  const [firstColumns, lastColumns] = [0, 1].map((side) => Int32Array.from(spans, (span) => span[side]!))
+  const columnRanges = Array.from({ length: width }, (_, x) => columnsAt(model.times, x / width, (x + 1) / width))
+  const [firstColumns, lastColumns] = [0, 1].map((side) => Int32Array.from(columnRanges, (span) => span[side]!))
   const levels = new Float32Array(width * height)
   for (let y = 0; y < height; y++) {
-    const line = y * columnCount
+    const scanlineOffset = y * columnCount
     for (let x = 0; x < width; x++) {
       let level = noDataLevel
       for (let column = firstColumns![x]!; column <= lastColumns![x]!; column++) {
-        if (lines[line + column]! > level) level = lines[line + column]!
+        if (scanlines[scanlineOffset + column]! > level) level = scanlines[scanlineOffset + column]!
       }
       levels[y * width + x] = level
     }
@@ -110,9 +110,9 @@ export function colorize(
   levels: Float32Array,
   { palette, brightness }: { readonly palette: PaletteName; readonly brightness: number },
 ): Uint32Array<ArrayBuffer> {
-  const table = paletteColors(palette)
+  const colors = paletteColors(palette)
   const pixels = new Uint32Array(levels.length)
-  for (let at = 0; at < levels.length; at++) pixels[at] = table[colorIndex(levels[at]!, brightness)]!
+  for (let index = 0; index < levels.length; index++) pixels[index] = colors[colorIndex(levels[index]!, brightness)]!
   return pixels
 }
 
@@ -121,18 +121,18 @@ function columnLevels(
   { columns, rowSums, maxRate }: Pick<HeatmapModel, 'columns' | 'rowSums' | 'maxRate'>,
   height: number,
 ): Float32Array {
-  const rows = Int32Array.from({ length: height + 1 }, (_, y) => Math.floor((y * rowSums.length) / height))
-  const lines = new Float32Array(height * columns.length).fill(noDataLevel)
+  const firstRows = Int32Array.from({ length: height + 1 }, (_, y) => Math.floor((y * rowSums.length) / height))
+  const scanlines = new Float32Array(height * columns.length).fill(noDataLevel)
   columns.forEach((column, index) => {
     if (column === undefined) return
     for (let y = 0; y < height; y++) {
-      let row = rows[y]!
+      let row = firstRows[y]!
       let max = column[row]!
-      while (++row < rows[y + 1]!) if (column[row]! > max) max = column[row]!
-      lines[y * columns.length + index] = levelOf(max, maxRate)
+      while (++row < firstRows[y + 1]!) if (column[row]! > max) max = column[row]!
+      scanlines[y * columns.length + index] = levelOf(max, maxRate)
     }
   })
-  return lines
+  return scanlines
 }
 
 /**

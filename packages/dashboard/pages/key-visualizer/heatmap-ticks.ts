@@ -32,13 +32,13 @@ const timeSteps = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440, 2880, 10_0
 /** Returns the time axis labels at round times. @param offsetMinutes as returned by `Date.getTimezoneOffset` */
 export function timeTicks(fromMs: number, toMs: number, maxCount: number, offsetMinutes: number): Tick[] {
   const minutes = (toMs - fromMs) / 60_000
-  const step = (timeSteps.find((candidate) => minutes / candidate <= maxCount) ?? timeSteps.at(-1)!) * 60_000
+  const stepMs = (timeSteps.find((candidate) => minutes / candidate <= maxCount) ?? timeSteps.at(-1)!) * 60_000
   const offsetMs = offsetMinutes * 60_000
   const ticks: Tick[] = []
-  for (let local = Math.ceil((fromMs - offsetMs) / step) * step; local + offsetMs <= toMs; local += step) {
-    const [day, time] = new Date(local).toISOString().split('T')
-    const text = step >= 1_440 * 60_000 || local % 86_400_000 === 0 ? day!.slice(5) : time!.slice(0, 5)
-    ticks.push({ position: (local + offsetMs - fromMs) / (toMs - fromMs), text })
+  for (let localMs = Math.ceil((fromMs - offsetMs) / stepMs) * stepMs; localMs + offsetMs <= toMs; localMs += stepMs) {
+    const [day, time] = new Date(localMs).toISOString().split('T')
+    const text = stepMs >= 1_440 * 60_000 || localMs % 86_400_000 === 0 ? day!.slice(5) : time!.slice(0, 5)
+    ticks.push({ position: (localMs + offsetMs - fromMs) / (toMs - fromMs), text })
   }
   return ticks
 }

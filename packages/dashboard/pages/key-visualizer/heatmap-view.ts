@@ -44,17 +44,17 @@ export interface HeatmapView {
 }
 
 /** Reads the view from the URL parameters, ignoring invalid values. */
-export function parseHeatmapView(read: (name: string) => string | undefined): HeatmapView {
+export function parseHeatmapView(getParam: (name: string) => string | undefined): HeatmapView {
   const choice = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, fallback: T): T => {
-    const value = read(name)
+    const value = getParam(name)
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : fallback
   }
   const integer = (name: string) => {
-    const text = read(name) ?? ''
+    const text = getParam(name) ?? ''
     return /^\d{1,15}$/.test(text) ? Number(text) : undefined
   }
   const hex = (name: string) => {
-    const text = read(name) ?? ''
+    const text = getParam(name) ?? ''
     return /^([0-9a-f]{2})*$/.test(text) ? text : ''
   }
   const [fromMs, toMs, timeMs] = [integer('from'), integer('to'), integer('at')]
@@ -66,7 +66,7 @@ export function parseHeatmapView(read: (name: string) => string | undefined): He
     type: choice('type', trafficTypes, 'integration'),
     palette: choice('palette', palettes, 'fire'),
     brightness: Math.min(integer('bright') ?? 0, maxBrightness),
-    separator: read('sep') ?? '',
+    separator: getParam('sep') ?? '',
     cell: timeMs === undefined ? undefined : { timeMs, key: hex('key') },
   }
 }

@@ -7,7 +7,7 @@ const maxPointCount = 400
 export function rowPoints({ rowSums }: Pick<HeatmapModel, 'rowSums'>): number[] {
   const count = Math.min(rowSums.length, maxPointCount)
   return Array.from({ length: count }, (_, point) => {
-    const [from, to] = [point, point + 1].map((at) => Math.floor((at * rowSums.length) / count))
+    const [from, to] = [point, point + 1].map((index) => Math.floor((index * rowSums.length) / count))
     return Math.max(...rowSums.subarray(from, to))
   })
 }
@@ -28,12 +28,12 @@ interface MarginalHistogramProps {
 
 /** Row or column totals beside the heatmap. The table and the summary give the same information as text. */
 export function MarginalHistogram({ points, axis }: MarginalHistogramProps) {
-  const top = Math.max(...points, 1)
-  const [along, across, box] =
+  const maxValue = Math.max(...points, 1)
+  const [along, across, viewBox] =
     axis === 'rows' ? ['V', 'H', `0 0 100 ${points.length}`] : ['H', 'V', `0 0 ${points.length} 100`]
-  const bars = points.map((value, index) => `${across}${((value / top) * 100).toFixed(1)}${along}${index + 1}`)
+  const bars = points.map((value, index) => `${across}${((value / maxValue) * 100).toFixed(1)}${along}${index + 1}`)
   return (
-    <svg class={`heatmap-sums heatmap-${axis}`} viewBox={box} preserveAspectRatio="none" aria-hidden="true">
+    <svg class={`heatmap-sums heatmap-${axis}`} viewBox={viewBox} preserveAspectRatio="none" aria-hidden="true">
       <path d={`M0 0${bars.join('')}${across}0Z`} />
     </svg>
   )

@@ -16,9 +16,9 @@ const groupBytes = 9
  * mode and keyspace. API V1 raw keys are not encoded.
  */
 export function decodeRegionKey(hex: string): RegionKey {
-  const stored = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
-  const decoded = decodeGroups(stored)
-  const key = decoded ?? stored
+  const encoded = Uint8Array.from(hex.match(/../g) ?? [], (digits) => Number.parseInt(digits, 16))
+  const decoded = decodeMemcomparable(encoded)
+  const key = decoded ?? encoded
   // An API V1 user key may also start with `r` or `x`. To avoid mistaking it for an API V2 key, also require the next
   // byte to be zero. That byte is the high byte of the keyspace ID, which is zero for IDs below 65,536.
   const isV2 = decoded !== undefined && key.length >= 4 && (key[0] === 0x72 || key[0] === 0x78) && key[1] === 0
@@ -37,14 +37,14 @@ export function formatBoundary(hex: string, isEnd = false): string {
  * Decodes a memcomparable key. Returns `undefined` if the bytes are not in that format. The final group of a long key
  * may be missing, because the heatmap truncates keys.
  */
-function decodeGroups(stored: Uint8Array): Uint8Array | undefined {
-  if (stored.length === 0 || stored.length % groupBytes !== 0) return undefined
+function decodeMemcomparable(encoded: Uint8Array): Uint8Array | undefined {
+  if (encoded.length === 0 || encoded.length % groupBytes !== 0) return undefined
   const key: number[] = []
-  for (let at = 0; at < stored.length; at += groupBytes) {
-    const paddingCount = 0xff - stored[at + groupBytes - 1]!
-    const isLast = at + groupBytes === stored.length
+  for (let offset = 0; offset < encoded.length; offset += groupBytes) {
+    const paddingCount = 0xff - encoded[offset + groupBytes - 1]!
+    const isLast = offset + groupBytes === encoded.length
     if (paddingCount > 8 || (paddingCount > 0 && !isLast)) return undefined
-    const group = stored.subarray(at, at + groupBytes - 1)
+    const group = encoded.subarray(offset, offset + groupBytes - 1)
     if (group.subarray(8 - paddingCount).some((byte) => byte !== 0)) return undefined
     key.push(...group.subarray(0, 8 - paddingCount))
   }
@@ -79,8 +79,8 @@ export function keyGroups(texts: readonly string[], separator: string): KeyGroup
   const maxDepth = Math.max(...parts.map(({ length }) => length))
   for (let depth = 1; ; depth++) {
     const groups: KeyGroup[] = []
-    parts.forEach((list, row) => {
-      const label = list.slice(0, depth).join(separator)
+    parts.forEach((segments, row) => {
+      const label = segments.slice(0, depth).join(separator)
       const last = groups.at(-1)
       if (last?.label === label) groups[groups.length - 1] = { ...last, endRow: row + 1 }
       else groups.push({ label, startRow: row, endRow: row + 1 })

@@ -15,7 +15,7 @@ interface RegionList {
 /** Looks up the regions of keys in PD. Keys that PD cannot locate are omitted. @param keys hex-encoded keys */
 export function useRegionLocations(keys: readonly string[]): ReadonlyMap<string, RegionLocation> {
   const [locations, setLocations] = useState<ReadonlyMap<string, RegionLocation>>(new Map())
-  const joined = keys.join()
+  const joinedKeys = keys.join()
   useEffect(() => {
     const abortController = new AbortController()
     const find = async (key: string) => {
@@ -31,6 +31,6 @@ export function useRegionLocations(keys: readonly string[]): ReadonlyMap<string,
       if (!abortController.signal.aborted) setLocations(new Map(found.filter((entry) => entry !== undefined)))
     })
     return () => abortController.abort()
-  }, [joined])
+  }, [joinedKeys])
   return locations
 }

@@ -7,7 +7,7 @@ import { bucketAt, type HeatmapModel, type HeatmapResponse, toHeatmapModel } fro
 import { type HeatmapView, heatmapPath, type TrafficType, trafficTypes } from './heatmap-view.ts'
 import { useRegionLocations } from './region-location.ts'
 
-const types = (Object.keys(trafficTypes) as TrafficType[]).filter((type) => type !== 'integration')
+const detailTypes = (Object.keys(trafficTypes) as TrafficType[]).filter((type) => type !== 'integration')
 
 interface SelectedCellProps {
   readonly model: HeatmapModel
@@ -32,7 +32,9 @@ export function SelectedCell({ model, view }: SelectedCellProps) {
   const details: readonly (readonly [string, string])[] = [
     ['Keys', formatKeyRange(model, row)],
     ['Time', formatTimeRange(fromMs, toMs)],
-    ...types.map((type, index) => [trafficTypes[type].title, rates ? formatRate(type, rates[index]!) : '…'] as const),
+    ...detailTypes.map(
+      (type, index) => [trafficTypes[type].title, rates ? formatRate(type, rates[index]!) : '…'] as const,
+    ),
   ]
   const copy = async () => {
     const hex = `Keys in hex: ${startKey || '-'} … ${endKey || '-'}`
@@ -87,7 +89,7 @@ function useRates(view: HeatmapView): readonly number[] | undefined {
   useEffect(() => {
     const abortController = new AbortController()
     setRates(undefined)
-    const requests = types.map((type) =>
+    const requests = detailTypes.map((type) =>
       readJson<HeatmapResponse>(heatmapPath({ ...view, type }, 0), abortController.signal),
     )
     Promise.all(requests).then(

@@ -38,7 +38,7 @@ function Data() {
           Escape a binary byte as <code>\x00</code>, and a backslash as <code>\\</code>.
         </p>
       </section>
-      {view.key !== undefined && <KeyDetailsPanel view={view} toLatin1={view.key} />}
+      {view.key !== undefined && <KeyDetailsPanel view={view} escapedKey={view.key} />}
       <Keys keys={keys} view={view} />
     </>
   )

@@ -7,7 +7,7 @@ import { Table } from '../ui/table.tsx'
 import { formatTime, timestampMs } from '../ui/time-format.ts'
 import { KeyEditor } from './key-editor.tsx'
 import { formats, type KeysView, keyPath } from './keys-view.ts'
-import { LockNote } from './lock-note.tsx'
+import { LockNotice } from './lock-notice.tsx'
 import { formatPreview, formatValue, type StoredValue } from './value-format.ts'
 
 /** The response to `GET data/key`. */
@@ -28,22 +28,22 @@ export interface KeyDetails {
 interface KeyDetailsPanelProps {
   readonly view: KeysView
   /** The key as an escaped string, as the user types it. */
-  readonly toLatin1: string
+  readonly escapedKey: string
 }
 
 const pollIntervalMs = 15_000
 
 /** Shows a key's value and, for a transactional key, its lock and versions. */
-export function KeyDetailsPanel({ view, toLatin1 }: KeyDetailsPanelProps) {
-  const request = keyPath(view, toLatin1, 'key')
-  const download = keyPath(view, toLatin1, 'value')
+export function KeyDetailsPanel({ view, escapedKey }: KeyDetailsPanelProps) {
+  const request = keyPath(view, escapedKey, 'key')
+  const download = keyPath(view, escapedKey, 'value')
   const polled = usePolled<KeyDetails>('path' in request ? request.path : undefined, pollIntervalMs)
   const details = 'error' in request ? { ...polled, value: undefined, error: request.error } : polled
   return (
-    <Panel title={`Key ${toLatin1}`} data={details}>
+    <Panel title={`Key ${escapedKey}`} data={details}>
       {({ value, lock, versions, version_count, can_change }) => (
         <>
-          {lock !== null && <LockNote lock={lock} />}
+          {lock !== null && <LockNotice lock={lock} />}
           {value === null ? (
             <p>The key has no value.</p>
           ) : (
@@ -84,10 +84,15 @@ export function KeyDetailsPanel({ view, toLatin1 }: KeyDetailsPanelProps) {
                 { title: 'Type', cell: ({ kind }) => kind },
                 { title: 'Commit timestamp', cell: ({ commit_ts }) => <span class="key">{commit_ts}</span> },
                 { title: 'Start timestamp', cell: ({ start_ts }) => <span class="key">{start_ts}</span> },
-                { title: 'Size', cell: ({ value: old }) => old && formatBytes(old.byte_count), isNumber: true },
+                {
+                  title: 'Size',
+                  cell: ({ value: versionValue }) => versionValue && formatBytes(versionValue.byte_count),
+                  isNumber: true,
+                },
                 {
                   title: 'Value',
-                  cell: ({ value: old }) => old && <span class="value-start">{formatPreview(old)}</span>,
+                  cell: ({ value: versionValue }) =>
+                    versionValue && <span class="value-start">{formatPreview(versionValue)}</span>,
                 },
               ]}
               rows={versions}
@@ -100,7 +105,7 @@ export function KeyDetailsPanel({ view, toLatin1 }: KeyDetailsPanelProps) {
               Showing the newest {versions.length} of {version_count} versions.
             </p>
           )}
-          {can_change && <KeyEditor view={view} toLatin1={toLatin1} value={value} />}
+          {can_change && <KeyEditor view={view} escapedKey={escapedKey} value={value} />}
           <p>
             <Link to={urlWith({ key: undefined })}>Close</Link>
           </p>

@@ -6,7 +6,7 @@ import { formatValue, type StoredValue } from './value-format.ts'
 
 interface KeyEditorProps {
   readonly view: KeysView
-  readonly toLatin1: string
+  readonly escapedKey: string
   readonly value: StoredValue | null
 }
 
@@ -14,15 +14,15 @@ interface KeyEditorProps {
  * Writes a new value, or deletes the key after confirmation. Truncated values cannot be edited, because saving would
  * lose the rest.
  */
-export function KeyEditor({ view, toLatin1, value }: KeyEditorProps) {
+export function KeyEditor({ view, escapedKey, value }: KeyEditorProps) {
   const [status, setStatus] = useState<string>()
   const [isConfirming, setConfirming] = useState(false)
   const isComplete = value === null || value.start.length / 2 === value.byte_count
-  const target = keyPath(view, toLatin1, 'key')
-  const change = async (method: 'PUT' | 'DELETE', typed = '') => {
+  const target = keyPath(view, escapedKey, 'key')
+  const sendMutation = async (method: 'PUT' | 'DELETE', input = '') => {
     if ('error' in target) return
     try {
-      const body = method === 'PUT' ? JSON.stringify({ value: toHex(fromEscapedText(typed)) }) : undefined
+      const body = method === 'PUT' ? JSON.stringify({ value: toHex(fromEscapedText(input)) }) : undefined
       await apiFetch(target.path, undefined, { method, ...(body === undefined ? {} : { body }) })
       setStatus(method === 'PUT' ? 'Value saved.' : 'Key deleted.')
     } catch (error) {
@@ -32,9 +32,9 @@ export function KeyEditor({ view, toLatin1, value }: KeyEditorProps) {
   }
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
-    const typed = new FormData(event.currentTarget as HTMLFormElement).get('value') as string
+    const input = new FormData(event.currentTarget as HTMLFormElement).get('value') as string
     // Forms submit line breaks as CRLF.
-    void change('PUT', typed.replaceAll('\r\n', '\n'))
+    void sendMutation('PUT', input.replaceAll('\r\n', '\n'))
   }
   return (
     <form class="key-editor" onSubmit={submit}>
@@ -52,7 +52,7 @@ export function KeyEditor({ view, toLatin1, value }: KeyEditorProps) {
         </>
       )}
       {isConfirming ? (
-        <button type="button" onClick={() => void change('DELETE')}>
+        <button type="button" onClick={() => void sendMutation('DELETE')}>
           Confirm deletion
         </button>
       ) : (

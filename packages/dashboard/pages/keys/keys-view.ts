@@ -29,18 +29,18 @@ export interface KeysView {
 }
 
 /** Reads the view from the URL parameters. */
-export function parseKeysView(read: (name: string) => string | undefined): KeysView {
+export function parseKeysView(getParam: (name: string) => string | undefined): KeysView {
   const oneOf = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>, fallback: T): T => {
-    const value = read(name)
+    const value = getParam(name)
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : fallback
   }
   return {
     mode: oneOf('mode', modes, 'raw'),
-    keyspace: read('keyspace') ?? '',
-    prefix: read('prefix') ?? '',
-    startKey: read('start') ?? '',
-    endKey: read('end') ?? '',
-    key: read('key') || undefined,
+    keyspace: getParam('keyspace') ?? '',
+    prefix: getParam('prefix') ?? '',
+    startKey: getParam('start') ?? '',
+    endKey: getParam('end') ?? '',
+    key: getParam('key') || undefined,
     format: oneOf('format', formats, 'text'),
   }
 }
@@ -76,9 +76,9 @@ export function keyPath({ mode, keyspace }: KeysView, key: string, resource: 'ke
   )
 }
 
-function tryBuildPath(path: () => string): DataPath {
+function tryBuildPath(buildPath: () => string): DataPath {
   try {
-    return { path: path() }
+    return { path: buildPath() }
   } catch (error) {
     if (error instanceof InvalidEscapeError) return { error: error.message }
     throw error

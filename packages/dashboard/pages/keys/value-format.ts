@@ -34,9 +34,9 @@ export function formatPreview({ start, byte_count }: StoredValue): string {
 function formatText(bytes: Uint8Array): string {
   const lines: string[] = []
   let from = 0
-  for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, from)) {
-    lines.push(toEscapedText(bytes.subarray(from, at)))
-    from = at + 1
+  for (let newlineIndex = bytes.indexOf(newline); newlineIndex >= 0; newlineIndex = bytes.indexOf(newline, from)) {
+    lines.push(toEscapedText(bytes.subarray(from, newlineIndex)))
+    from = newlineIndex + 1
   }
   return [...lines, toEscapedText(bytes.subarray(from))].join('\n')
 }
@@ -44,11 +44,13 @@ function formatText(bytes: Uint8Array): string {
 /** Formats a hex dump: each line has the offset, 16 bytes, and their ASCII characters. */
 function formatHexDump(bytes: Uint8Array): string {
   const lines: string[] = []
-  for (let at = 0; at < bytes.length; at += hexLineBytes) {
-    const part = bytes.subarray(at, at + hexLineBytes)
-    const digits = Array.from(part, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
-    const text = Array.from(part, (byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join('')
-    lines.push(`${at.toString(16).padStart(6, '0')}  ${digits.padEnd(hexLineBytes * 3 - 1)}  ${text}`)
+  for (let offset = 0; offset < bytes.length; offset += hexLineBytes) {
+    const lineBytes = bytes.subarray(offset, offset + hexLineBytes)
+    const digits = Array.from(lineBytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
+    const text = Array.from(lineBytes, (byte) => (byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : '.')).join(
+      '',
+    )
+    lines.push(`${offset.toString(16).padStart(6, '0')}  ${digits.padEnd(hexLineBytes * 3 - 1)}  ${text}`)
   }
   return lines.join('\n')
 }

@@ -51,7 +51,7 @@ export function checkClusterHealth(
   histories: readonly StoreHistory[],
   profiles: readonly StoreResponse<ProfileList>[] = [],
 ): HealthFinding[] {
-  const all = [
+  const findings = [
     ...(cluster === undefined ? [] : [...checkStores(cluster), ...checkRegions(cluster)]),
     ...histories.flatMap(({ storeId, report }) => (report === undefined ? [] : checkStoreMetrics(storeId, report))),
     ...(cluster === undefined ? [] : checkStatusPorts(cluster, histories)),
@@ -60,7 +60,7 @@ export function checkClusterHealth(
     ...profiles.flatMap(({ storeId, value }) => checkProfiling(storeId, value?.profiles[0])),
   ]
   const order = ['danger', 'warning', 'note']
-  return all.sort((left, right) => order.indexOf(left.severity) - order.indexOf(right.severity))
+  return findings.sort((left, right) => order.indexOf(left.severity) - order.indexOf(right.severity))
 }
 
 const isUnreachable = (state: string) => state === 'Disconnected' || state === 'Down'
@@ -236,12 +236,12 @@ function checkClockSkew(histories: readonly StoreHistory[]): HealthFinding[] {
   )
   const worst = pairs.sort((left, right) => right.skewMs - left.skewMs)[0]
   if (worst === undefined || worst.skewMs <= maxClockSkewMs) return []
-  const gap =
+  const skewText =
     worst.skewMs < 10_000 ? `${(worst.skewMs / 1000).toFixed(1)} seconds` : `${Math.round(worst.skewMs / 1000)} seconds`
   return [
     {
       severity: 'warning',
-      message: `The clocks of store ${worst.left.storeId} and store ${worst.right.storeId} are ${gap} apart.`,
+      message: `The clocks of store ${worst.left.storeId} and store ${worst.right.storeId} are ${skewText} apart.`,
       help: 'Synchronize both with NTP. Otherwise keys with a TTL expire too early or too late.',
       reference: 'timedatectl',
     },
@@ -249,12 +249,15 @@ function checkClockSkew(histories: readonly StoreHistory[]): HealthFinding[] {
 }
 
 function checkVersions(histories: readonly StoreHistory[]): HealthFinding[] {
-  const stores = new Map<string, number[]>()
+  const storeIdsByVersion = new Map<string, number[]>()
   for (const { storeId, report } of histories) {
-    if (report !== undefined) stores.set(report.version, [...(stores.get(report.version) ?? []), storeId])
+    if (report !== undefined)
+      storeIdsByVersion.set(report.version, [...(storeIdsByVersion.get(report.version) ?? []), storeId])
   }
-  if (stores.size < 2) return []
-  const versions = [...stores].map(([version, ids]) => `${version} on ${ids.map((id) => `store ${id}`).join(', ')}`)
+  if (storeIdsByVersion.size < 2) return []
+  const versions = [...storeIdsByVersion].map(
+    ([version, ids]) => `${version} on ${ids.map((id) => `store ${id}`).join(', ')}`,
+  )
   const help = 'This is expected during an upgrade. Otherwise install the same version everywhere.'
   return [{ severity: 'note', message: `Stores run different versions: ${versions.join('; ')}.`, help }]
 }

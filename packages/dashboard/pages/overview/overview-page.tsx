@@ -106,20 +106,20 @@ function MissingStores({ histories }: { readonly histories: readonly StoreHistor
 }
 
 function OverviewCharts({ histories }: { readonly histories: readonly StoreHistory[] }) {
-  const kinds = busiestCommands(histories)
+  const commandTypes = busiestCommands(histories)
   const peakStoreFinder = (metric: string) => (timeMs: number) => findPeakStore(histories, metric, timeMs)
   return (
     <div class="chart-grid">
       <TimeSeriesChart
         title="Requests per second"
-        seriesSet={seriesByCommand(histories, kinds, 'rate')}
+        seriesSet={seriesByCommand(histories, commandTypes, 'rate')}
         format={formatCount}
         getProfileStore={peakStoreFinder('rate:')}
         emptyText="No requests in this time range."
       />
       <TimeSeriesChart
         title="P99 latency"
-        seriesSet={seriesByCommand(histories, kinds, 'p99_ms')}
+        seriesSet={seriesByCommand(histories, commandTypes, 'p99_ms')}
         format={formatMs}
         getProfileStore={peakStoreFinder('p99_ms:')}
         emptyText="No requests in this time range."

@@ -58,8 +58,8 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
   const [hoveredId, setHoveredId] = useState<string>()
   const indexOf = (id: string | undefined) => boxes.findIndex((box) => box.id === id)
   // The selected box can disappear after a zoom or when new profiles are loaded. The root is then selected instead.
-  const at = Math.max(0, indexOf(selectedId))
-  const shown = boxes[indexOf(hoveredId)] ?? boxes[at]!
+  const selectedIndex = Math.max(0, indexOf(selectedId))
+  const describedBox = boxes[indexOf(hoveredId)] ?? boxes[selectedIndex]!
   const zoomTo = (id: string) => {
     setSelectedId(id)
     updateUrl({ zoom: id === rootId ? undefined : id })
@@ -67,11 +67,11 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
   const onKeyDown = (event: KeyboardEvent) => {
     const direction = directionByKey[event.key]
     if (direction !== undefined) {
-      const box = boxes[findNeighborBox(boxes, at, direction)]!
+      const box = boxes[findNeighborBox(boxes, selectedIndex, direction)]!
       setSelectedId(box.id)
       setHoveredId(undefined)
       document.getElementById(elementId(box.id))?.scrollIntoView({ block: 'nearest' })
-    } else if (event.key === 'Enter') zoomTo(boxes[at]!.id)
+    } else if (event.key === 'Enter') zoomTo(boxes[selectedIndex]!.id)
     else if (event.key === 'Escape') zoomTo(rootId)
     else return
     event.preventDefault()
@@ -84,7 +84,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
   return (
     <div class="flame">
       <p class="flame-about">
-        {describeBox(kind, shown.node, root)}
+        {describeBox(kind, describedBox.node, root)}
         {search !== '' && (
           <span class="muted">
             {' '}
@@ -98,7 +98,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         tabIndex={0}
         aria-label="Flame graph"
         aria-describedby="flame-keys"
-        aria-activedescendant={elementId(boxes[at]!.id)}
+        aria-activedescendant={elementId(boxes[selectedIndex]!.id)}
         style={{ height: `${(boxes.at(-1)!.depth + 1) * rowPixels}px` }}
         onKeyDown={onKeyDown}
         onPointerOver={(event) => setHoveredId(boxIdUnderPointer(event))}
@@ -109,7 +109,7 @@ export function FlameGraph({ root, kind, zoom, search }: FlameGraphProps) {
         }}
       >
         {boxElements}
-        <FocusOutline box={boxes[at]!} />
+        <FocusOutline box={boxes[selectedIndex]!} />
       </div>
       <ul class="flame-legend" aria-label="Legend">
         {legends[root.totalBefore === undefined ? 'kinds' : 'changes'].map(([className, text]) => (
@@ -153,7 +153,7 @@ function Boxes({ boxes, kind, search }: BoxesProps) {
           key={box.id}
           id={elementId(box.id)}
           data-box={box.id}
-          class={`flame-box ${classOf(box.node)} ${matchesSearch(box.node, search) ? 'flame-found' : ''}`}
+          class={`flame-box ${colorClassOf(box.node)} ${matchesSearch(box.node, search) ? 'flame-found' : ''}`}
           role="treeitem"
           aria-level={box.depth + 1}
           aria-label={describeBox(kind, box.node, root)}
@@ -166,7 +166,7 @@ function Boxes({ boxes, kind, search }: BoxesProps) {
   )
 }
 
-function classOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
+function colorClassOf({ kind, total, totalBefore, isNoise }: FlameNode): string {
   if (totalBefore === undefined) return `flame-${kind}`
   return isNoise ? 'flame-noise' : total > totalBefore ? 'flame-more' : 'flame-less'
 }

@@ -14,7 +14,7 @@ export interface FlameBox {
   readonly left: number
   readonly width: number
   /** Index of the caller's box, or `undefined` for the root. */
-  readonly caller: number | undefined
+  readonly callerIndex: number | undefined
 }
 
 /** Minimum width of a box, as a fraction of the graph's width. Narrower boxes are omitted. */
@@ -31,14 +31,14 @@ export const rootId = '0'
  */
 export function flameLayout(root: FlameNode, zoom = rootId): FlameBox[] {
   const path = pathTo(root, zoom) ?? []
-  const boxes: FlameBox[] = [{ id: rootId, node: root, depth: 0, left: 0, width: 1, caller: undefined }]
+  const boxes: FlameBox[] = [{ id: rootId, node: root, depth: 0, left: 0, width: 1, callerIndex: undefined }]
   for (const { id, node } of path) {
-    boxes.push({ id, node, depth: boxes.length, left: 0, width: 1, caller: boxes.length - 1 })
+    boxes.push({ id, node, depth: boxes.length, left: 0, width: 1, callerIndex: boxes.length - 1 })
   }
   // Breadth-first: each box appends its callees to the list being iterated.
   for (let index = boxes.length - 1; index < boxes.length; index++) {
     const { id, node, depth, left, width } = boxes[index]!
-    let at = left
+    let calleeLeft = left
     for (const [key, callee] of sortedCallees(node)) {
       const calleeWidth = node.total === 0 ? 0 : (callee.total / node.total) * width
       if (calleeWidth < minWidth) break
@@ -46,11 +46,11 @@ export function flameLayout(root: FlameNode, zoom = rootId): FlameBox[] {
         id: hashCallPath(id, key),
         node: callee,
         depth: depth + 1,
-        left: at,
+        left: calleeLeft,
         width: calleeWidth,
-        caller: index,
+        callerIndex: index,
       })
-      at += calleeWidth
+      calleeLeft += calleeWidth
     }
   }
   return boxes
@@ -82,17 +82,17 @@ function hashCallPath(callerId: string, key: string): string {
 export type FlameDirection = 'caller' | 'callee' | 'previous' | 'next' | 'first'
 
 /** Returns the index of the box next to `boxes[index]` in the given direction, or `index` if there is none. */
-export function findNeighborBox(boxes: readonly FlameBox[], at: number, direction: FlameDirection): number {
-  const { depth, caller } = boxes[at]!
+export function findNeighborBox(boxes: readonly FlameBox[], index: number, direction: FlameDirection): number {
+  const { depth, callerIndex } = boxes[index]!
   if (direction === 'first') return 0
-  if (direction === 'caller') return caller ?? at
+  if (direction === 'caller') return callerIndex ?? index
   if (direction === 'callee') {
-    const callee = boxes.findIndex((box) => box.caller === at)
-    return callee < 0 ? at : callee
+    const callee = boxes.findIndex((box) => box.callerIndex === index)
+    return callee < 0 ? index : callee
   }
   // Boxes of the same depth are adjacent in the list.
-  const neighbor = direction === 'next' ? at + 1 : at - 1
-  return boxes[neighbor]?.depth === depth ? neighbor : at
+  const neighbor = direction === 'next' ? index + 1 : index - 1
+  return boxes[neighbor]?.depth === depth ? neighbor : index
 }
 
 /** Whether a function's name or file contains the search string, ignoring case. */

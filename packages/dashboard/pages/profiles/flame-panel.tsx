@@ -19,7 +19,7 @@ export interface ProfilePanelProps {
   readonly title: string
 }
 
-interface ShownProfiles {
+interface FlamePanelData {
   /** Undefined if the selected time range has no profiles. */
   readonly report: ProfileReport | undefined
   readonly threads: readonly string[]
@@ -35,30 +35,31 @@ export function FlamePanel({
   title,
 }: ProfilePanelProps & { readonly kind: ValueKind }) {
   const { thread, search, zoom } = view
-  const compared = comparedProfiles(view, selected)
-  const idsOf = ({ storeId, isExcluded }: ProfileSelection & { readonly isExcluded?: boolean }) =>
+  const baselineSelection = comparedProfiles(view, selected)
+  const storeIdsOf = ({ storeId, isExcluded }: ProfileSelection & { readonly isExcluded?: boolean }) =>
     storeIds.filter((id) => storeId === undefined || (id === storeId) !== (isExcluded ?? false))
-  const shown = useAsyncValue(
-    JSON.stringify([kind, thread, storeIds, selected, compared]),
-    async (signal): Promise<ShownProfiles> => {
-      const [found, baseline] = await Promise.all([
-        readProfiles(selected, { storeIds: idsOf(selected), kind, thread }, signal),
-        compared && readProfiles(compared, { storeIds: idsOf(compared), kind, thread }, signal),
+  const panelData = useAsyncValue(
+    JSON.stringify([kind, thread, storeIds, selected, baselineSelection]),
+    async (signal): Promise<FlamePanelData> => {
+      const [current, baseline] = await Promise.all([
+        readProfiles(selected, { storeIds: storeIdsOf(selected), kind, thread }, signal),
+        baselineSelection &&
+          readProfiles(baselineSelection, { storeIds: storeIdsOf(baselineSelection), kind, thread }, signal),
       ])
-      const warnings = [...found.warnings, ...(baseline?.warnings ?? [])]
-      if (found.stores.length === 0) return { report: undefined, threads: found.threads, warnings }
+      const warnings = [...current.warnings, ...(baseline?.warnings ?? [])]
+      if (current.stores.length === 0) return { report: undefined, threads: current.threads, warnings }
       const isCompared = baseline !== undefined && baseline.stores.length > 0
       if (baseline !== undefined && !isCompared) warnings.push('There is no profile to compare with')
       const report = await analyzeInWorker({
         kind,
-        stores: found.stores,
+        stores: current.stores,
         baseline: isCompared ? baseline.stores : undefined,
       })
-      return { report, threads: found.threads, warnings }
+      return { report, threads: current.threads, warnings }
     },
   )
   return (
-    <Panel title={title} data={shown}>
+    <Panel title={title} data={panelData}>
       {({ report, threads, warnings }) => (
         <>
           <ProfileControls view={view} selected={selected} storeIds={storeIds} threads={threads} />
@@ -70,7 +71,7 @@ export function FlamePanel({
           {report === undefined ? (
             <p class="muted">No profile for this time range. Profiles are saved at the end of each minute.</p>
           ) : (
-            <div class={`profile ${shown.isLoading ? 'profile-old' : ''}`} aria-busy={shown.isLoading}>
+            <div class={`profile ${panelData.isLoading ? 'profile-old' : ''}`} aria-busy={panelData.isLoading}>
               <div class="profile-tools">
                 <Field label="Search">
                   <input
@@ -106,8 +107,8 @@ function ExportButtons({ title, kind }: { readonly title: string; readonly kind:
       link.click()
       URL.revokeObjectURL(link.href)
       setError(undefined)
-    } catch (failure) {
-      setError(failure instanceof Error ? failure.message : String(failure))
+    } catch (saveError) {
+      setError(saveError instanceof Error ? saveError.message : String(saveError))
     }
   }
   return (

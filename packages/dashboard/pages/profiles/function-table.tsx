@@ -21,8 +21,8 @@ interface FunctionColumn {
   readonly isNoise?: (row: FunctionTotal & Partial<DiffFunction>) => boolean
 }
 
-const self: FunctionColumn = { title: 'Self', help: 'Cost of the function itself', value: (row) => row.self }
-const total: FunctionColumn = { title: 'Total', help: 'Cost including callees', value: (row) => row.total }
+const selfColumn: FunctionColumn = { title: 'Self', help: 'Cost of the function itself', value: (row) => row.self }
+const totalColumn: FunctionColumn = { title: 'Total', help: 'Cost including callees', value: (row) => row.total }
 const changeColumns: readonly FunctionColumn[] = [
   {
     title: 'Self change',
@@ -42,17 +42,17 @@ const initialRowCount = 30
 
 /** Lists all functions, aggregated over their callers. Clicking one highlights it in the flame graph. */
 export function FunctionTable({ report, kind, search }: FunctionTableProps) {
-  const columns = report.isCompared ? [changeColumns[0]!, changeColumns[1]!, self] : [self, total]
+  const columns = report.isCompared ? [changeColumns[0]!, changeColumns[1]!, selfColumn] : [selfColumn, totalColumn]
   const [sortTitle, setSortTitle] = useState<string>()
   const [rowCount, setRowCount] = useState(initialRowCount)
   const sortColumn = columns.find(({ title }) => title === sortTitle) ?? columns[0]!
   const rows = useMemo(() => {
-    const found = report.functions.filter((row) => search === '' || matchesSearch(row, search))
+    const matchingRows = report.functions.filter((row) => search === '' || matchesSearch(row, search))
     // Sort statistically insignificant changes last.
-    const weight = (row: FunctionTotal) =>
+    const sortKey = (row: FunctionTotal) =>
       sortColumn.isNoise?.(row) ? Number.NEGATIVE_INFINITY : sortColumn.value(row)
-    return found.toSorted(
-      (left, right) => weight(right) - weight(left) || sortColumn.value(right) - sortColumn.value(left),
+    return matchingRows.toSorted(
+      (left, right) => sortKey(right) - sortKey(left) || sortColumn.value(right) - sortColumn.value(left),
     )
   }, [report, search, sortColumn])
   return (

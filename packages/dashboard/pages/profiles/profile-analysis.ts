@@ -49,13 +49,13 @@ export async function analyzeProfiles({ kind, stores, baseline }: AnalysisReques
   if (baseline === undefined) {
     return { merged, report: { isCompared: false, root: pruneSmallNodes(tree.root), functions: functionTotals(tree) } }
   }
-  const earlier = await aggregate(kind, baseline)
+  const baselineAggregate = await aggregate(kind, baseline)
   return {
     merged,
     report: {
       isCompared: true,
-      root: pruneSmallNodes(diffStacks(tree, earlier.tree)),
-      functions: diffFunctions(tree, earlier.tree),
+      root: pruneSmallNodes(diffStacks(tree, baselineAggregate.tree)),
+      functions: diffFunctions(tree, baselineAggregate.tree),
     },
   }
 }

@@ -20,13 +20,13 @@ export function ProfileControls({ view, selected, storeIds, threads }: ProfileCo
         label="Store"
         value={storeId === undefined ? '' : `${storeId}`}
         options={[['', 'all stores'], ...stores]}
-        change={(node) => ({ node: node || undefined })}
+        toUrlChange={(node) => ({ node: node || undefined })}
       />
       <UrlSelect
         label="Type"
         value={kind}
         options={toSelectOptions(kinds)}
-        change={(name) => ({ kind: name, zoom: undefined })}
+        toUrlChange={(name) => ({ kind: name, zoom: undefined })}
       />
       {kind !== 'activity' && (
         <>
@@ -34,7 +34,7 @@ export function ProfileControls({ view, selected, storeIds, threads }: ProfileCo
             label="Thread"
             value={thread ?? ''}
             options={[['', 'all threads'], ...Array.from(threadNames, (name) => [name, name] as const)]}
-            change={(name) => ({ thread: name || undefined })}
+            toUrlChange={(name) => ({ thread: name || undefined })}
           />
           <UrlSelect
             label="Compare with"
@@ -44,7 +44,7 @@ export function ProfileControls({ view, selected, storeIds, threads }: ProfileCo
               ...stores.map(([id, title]) => [`store-${id}`, title] as const),
               ...(baseline === undefined ? [] : ([['baseline', 'the baseline']] as const)),
             ]}
-            change={(name) => ({ compareWith: name === 'none' ? undefined : name })}
+            toUrlChange={(name) => ({ compareWith: name === 'none' ? undefined : name })}
           />
           <button
             type="button"
@@ -72,7 +72,7 @@ export function SpanSelect({ view }: Pick<ProfileControlsProps, 'view'>) {
         label="Time"
         value={view.span ?? ''}
         options={[['', 'the last day'], ...toSelectOptions(spans)]}
-        change={(span) => ({ span: span || undefined })}
+        toUrlChange={(span) => ({ span: span || undefined })}
       />
     </form>
   )

@@ -66,7 +66,7 @@ export function useMainThreadProfiles(
 }
 
 /** The profiles fetched for one selection. */
-export interface FoundProfiles {
+export interface FetchedProfiles {
   /** The profile files, grouped by store. Stores without files are omitted. */
   readonly stores: readonly (readonly Uint8Array[])[]
   /** Names of all threads that have profiles in the time range. */
@@ -89,7 +89,7 @@ export async function readProfiles(
   { fromMs, toMs }: ProfileSelection,
   { storeIds, kind, thread }: { readonly storeIds: readonly number[] } & Pick<EntryQuery, 'kind' | 'thread'>,
   signal: AbortSignal,
-): Promise<FoundProfiles> {
+): Promise<FetchedProfiles> {
   const lists = await listProfiles(storeIds, { fromMs: Math.max(0, fromMs - hourMs), toMs, kind }, signal)
   const warnings = lists.flatMap(({ storeId, error }) => (error === undefined ? [] : [`Store ${storeId}: ${error}`]))
   const threads = new Set<string>()
@@ -127,19 +127,19 @@ export async function readActivity(storeId: number, { toMs }: ProfileSelection, 
   const [last] = snapshotProfiles(entries, { fromMs: toMs - 1, toMs })
   if (last === undefined) return ''
   const { kind, thread, unixMs, durationMs } = last
-  const name = new URLSearchParams({ kind, thread, at: `${unixMs}`, duration: `${durationMs}` })
-  return new TextDecoder().decode(await readBytes(`stores/${storeId}/profiles/data?${name}`, signal))
+  const fileQuery = new URLSearchParams({ kind, thread, at: `${unixMs}`, duration: `${durationMs}` })
+  return new TextDecoder().decode(await readBytes(`stores/${storeId}/profiles/data?${fileQuery}`, signal))
 }
 
 /** Splits concatenated files, each prefixed with a 4-byte length. */
 function splitFiles(bytes: Uint8Array): Uint8Array[] {
   const files: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset)
-  for (let at = 0; at < bytes.length; ) {
-    const abortController = at + 4 + view.getUint32(at)
+  for (let offset = 0; offset < bytes.length; ) {
+    const endOffset = offset + 4 + view.getUint32(offset)
     // Copy, because each file's buffer is transferred to the worker.
-    files.push(bytes.slice(at + 4, abortController))
-    at = abortController
+    files.push(bytes.slice(offset + 4, endOffset))
+    offset = endOffset
   }
   return files
 }

@@ -15,8 +15,8 @@ export function formatChange(kind: ValueKind, change: number): string {
   return `${sign}${formatValue(kind, Math.abs(change))}`
 }
 
-export function formatPercent(share: number): string {
-  const percent = share * 100
+export function formatPercent(fraction: number): string {
+  const percent = fraction * 100
   return `${percent.toFixed(percent >= 99.95 ? 0 : percent >= 9.995 ? 1 : 2)}%`
 }
 
@@ -33,11 +33,11 @@ export function boxTitle(kind: ValueKind, { name, file, total, totalBefore, isNo
  */
 export function describeBox(kind: ValueKind, node: FlameNode, root: FlameNode): string {
   const { file, self, total, totalBefore, isNoise } = node
-  const share = root.total === 0 ? 0 : total / root.total
+  const fraction = root.total === 0 ? 0 : total / root.total
   const unit = kind === 'cpu' ? ' of a core' : ''
   const parts = [
     file,
-    `${formatPercent(share)} of the profile`,
+    `${formatPercent(fraction)} of the profile`,
     `${formatValue(kind, total)}${unit}`,
     node === root ? '' : `self ${formatValue(kind, self)}`,
     totalBefore === undefined ? '' : `${formatValue(kind, totalBefore)} in the other profile`,

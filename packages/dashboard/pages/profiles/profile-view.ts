@@ -63,19 +63,19 @@ export interface ProfileView {
 }
 
 /** Length of the time range whose profiles are shown if the user has not selected a range. */
-const defaultSpanMs = 10 * minuteMs
+const defaultSelectionMs = 10 * minuteMs
 
 /** Reads the view from the URL parameters, ignoring invalid values. */
-export function parseProfileView(read: (name: string) => string | undefined): ProfileView {
+export function parseProfileView(getParam: (name: string) => string | undefined): ProfileView {
   const oneOf = <T extends string>(name: string, choices: Readonly<Record<T, unknown>>): T | undefined => {
-    const value = read(name)
+    const value = getParam(name)
     return value !== undefined && Object.hasOwn(choices, value) ? (value as T) : undefined
   }
-  const integer = (text: string | undefined) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined)
-  const time = toTimeRange(integer(read('from')), integer(read('to')))
-  const [baselineFrom, baselineTo, baselineStore] = (read('baseline') ?? '').split('-').map(integer)
+  const parseInteger = (text: string | undefined) => (/^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined)
+  const time = toTimeRange(parseInteger(getParam('from')), parseInteger(getParam('to')))
+  const [baselineFrom, baselineTo, baselineStore] = (getParam('baseline') ?? '').split('-').map(parseInteger)
   const baselineTime = toTimeRange(baselineFrom, baselineTo)
-  const compareWith = read('compareWith') ?? 'none'
+  const compareWith = getParam('compareWith') ?? 'none'
   const isValidComparison =
     Object.hasOwn(comparisons, compareWith) ||
     /^store-\d{1,15}$/.test(compareWith) ||
@@ -83,13 +83,13 @@ export function parseProfileView(read: (name: string) => string | undefined): Pr
   return {
     span: oneOf('span', spans),
     time,
-    storeId: integer(read('node')),
+    storeId: parseInteger(getParam('node')),
     kind: oneOf('kind', kinds) ?? 'cpu',
-    thread: read('thread') || undefined,
+    thread: getParam('thread') || undefined,
     compareWith: isValidComparison ? compareWith : 'none',
     baseline: baselineTime && { ...baselineTime, storeId: baselineStore },
-    search: read('search') ?? '',
-    zoom: read('zoom') || undefined,
+    search: getParam('search') ?? '',
+    zoom: getParam('zoom') || undefined,
   }
 }
 
@@ -107,7 +107,7 @@ export function encodeBaseline({ fromMs, toMs, storeId }: ProfileSelection): str
 /** Returns the selection of profiles that a view shows. */
 export function selectedProfiles({ time, storeId }: ProfileView, nowMs: number): ProfileSelection {
   const toMs = Math.ceil(nowMs / minuteMs) * minuteMs
-  return { ...(time ?? { fromMs: toMs - defaultSpanMs, toMs }), storeId }
+  return { ...(time ?? { fromMs: toMs - defaultSelectionMs, toMs }), storeId }
 }
 
 /**

@@ -34,13 +34,13 @@ function Profiles() {
   const startTimes = mainThreadProfiles.flatMap(({ entries }) => entries.map(({ unixMs }) => unixMs))
   const firstMs = startTimes.reduce((first, time) => Math.min(first, time), selected.fromMs)
   const range = view.span === undefined ? cropRange(requestedRange, firstMs) : requestedRange
-  const list: Polled<typeof mainThreadProfiles> = {
+  const utilizationData: Polled<typeof mainThreadProfiles> = {
     ...stores,
     value: mainThreadProfiles.length === 0 ? undefined : mainThreadProfiles,
   }
   return (
     <>
-      <Panel title="Store utilization" data={list}>
+      <Panel title="Store utilization" data={utilizationData}>
         {(value) => (
           <>
             <SpanSelect view={view} />

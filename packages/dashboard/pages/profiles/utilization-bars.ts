@@ -23,10 +23,10 @@ export const highDelayMs = 100
  * delay among its profiles. Periods without a profile have no bar.
  */
 export function utilizationBars(entries: readonly StoredProfile[], { fromMs, toMs }: TimeRange): UtilizationBar[] {
-  const lengths = entries.map(({ durationMs }) => durationMs).filter((durationMs) => durationMs < 60 * minuteMs)
+  const durationsMs = entries.map(({ durationMs }) => durationMs).filter((durationMs) => durationMs < 60 * minuteMs)
   // Use the longest duration as the profiling interval, because the first profile of a process is shorter than the
   // interval.
-  const intervalMs = Math.max(...lengths, 0) || minuteMs
+  const intervalMs = Math.max(...durationsMs, 0) || minuteMs
   const widthMs = Math.max(1, Math.ceil((toMs - fromMs) / maxBars / intervalMs)) * intervalMs
   const bars = new Map<number, StoredProfile[]>()
   for (const entry of entries) {
@@ -59,7 +59,7 @@ function isWithin(unixMs: number, { unixMs: beginMs, durationMs }: StoredProfile
 
 /** Sorts bars by severity: high event loop delay, then missing profiles, then high utilization. */
 export function sortBySeverity<T extends UtilizationBar>(bars: readonly T[]): T[] {
-  const weight = ({ utilization = 0, delayMs, missingReason }: UtilizationBar) =>
+  const severity = ({ utilization = 0, delayMs, missingReason }: UtilizationBar) =>
     (delayMs >= highDelayMs ? 2 + delayMs : 0) + (missingReason === undefined ? 0 : 1) + utilization
-  return bars.toSorted((left, right) => weight(right) - weight(left) || right.fromMs - left.fromMs)
+  return bars.toSorted((left, right) => severity(right) - severity(left) || right.fromMs - left.fromMs)
 }

@@ -64,7 +64,7 @@ function UtilizationRow({ storeId, bars, error, range, selected }: UtilizationRo
       updateUrl(selectTime(storeId, { fromMs: selectedBars[0]!.fromMs, toMs: selectedBars.at(-1)!.toMs }))
   }
   const isSelected = selected.storeId === undefined || selected.storeId === storeId
-  const marked = drag
+  const highlightedRange = drag
     ? { fromMs: Math.min(drag.beginMs, drag.endMs), toMs: Math.max(drag.beginMs, drag.endMs) }
     : isSelected && selected
   const toX = (ms: number) => ((Math.min(Math.max(ms, range.fromMs), range.toMs) - range.fromMs) / lengthMs) * 1000
@@ -89,11 +89,11 @@ function UtilizationRow({ storeId, bars, error, range, selected }: UtilizationRo
           }}
           onPointerCancel={() => setDrag(undefined)}
         >
-          {marked && (
+          {highlightedRange && (
             <rect
               class="busy-selected"
-              x={toX(marked.fromMs)}
-              width={Math.max(3, toX(marked.toMs) - toX(marked.fromMs))}
+              x={toX(highlightedRange.fromMs)}
+              width={Math.max(3, toX(highlightedRange.toMs) - toX(highlightedRange.fromMs))}
               height="100"
             />
           )}

@@ -26,13 +26,13 @@ export async function exportInWorker(format: ExportFormat): Promise<Uint8Array> 
 
 async function send(
   task: { readonly request: AnalysisRequest } | { readonly save: ExportFormat },
-  transferred: Transferable[],
+  transferList: Transferable[],
 ): Promise<WorkerResult> {
   worker ??= startWorker()
   const id = ++lastId
   const result = await new Promise<WorkerResult>((resolve) => {
     pendingRequests.set(id, resolve)
-    worker!.postMessage({ id, ...task } satisfies WorkerTask, transferred)
+    worker!.postMessage({ id, ...task } satisfies WorkerTask, transferList)
   })
   if (result.error !== undefined) throw new Error(result.error)
   return result

@@ -8,17 +8,17 @@ import { formatDuration, formatTime } from '../ui/time-format.ts'
 import { UnreachableStores } from '../ui/unreachable-stores.tsx'
 import { type SlowLogResponse, slowLogEntries } from './slow-log.ts'
 
-const maxShownCount = 200
+const maxRows = 200
 
 export const slowLogPage: Page = { name: 'slow', title: 'Slow log', Content: SlowLogPage }
 
 function SlowLogPage() {
-  const slow = useStoreResponses<SlowLogResponse>('slow')
+  const slowLogs = useStoreResponses<SlowLogResponse>('slow')
   const isLongestFirst = urlParam('order') === 'longest'
   return (
-    <Panel title="Slow commands and stalls" data={slow}>
+    <Panel title="Slow commands and stalls" data={slowLogs}>
       {(responses) => {
-        const all = collectEntries(responses, slowLogEntries).sort((left, right) =>
+        const entries = collectEntries(responses, slowLogEntries).sort((left, right) =>
           isLongestFirst ? right.durationMs - left.durationMs : right.unixMs - left.unixMs,
         )
         const thresholds = responses.find(({ value }) => value !== undefined)?.value
@@ -54,7 +54,7 @@ function SlowLogPage() {
                 { title: 'Breakdown', cell: ({ breakdown }) => breakdown },
                 { title: 'Region', cell: ({ regionId }) => regionId, isNumber: true },
               ]}
-              rows={all.slice(0, maxShownCount).map((entry, index) => ({ ...entry, index }))}
+              rows={entries.slice(0, maxRows).map((entry, index) => ({ ...entry, index }))}
               keyOf={({ storeId, unixMs, index }) => `${storeId} ${unixMs} ${index}`}
               emptyText="No slow commands or stalls since the stores started."
             />

@@ -71,19 +71,19 @@ const stageNames: Readonly<Record<keyof StageDurations, string>> = {
 }
 
 /** Stages below this fraction of the duration are omitted. */
-const minShare = 0.05
+const minStageFraction = 0.05
 
 /**
  * Breaks a duration down by stage, longest first. Time that belongs to no stage is attributed to running on or waiting
  * for the CPU. For pessimistic lock requests, it is attributed to lock waits instead.
  */
 function formatBreakdown(command: string, durationMs: number, waits: StageDurations | null): string {
-  const isLocking = command === 'kv_pessimistic_lock'
-  if (waits === null) return isLocking ? 'lock waits' : 'reads, or waiting for the CPU'
+  const isPessimisticLock = command === 'kv_pessimistic_lock'
+  if (waits === null) return isPessimisticLock ? 'lock waits' : 'reads, or waiting for the CPU'
   const stages = Object.entries(stageNames).map(([stage, name]) => ({ name, ms: waits[stage as keyof StageDurations] }))
   const waitedMs = stages.reduce((sum, { ms }) => sum + ms, 0)
-  return [...stages, { name: isLocking ? 'lock waits' : 'CPU', ms: durationMs - waitedMs }]
-    .filter(({ ms }) => ms >= durationMs * minShare)
+  return [...stages, { name: isPessimisticLock ? 'lock waits' : 'CPU', ms: durationMs - waitedMs }]
+    .filter(({ ms }) => ms >= durationMs * minStageFraction)
     .sort((left, right) => right.ms - left.ms)
     .map(({ name, ms }) => `${formatDuration(ms)} for ${name}`)
     .join(', ')

@@ -12,8 +12,8 @@ export interface RunningOperator {
  * ...`. Returns `undefined` for any other format.
  */
 export function parseOperator(operator: string): RunningOperator | undefined {
-  const found = /^(\S+) \{([^}]*)\} \(kind:.*?\bregion:(\d+)\(/.exec(operator)
-  return found === null ? undefined : { reason: found[1]!, change: found[2]!, regionId: Number(found[3]) }
+  const match = /^(\S+) \{([^}]*)\} \(kind:.*?\bregion:(\d+)\(/.exec(operator)
+  return match === null ? undefined : { reason: match[1]!, change: match[2]!, regionId: Number(match[3]) }
 }
 
 /** Formats a remaining time: `40 s`, `12 min`, `3 h 5 min`. */

@@ -90,24 +90,24 @@ export function StorePanels({
 function Metrics({ histories }: { readonly histories: readonly StoreHistory[] }) {
   const error = histories[0]?.error
   if (error !== undefined) return <p class="failure">The store is unreachable: {error}</p>
-  const kinds = busiestCommands(histories)
+  const commands = busiestCommands(histories)
   const peakStoreFinder = (metric: string) => (timeMs: number) => findPeakStore(histories, metric, timeMs)
-  const empty = 'No requests in this time range.'
+  const emptyText = 'No requests in this time range.'
   return (
     <div class="chart-grid">
       <TimeSeriesChart
         title="Requests per second"
-        seriesSet={seriesByCommand(histories, kinds, 'rate')}
+        seriesSet={seriesByCommand(histories, commands, 'rate')}
         format={formatCount}
         getProfileStore={peakStoreFinder('rate:')}
-        emptyText={empty}
+        emptyText={emptyText}
       />
       <TimeSeriesChart
         title="P99 latency"
-        seriesSet={seriesByCommand(histories, kinds, 'p99_ms')}
+        seriesSet={seriesByCommand(histories, commands, 'p99_ms')}
         format={formatMs}
         getProfileStore={peakStoreFinder('p99_ms:')}
-        emptyText={empty}
+        emptyText={emptyText}
       />
       <StoreCharts histories={histories} />
     </div>

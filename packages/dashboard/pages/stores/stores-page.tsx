@@ -23,14 +23,14 @@ const maxOperators = 50
 
 function Stores() {
   const cluster = useCluster()
-  const shownId = urlParam('store')
-  if (shownId !== undefined) {
+  const selectedStoreId = urlParam('store')
+  if (selectedStoreId !== undefined) {
     return (
       <>
         <p>
           <Link to="?page=stores">All stores</Link>
         </p>
-        <StorePanels storeId={Number(shownId)} cluster={cluster} />
+        <StorePanels storeId={Number(selectedStoreId)} cluster={cluster} />
       </>
     )
   }

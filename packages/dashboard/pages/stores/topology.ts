@@ -21,7 +21,7 @@ export function buildTopology(stores: readonly StoreStatus[], labels: readonly s
   const children = [...byValue].sort(([left], [right]) => (left < right ? -1 : 1))
   return {
     name,
-    children: children.map(([value, found]) => buildTopology(found, rest, `${label} ${value}`)),
+    children: children.map(([value, childStores]) => buildTopology(childStores, rest, `${label} ${value}`)),
     stores: stores.filter((store) => store.labels[label] === undefined),
   }
 }

@@ -14,7 +14,7 @@ import { LockedKey } from './locked-key.tsx'
 type PolledLocks = Polled<readonly StoreResponse<LocksReport>[]>
 
 /** Maximum number of rows per table. */
-const maxShownCount = 200
+const maxRows = 200
 
 export const transactionsPage: Page = { name: 'transactions', title: 'Transactions', Content: Transactions }
 
@@ -39,7 +39,7 @@ function Blockers({ locks }: { readonly locks: PolledLocks }) {
           <Table
             caption="Transactions that others wait for"
             columns={[
-              { title: 'Transaction', cell: ({ startTs }) => <TransactionName startTs={startTs} /> },
+              { title: 'Transaction', cell: ({ startTs }) => <TransactionLabel startTs={startTs} /> },
               { title: 'Blocked transactions', cell: ({ blockedCount }) => blockedCount, isNumber: true },
               { title: 'Longest wait', cell: ({ maxWaitedMs }) => formatDuration(maxWaitedMs), isNumber: true },
               {
@@ -56,7 +56,7 @@ function Blockers({ locks }: { readonly locks: PolledLocks }) {
                 ),
               },
             ]}
-            rows={findRootBlockers(collectEntries(responses, ({ waits }) => waits)).slice(0, maxShownCount)}
+            rows={findRootBlockers(collectEntries(responses, ({ waits }) => waits)).slice(0, maxRows)}
             keyOf={({ startTs }) => startTs}
             emptyText="No lock waits."
           />
@@ -73,15 +73,15 @@ function Waits({ locks }: { readonly locks: PolledLocks }) {
         <Table
           caption="Transactions waiting for a lock, longest wait first"
           columns={[
-            { title: 'Transaction', cell: ({ start_ts }) => <TransactionName startTs={start_ts} /> },
-            { title: 'Waits for', cell: ({ waits_for_ts }) => <TransactionName startTs={waits_for_ts} /> },
+            { title: 'Transaction', cell: ({ start_ts }) => <TransactionLabel startTs={start_ts} /> },
+            { title: 'Waits for', cell: ({ waits_for_ts }) => <TransactionLabel startTs={waits_for_ts} /> },
             { title: 'Key', cell: ({ key }) => <LockedKey text={key} /> },
             { title: 'Wait time', cell: ({ waited_ms }) => formatDuration(waited_ms), isNumber: true },
             { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
           ]}
           rows={collectEntries(responses, ({ waits }) => waits)
             .sort((left, right) => right.waited_ms - left.waited_ms)
-            .slice(0, maxShownCount)}
+            .slice(0, maxRows)}
           keyOf={({ storeId, start_ts, key }) => `${storeId} ${start_ts} ${key}`}
           emptyText="No lock waits."
         />
@@ -94,8 +94,10 @@ function HeldLocks({ locks }: { readonly locks: PolledLocks }) {
   return (
     <Panel title="Locked keys" data={locks}>
       {(responses) => {
-        const all = collectEntries(responses, (value) => value.locks).sort((left, right) => right.age_ms - left.age_ms)
-        const expired = expiredLocks(all)
+        const allLocks = collectEntries(responses, (value) => value.locks).sort(
+          (left, right) => right.age_ms - left.age_ms,
+        )
+        const expired = expiredLocks(allLocks)
         return (
           <>
             <p class="muted">
@@ -107,7 +109,7 @@ function HeldLocks({ locks }: { readonly locks: PolledLocks }) {
               caption="Locked keys, oldest transaction first"
               columns={[
                 { title: 'Key', cell: ({ key }) => <LockedKey text={key} /> },
-                { title: 'Transaction', cell: ({ start_ts }) => <TransactionName startTs={start_ts} /> },
+                { title: 'Transaction', cell: ({ start_ts }) => <TransactionLabel startTs={start_ts} /> },
                 {
                   title: 'Age',
                   cell: (lock) => (
@@ -123,7 +125,7 @@ function HeldLocks({ locks }: { readonly locks: PolledLocks }) {
                 { title: 'Region', cell: ({ region_id }) => region_id, isNumber: true },
                 { title: 'Store', cell: ({ storeId }) => storeId, isNumber: true },
               ]}
-              rows={all.slice(0, maxShownCount)}
+              rows={allLocks.slice(0, maxRows)}
               keyOf={({ storeId, place, key }) => `${storeId} ${place} ${key}`}
               emptyText="No locks."
             />
@@ -137,9 +139,9 @@ function HeldLocks({ locks }: { readonly locks: PolledLocks }) {
 /** Returns a note with the total number of locks if the table cannot show them all. */
 function truncationNote(stores: readonly LocksReport[]): string {
   const count = stores.reduce((sum, { lock_count }) => sum + lock_count, 0)
-  if (count <= maxShownCount) return ''
+  if (count <= maxRows) return ''
   const more = stores.every(({ is_complete }) => is_complete) ? '' : 'more than '
-  return `Showing the oldest ${maxShownCount} of ${more}${count} locks.`
+  return `Showing the oldest ${maxRows} of ${more}${count} locks.`
 }
 
 function Deadlocks({ locks }: { readonly locks: PolledLocks }) {
@@ -156,7 +158,7 @@ function Deadlocks({ locks }: { readonly locks: PolledLocks }) {
                 <ol class="wait-chain">
                   {chain.map(({ start_ts, waits_for_ts, key }) => (
                     <li key={start_ts}>
-                      <TransactionName startTs={start_ts} /> waited for <TransactionName startTs={waits_for_ts} /> at{' '}
+                      <TransactionLabel startTs={start_ts} /> waited for <TransactionLabel startTs={waits_for_ts} /> at{' '}
                       <LockedKey text={key} />
                     </li>
                   ))}
@@ -173,7 +175,7 @@ function Deadlocks({ locks }: { readonly locks: PolledLocks }) {
           ]}
           rows={collectEntries(responses, ({ deadlocks }) => deadlocks)
             .sort((left, right) => Date.parse(right.time) - Date.parse(left.time))
-            .slice(0, maxShownCount)}
+            .slice(0, maxRows)}
           keyOf={({ storeId, time, chain }) => `${storeId} ${time} ${chain[0]?.start_ts}`}
           emptyText="No deadlocks since the stores started."
         />
@@ -183,7 +185,7 @@ function Deadlocks({ locks }: { readonly locks: PolledLocks }) {
 }
 
 /** Shows a transaction's start timestamp with the corresponding wall-clock time. */
-function TransactionName({ startTs }: { readonly startTs: string }) {
+function TransactionLabel({ startTs }: { readonly startTs: string }) {
   return (
     <>
       <span class="key">{startTs}</span> <span class="muted">({formatTime(timestampMs(startTs))})</span>

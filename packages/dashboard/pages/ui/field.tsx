@@ -17,14 +17,14 @@ interface UrlSelectProps {
   readonly value: string
   readonly options: readonly (readonly [value: string, title: string])[]
   /** Maps the selected value to URL changes. */
-  readonly change: (value: string) => UrlChange
+  readonly toUrlChange: (value: string) => UrlChange
 }
 
 /** A dropdown whose value is stored in the URL. */
-export function UrlSelect({ label, value, options, change }: UrlSelectProps) {
+export function UrlSelect({ label, value, options, toUrlChange }: UrlSelectProps) {
   return (
     <Field label={label}>
-      <select value={value} onChange={({ currentTarget }) => updateUrl(change(currentTarget.value))}>
+      <select value={value} onChange={({ currentTarget }) => updateUrl(toUrlChange(currentTarget.value))}>
         {options.map(([option, title]) => (
           <option key={option} value={option}>
             {title}

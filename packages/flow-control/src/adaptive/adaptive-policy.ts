@@ -61,11 +61,11 @@ export class AdaptivePolicy implements FlowPolicy {
   readonly #demand = new ClientDemand()
   readonly #trees: LsmTree[] = []
   #limit = unlimited
-  #at: Instant = 0
+  #lastObservedAt: Instant = 0
   /** The client write rate just before throttling began. */
   #unthrottledBytesPerSecond = 0
   /** Multiplier for the limit; above 1 when the backlog has been small for some time. */
-  #growth = 1
+  #growthFactor = 1
   #reportedLimit = unlimited
 
   constructor(thresholds: AdaptiveThresholds) {
@@ -76,31 +76,31 @@ export class AdaptivePolicy implements FlowPolicy {
   observe(observation: FlowObservation): FlowDecision {
     checkArgument('observation', observation, flowObservationCheck)
     const { backlogs, now } = observation
-    const elapsedMs = now - this.#at
-    this.#at = now
+    const elapsedMs = now - this.#lastObservedAt
+    this.#lastObservedAt = now
     this.#demand.observe(observation)
-    for (const [at, backlog] of backlogs.entries()) {
-      const estimator = this.#estimatorFor(at, backlog)
+    for (const [index, backlog] of backlogs.entries()) {
+      const estimator = this.#estimatorFor(index, backlog)
       estimator.observe(observation, backlog, this.#limit < unlimited)
     }
     const previousLimit = this.#limit
     if (this.#shouldUnthrottle) this.#limit = unlimited
     else {
       if (previousLimit === unlimited) this.#unthrottledBytesPerSecond = this.#demand.bytesPerSecond
-      this.#growth = this.#isBacklogBelow(smallBacklogRatio)
-        ? this.#growth * (1 + (growthPerSecond * elapsedMs) / 1000)
+      this.#growthFactor = this.#isBacklogBelow(smallBacklogRatio)
+        ? this.#growthFactor * (1 + (growthPerSecond * elapsedMs) / 1000)
         : 1
       this.#limit = Math.min(...this.#trees.map((tree) => this.#limitFor(tree)))
     }
     return { limits: { bytesPerSecond: this.#limit, discardRatio: 0 }, actions: this.#actions(previousLimit) }
   }
 
-  #estimatorFor(at: number, { columnFamilies }: CompactionBacklog): CompactionEstimator {
-    this.#trees[at] ??= {
+  #estimatorFor(index: number, { columnFamilies }: CompactionBacklog): CompactionEstimator {
+    this.#trees[index] ??= {
       cf: columnFamilies[0]!,
       estimator: new CompactionEstimator(this.thresholds.throttleStartFiles * smallBacklogRatio),
     }
-    return this.#trees[at].estimator
+    return this.#trees[index].estimator
   }
 
   get #shouldUnthrottle(): boolean {
@@ -132,19 +132,19 @@ export class AdaptivePolicy implements FlowPolicy {
       1,
       Math.max(minSlowdownRatio, (maxLevel0Files + 1.5 - fractionalLevel0Files) / slowdownFiles),
     )
-    return Math.max(minBytesPerSecond, compactedBytesPerSecond * correction * slowdown * this.#growth)
+    return Math.max(minBytesPerSecond, compactedBytesPerSecond * correction * slowdown * this.#growthFactor)
   }
 
   #actions(previousLimit: number): FlowAction[] {
-    const change = this.#limit === previousLimit ? 1 : this.#limit / this.#reportedLimit
-    if (change < minReportedChange && change > 1 / minReportedChange) return []
+    const changeRatio = this.#limit === previousLimit ? 1 : this.#limit / this.#reportedLimit
+    if (changeRatio < minReportedChange && changeRatio > 1 / minReportedChange) return []
     this.#reportedLimit = this.#limit
     const { cf, estimator } = this.#trees.reduce((worst, tree) =>
       tree.estimator.backlogFiles > worst.estimator.backlogFiles ? tree : worst,
     )
     const backlog = `${estimator.level0Files} files at level 0, compaction backlog equivalent to ${Math.round(estimator.backlogFiles)} files`
     if (previousLimit === unlimited) return [{ action: 'begin', cause: backlog, cf }]
-    if (this.#limit < unlimited) return [{ action: change > 1 ? 'faster' : 'slower', cause: backlog, cf }]
+    if (this.#limit < unlimited) return [{ action: changeRatio > 1 ? 'faster' : 'slower', cause: backlog, cf }]
     return [{ action: 'end', cause: `write demand is within compaction throughput: ${backlog}`, cf }]
   }
 }

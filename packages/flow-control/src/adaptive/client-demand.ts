@@ -10,11 +10,11 @@ export class ClientDemand {
   /** Moving average of the client write rate. */
   bytesPerSecond = 0
   #lastObservedAt: Instant | undefined
-  #writtenAt: Instant = Number.NEGATIVE_INFINITY
+  #lastWriteAt: Instant = Number.NEGATIVE_INFINITY
   #limitReachedAt: Instant = Number.NEGATIVE_INFINITY
 
   observe({ now, chargedBytes, wasLimitReached }: FlowObservation): void {
-    if (chargedBytes > 0 || wasLimitReached) this.#writtenAt = now
+    if (chargedBytes > 0 || wasLimitReached) this.#lastWriteAt = now
     if (wasLimitReached) this.#limitReachedAt = now
     const elapsedMs = now - (this.#lastObservedAt ?? now)
     this.#lastObservedAt = now
@@ -25,7 +25,7 @@ export class ClientDemand {
 
   /** True if no client has written for `idleMs`, for example because the store has only followers. */
   get isIdle(): boolean {
-    return this.#lastObservedAt !== undefined && this.#lastObservedAt - this.#writtenAt > idleMs
+    return this.#lastObservedAt !== undefined && this.#lastObservedAt - this.#lastWriteAt > idleMs
   }
 
   /** True if no write was delayed or rejected in the last `idleMs`, so the limit satisfies the demand. */

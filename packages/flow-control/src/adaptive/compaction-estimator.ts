@@ -42,7 +42,7 @@ export class CompactionEstimator {
   #peakFiles = 0
   /** Client bytes per new L0 file; 0 until measured. */
   #bytesPerFile = 0
-  #bytesSinceFile = 0
+  #bytesSinceFlush = 0
   /**
    * False until the first new L0 file appears. That file is not used to measure `#bytesPerFile`, because some of its
    * data may have been written before the estimator started.
@@ -81,7 +81,7 @@ export class CompactionEstimator {
    * jump at a flush.
    */
   get fractionalLevel0Files(): number {
-    return this.level0Files + (this.#bytesPerFile === 0 ? 0 : Math.min(1, this.#bytesSinceFile / this.#bytesPerFile))
+    return this.level0Files + (this.#bytesPerFile === 0 ? 0 : Math.min(1, this.#bytesSinceFlush / this.#bytesPerFile))
   }
 
   /**
@@ -91,7 +91,7 @@ export class CompactionEstimator {
   observe(
     { now, chargedBytes, isDeletingRange }: Pick<FlowObservation, 'now' | 'chargedBytes' | 'isDeletingRange'>,
     { level0Files, pendingCompactionBytes }: CompactionBacklog,
-    isLimited: boolean,
+    isThrottled: boolean,
   ): void {
     const pendingBytes = this.#withoutDeletedRanges(pendingCompactionBytes, isDeletingRange)
     const [filesBefore, backlogBefore, pendingBefore] = [this.level0Files, this.backlogFiles, this.#pendingBytes]
@@ -99,12 +99,12 @@ export class CompactionEstimator {
     this.#lastObservedAt = now
     this.level0Files = level0Files
     this.#pendingBytes = pendingBytes
-    this.#bytesSinceFile += chargedBytes
+    this.#bytesSinceFlush += chargedBytes
     const addedFiles = level0Files - filesBefore
     if (addedFiles < 0) this.#uncountedFiles = 0
     else if (addedFiles > 0 && pendingBefore !== undefined) this.#onFilesAdded(addedFiles, pendingBytes - pendingBefore)
     this.backlogFiles = this.#backlogOf(pendingBytes)
-    const isBusy = isLimited || backlogBefore >= this.#busyThresholdFiles
+    const isBusy = isThrottled || backlogBefore >= this.#busyThresholdFiles
     if (pendingBefore !== undefined && isBusy && this.#bytesPerFile > 0) {
       this.#busyMs += elapsedMs
       this.#chargedBytes += chargedBytes
@@ -128,7 +128,7 @@ export class CompactionEstimator {
   get compactedBytesPerSecond(): number | undefined {
     const [first, last] = [this.#samples[0]!, this.#samples.at(-1)!]
     if (last.busyMs - first.busyMs < minBusyMs) return undefined
-    return Math.min(throughputBetween(first, last), overdueFactor * throughputBetween(first, this.#now))
+    return Math.min(throughputBetween(first, last), overdueFactor * throughputBetween(first, this.#currentSample))
   }
 
   /**
@@ -150,21 +150,21 @@ export class CompactionEstimator {
   }
 
   #onFilesAdded(count: number, addedBytes: number): void {
-    if (this.#hasSeenFile) this.#bytesPerFile = movingAverage(this.#bytesPerFile, this.#bytesSinceFile / count)
+    if (this.#hasSeenFile) this.#bytesPerFile = movingAverage(this.#bytesPerFile, this.#bytesSinceFlush / count)
     this.#hasSeenFile = true
-    this.#bytesSinceFile = 0
+    this.#bytesSinceFlush = 0
     this.#uncountedFiles += count
     if (addedBytes <= this.#compactionBytesPerFile / 4) return
     this.#compactionBytesPerFile = movingAverage(this.#compactionBytesPerFile, addedBytes / this.#uncountedFiles)
     this.#uncountedFiles = 0
   }
 
-  get #now(): Sample {
+  get #currentSample(): Sample {
     return { busyMs: this.#busyMs, chargedBytes: this.#chargedBytes, compactedBytes: this.#compactedBytes }
   }
 
   #recordSample(): void {
-    const last = this.#now
+    const last = this.#currentSample
     this.#samples.push(last)
     const canDropOldest = () => {
       const windowMs = last.busyMs - this.#samples[1]!.busyMs

@@ -110,9 +110,9 @@ export class FlowController implements WriteAdmission {
 
   set policy(policy: FlowPolicy | undefined) {
     this.#policy = policy
-    const wasLimited = this.#limits !== noLimits
+    const wasThrottled = this.#limits !== noLimits
     this.#apply(noLimits)
-    if (!wasLimited) return
+    if (!wasThrottled) return
     const { clock } = this.#deps
     const cause = policy === undefined ? 'flow control was disabled' : `the policy is now ${policy.name}`
     this.#record({
@@ -150,8 +150,8 @@ export class FlowController implements WriteAdmission {
     const now = this.#deps.clock.now()
     if (waitMs === 0) this.#lastNoWaitAt = now
     const isOverloaded = now - this.#lastNoWaitAt > overloadAfterMs
-    const isTooLong = waitMs > (isOverloaded ? maxOverloadWaitMs : maxWaitMs)
-    if (!isTooLong && !this.#shouldDiscard()) return 'admitted'
+    const isWaitTooLong = waitMs > (isOverloaded ? maxOverloadWaitMs : maxWaitMs)
+    if (!isWaitTooLong && !this.#shouldDiscard()) return 'admitted'
     this.#wasLimitReached = true
     return rejectionFor(Math.max(maxOverloadWaitMs, waitMs))
   }

@@ -48,7 +48,7 @@ export function createFlowMetrics(telemetry: Telemetry): FlowMetrics {
       for (const backlog of backlogs) {
         const cf = backlog.columnFamilies[0]!
         level0Files.set(backlog.level0Files, cf)
-        memtables.set(backlog.waitingMemtables, cf)
+        memtables.set(backlog.immutableMemtables, cf)
         pendingBytes.set(Math.round(Math.log2(Math.max(1, backlog.pendingCompactionBytes)) * fixedPointScale), cf)
       }
     },

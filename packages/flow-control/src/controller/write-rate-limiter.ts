@@ -63,7 +63,7 @@ export class WriteRateLimiter {
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) this.#balanceBytes = 0
     this.#bytesPerSecond = rate
     this.#releaseTimer?.cancel()
-    this.#release()
+    this.#releaseWaiters()
   }
 
   /** How long a write arriving now would have to wait. */
@@ -84,19 +84,19 @@ export class WriteRateLimiter {
     const maxWaitMs = this.#maxWaitMs
     if (waitMs > maxWaitMs) return rejectionFor(waitMs)
     return new Promise((resolve) => {
-      const isDeadline = deadline - now <= maxWaitMs
-      const onTimeout = () => waiter.settle(isDeadline ? 'deadline' : rejectionFor(this.waitMs))
+      const isDeadlineFirst = deadline - now <= maxWaitMs
+      const onTimeout = () => waiter.settle(isDeadlineFirst ? 'deadline' : rejectionFor(this.waitMs))
       const settle = (result: AcquireResult) => {
         this.#queue.delete(waiter)
         this.#queuedBytes -= bytes
         waiter.timer.cancel()
         resolve(result)
       }
-      const timer = this.#clock.after(isDeadline ? deadline - now : maxWaitMs, onTimeout)
+      const timer = this.#clock.after(isDeadlineFirst ? deadline - now : maxWaitMs, onTimeout)
       const waiter: Waiter = { bytes, timer, settle }
       this.#queue.add(waiter)
       this.#queuedBytes += bytes
-      if (this.#queue.size === 1) this.#schedule()
+      if (this.#queue.size === 1) this.#scheduleRelease()
     })
   }
 
@@ -108,13 +108,13 @@ export class WriteRateLimiter {
 
   #refill(): void {
     const now = this.#clock.now()
-    const refilled = (this.#bytesPerSecond * (now - this.#lastRefillAt)) / 1000
+    const refillBytes = (this.#bytesPerSecond * (now - this.#lastRefillAt)) / 1000
     this.#lastRefillAt = now
     if (this.#bytesPerSecond === Number.POSITIVE_INFINITY) return
-    this.#balanceBytes = Math.min((this.#bytesPerSecond * burstMs) / 1000, this.#balanceBytes + refilled)
+    this.#balanceBytes = Math.min((this.#bytesPerSecond * burstMs) / 1000, this.#balanceBytes + refillBytes)
   }
 
-  #release(): void {
+  #releaseWaiters(): void {
     this.#releaseTimer = undefined
     this.#refill()
     for (const waiter of this.#queue) {
@@ -122,11 +122,11 @@ export class WriteRateLimiter {
       this.consume(waiter.bytes)
       waiter.settle('charged')
     }
-    if (this.#queue.size > 0) this.#schedule()
+    if (this.#queue.size > 0) this.#scheduleRelease()
   }
 
-  #schedule(): void {
+  #scheduleRelease(): void {
     const deficitMs = (-this.#balanceBytes / this.#bytesPerSecond) * 1000
-    this.#releaseTimer = this.#clock.after(Math.max(1, Math.ceil(deficitMs)), () => this.#release())
+    this.#releaseTimer = this.#clock.after(Math.max(1, Math.ceil(deficitMs)), () => this.#releaseWaiters())
   }
 }

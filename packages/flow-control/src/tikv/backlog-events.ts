@@ -33,7 +33,7 @@ export function backlogEvents(before: BacklogState | undefined, after: BacklogSt
 
 function* treeEvents(before: CompactionBacklog, tree: CompactionBacklog): Generator<BacklogEvent> {
   // A concurrent compaction can mask the new L0 file, so a drop in the memtable count also indicates a flush.
-  if (tree.level0Files > before.level0Files || tree.waitingMemtables < before.waitingMemtables) {
+  if (tree.level0Files > before.level0Files || tree.immutableMemtables < before.immutableMemtables) {
     yield { type: 'flush', tree }
   }
   if (tree.level0Files < before.level0Files) yield { type: 'level0-compaction', tree }

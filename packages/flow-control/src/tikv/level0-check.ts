@@ -19,7 +19,7 @@ const switchTreeMarginFiles = 4
 export class Level0Check {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
-  readonly #files = new BacklogWindows({ capacity: 20 })
+  readonly #fileCountWindows = new BacklogWindows({ capacity: 20 })
   /**
    * The rate at which the limit starts the next time it is activated. 0 until this check has removed a limit for the
    * first time.
@@ -35,12 +35,12 @@ export class Level0Check {
   check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowAction[] {
     const tree = treeName(backlog)
     const count = backlog.level0Files
-    this.#files.windowFor(tree).observe(count, now)
-    if (!this.#files.isPastStartup(tree, threshold, now)) return []
+    this.#fileCountWindows.windowFor(tree).observe(count, now)
+    if (!this.#fileCountWindows.isPastStartup(tree, threshold, now)) return []
     const actions: FlowAction[] = []
     const throttlingTree = this.#limit.tree
     if (throttlingTree !== undefined && throttlingTree !== tree) {
-      const { max } = this.#files.windowFor(throttlingTree)
+      const { max } = this.#fileCountWindows.windowFor(throttlingTree)
       if (count <= max + switchTreeMarginFiles) return []
       actions.push(this.#limit.switchTree(tree, `${count} files at level 0, and at most ${max} in ${throttlingTree}`))
     }

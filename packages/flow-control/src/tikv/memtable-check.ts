@@ -15,7 +15,7 @@ const stepBytesPerSecond = MiB(1)
 export class MemtableCheck {
   readonly #limit: SpeedLimit
   readonly #flow: WriteFlow
-  readonly #memtables = new BacklogWindows({ capacity: 20 })
+  readonly #memtableCountWindows = new BacklogWindows({ capacity: 20 })
   /**
    * For each tree, the net number of steps by which this check has lowered the limit and that it has not reverted yet.
    */
@@ -29,11 +29,12 @@ export class MemtableCheck {
   /** Called after a flush. */
   check(backlog: CompactionBacklog, threshold: number, now: Instant): FlowAction[] {
     const tree = treeName(backlog)
-    const count = backlog.waitingMemtables
-    const window = this.#memtables.windowFor(tree)
+    const count = backlog.immutableMemtables
+    const window = this.#memtableCountWindows.windowFor(tree)
     const before = window.recent
     window.observe(count, now)
-    if (!this.#memtables.isPastStartup(tree, threshold, now) || !this.#memtables.isWorst(tree)) return []
+    if (!this.#memtableCountWindows.isPastStartup(tree, threshold, now) || !this.#memtableCountWindows.isWorst(tree))
+      return []
     const limit = this.#limit
     const { average } = window
     const isOverThreshold = average > threshold

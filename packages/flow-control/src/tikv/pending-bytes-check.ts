@@ -22,19 +22,19 @@ const ratioScale = 10_000_000
  * because log2(0) would make every average infinite.
  */
 const logScale = (bytes: number) => Math.log2(Math.max(bytes, 1))
-const softLimit = (thresholds: FlowThresholds) => logScale(thresholds.softPendingCompactionBytesLimit)
+const logSoftLimit = (thresholds: FlowThresholds) => logScale(thresholds.softPendingCompactionBytesLimit)
 
 /**
  * Computes the discard ratio from the pending compaction bytes. It is 0 below the soft limit and rises to 1 at the hard
  * limit.
  */
 export class PendingBytesCheck {
-  readonly #bytes = new BacklogWindows({ capacity: 1024, minTrendSpanMs: 60_000 })
+  readonly #logBytesWindows = new BacklogWindows({ capacity: 1024, minTrendSpanMs: 60_000 })
   /**
    * Trees whose backlog may be inflated by a range deletion. Their pending bytes are ignored until they are below the
    * soft limit again. Meanwhile only memtables and L0 files throttle clients.
    */
-  readonly #exempt = new Set<string>()
+  readonly #exemptTrees = new Set<string>()
   #isDeletingRange = false
   #discardRatio = 0
 
@@ -45,13 +45,13 @@ export class PendingBytesCheck {
   /** Called after a compaction. */
   check(backlog: CompactionBacklog, thresholds: FlowThresholds, now: Instant): FlowAction[] {
     const tree = treeName(backlog)
-    const soft = softLimit(thresholds)
-    this.#bytes.windowFor(tree).observe(logScale(backlog.pendingCompactionBytes), now)
-    if (!this.#bytes.isPastStartup(tree, soft, now)) return []
-    if (!this.#isDeletingRange && this.#isBelowSoftLimit(backlog, soft)) this.#exempt.delete(tree)
-    if (!this.#bytes.isWorst(tree)) return []
-    const { average } = this.#bytes.windowFor(tree)
-    const isExempt = this.#exempt.has(tree)
+    const soft = logSoftLimit(thresholds)
+    this.#logBytesWindows.windowFor(tree).observe(logScale(backlog.pendingCompactionBytes), now)
+    if (!this.#logBytesWindows.isPastStartup(tree, soft, now)) return []
+    if (!this.#isDeletingRange && this.#isBelowSoftLimit(backlog, soft)) this.#exemptTrees.delete(tree)
+    if (!this.#logBytesWindows.isWorst(tree)) return []
+    const { average } = this.#logBytesWindows.windowFor(tree)
+    const isExempt = this.#exemptTrees.has(tree)
     const ratio = average < soft || isExempt ? 0 : this.#nextRatio(average, thresholds)
     const cause = isExempt
       ? 'ignoring pending compaction bytes caused by a range deletion'
@@ -61,20 +61,20 @@ export class PendingBytesCheck {
 
   onRangeDeletionStart(backlogs: readonly CompactionBacklog[], thresholds: FlowThresholds): void {
     this.#isDeletingRange = true
-    const soft = softLimit(thresholds)
+    const soft = logSoftLimit(thresholds)
     for (const tree of backlogs.map(treeName)) {
-      if (this.#bytes.windowFor(tree).average <= soft) this.#exempt.add(tree)
+      if (this.#logBytesWindows.windowFor(tree).average <= soft) this.#exemptTrees.add(tree)
     }
   }
 
   onRangeDeletionEnd(backlogs: readonly CompactionBacklog[], thresholds: FlowThresholds): FlowAction[] {
     this.#isDeletingRange = false
-    const soft = softLimit(thresholds)
+    const soft = logSoftLimit(thresholds)
     const actions: FlowAction[] = []
-    for (const backlog of backlogs.filter((each) => this.#exempt.has(treeName(each)))) {
+    for (const backlog of backlogs.filter((each) => this.#exemptTrees.has(treeName(each)))) {
       const cf = treeName(backlog)
       if (this.#isBelowSoftLimit(backlog, soft)) {
-        this.#exempt.delete(cf)
+        this.#exemptTrees.delete(cf)
         continue
       }
       const cause = `ignoring ${formatBytes(backlog.pendingCompactionBytes)} of pending compaction bytes after a range deletion`
@@ -85,8 +85,8 @@ export class PendingBytesCheck {
 
   /** Resets the check and discards its samples. */
   clear(tree: string, cause: string): FlowAction[] {
-    this.#bytes.clear()
-    if (!this.#isDeletingRange) this.#exempt.clear()
+    this.#logBytesWindows.clear()
+    if (!this.#isDeletingRange) this.#exemptTrees.clear()
     return this.#setDiscardRatio(0, tree, cause)
   }
 
@@ -99,11 +99,14 @@ export class PendingBytesCheck {
    * would stay exempt forever.
    */
   #isBelowSoftLimit(backlog: CompactionBacklog, soft: number): boolean {
-    return logScale(backlog.pendingCompactionBytes) < soft && this.#bytes.windowFor(treeName(backlog)).average < soft
+    return (
+      logScale(backlog.pendingCompactionBytes) < soft &&
+      this.#logBytesWindows.windowFor(treeName(backlog)).average < soft
+    )
   }
 
   #nextRatio(average: number, thresholds: FlowThresholds): number {
-    const soft = softLimit(thresholds)
+    const soft = logSoftLimit(thresholds)
     const hard = logScale(thresholds.hardPendingCompactionBytesLimit)
     const target = hard > soft ? (average - soft) / (hard - soft) : 1
     if (this.#discardRatio === 0) return Math.min(target, maxInitialRatio)

@@ -41,9 +41,9 @@ class EventDrivenPolicy implements TikvPolicy {
   readonly name = 'tikv-6.1'
   readonly #flow = new WriteFlow()
   readonly #limit = new SpeedLimit()
-  readonly #memtables = new MemtableCheck(this.#limit, this.#flow)
-  readonly #level0 = new Level0Check(this.#limit, this.#flow)
-  readonly #pendingBytes = new PendingBytesCheck()
+  readonly #memtableCheck = new MemtableCheck(this.#limit, this.#flow)
+  readonly #level0Check = new Level0Check(this.#limit, this.#flow)
+  readonly #pendingBytesCheck = new PendingBytesCheck()
   #thresholds: FlowThresholds
   #previousObservation: FlowObservation | undefined
   #lastEventAt: Instant = 0
@@ -69,7 +69,7 @@ class EventDrivenPolicy implements TikvPolicy {
     const actions = events.flatMap((event) => this.#handle(event, observation))
     if (now - this.#lastEventAt >= idleMs) actions.push(...this.#releaseLimitsIfIdle(observation.backlogs))
     return {
-      limits: { bytesPerSecond: this.#limit.bytesPerSecond, discardRatio: this.#pendingBytes.discardRatio },
+      limits: { bytesPerSecond: this.#limit.bytesPerSecond, discardRatio: this.#pendingBytesCheck.discardRatio },
       actions,
     }
   }
@@ -79,18 +79,18 @@ class EventDrivenPolicy implements TikvPolicy {
     switch (event.type) {
       case 'flush':
         return [
-          ...this.#memtables.check(event.tree, memtablesThreshold, now),
-          ...this.#level0.check(event.tree, l0FilesThreshold, now),
+          ...this.#memtableCheck.check(event.tree, memtablesThreshold, now),
+          ...this.#level0Check.check(event.tree, l0FilesThreshold, now),
         ]
       case 'level0-compaction':
-        return this.#level0.check(event.tree, l0FilesThreshold, now)
+        return this.#level0Check.check(event.tree, l0FilesThreshold, now)
       case 'compaction':
-        return this.#pendingBytes.check(event.tree, this.#thresholds, now)
+        return this.#pendingBytesCheck.check(event.tree, this.#thresholds, now)
       case 'range-deletion-begins':
-        this.#pendingBytes.onRangeDeletionStart(backlogs, this.#thresholds)
+        this.#pendingBytesCheck.onRangeDeletionStart(backlogs, this.#thresholds)
         return []
       case 'range-deletion-ends':
-        return this.#pendingBytes.onRangeDeletionEnd(backlogs, this.#thresholds)
+        return this.#pendingBytesCheck.onRangeDeletionEnd(backlogs, this.#thresholds)
     }
   }
 
@@ -107,14 +107,14 @@ class EventDrivenPolicy implements TikvPolicy {
     if (this.#limit.isActive) {
       actions.push(...this.#limit.change(this.#limit.tree ?? treeName(first), Number.POSITIVE_INFINITY, cause))
     }
-    if (this.#pendingBytes.discardRatio > 0) actions.push(...this.#pendingBytes.clear(treeName(first), cause))
+    if (this.#pendingBytesCheck.discardRatio > 0) actions.push(...this.#pendingBytesCheck.clear(treeName(first), cause))
     return actions
   }
 
-  #exceedsThresholds({ waitingMemtables, level0Files, pendingCompactionBytes }: CompactionBacklog): boolean {
+  #exceedsThresholds({ immutableMemtables, level0Files, pendingCompactionBytes }: CompactionBacklog): boolean {
     const { memtablesThreshold, l0FilesThreshold, softPendingCompactionBytesLimit } = this.#thresholds
     return (
-      waitingMemtables > memtablesThreshold ||
+      immutableMemtables > memtablesThreshold ||
       level0Files > l0FilesThreshold ||
       pendingCompactionBytes >= softPendingCompactionBytesLimit
     )

@@ -1,23 +1,23 @@
 import type { Instant } from '@stratakv/core'
 import { Smoother } from './smoother.ts'
 
-const tickMs = 1000
+const sampleIntervalMs = 1000
 
 /** The client write rate over the last few seconds. The initial limit is based on it. */
 export class WriteFlow {
   readonly #bytesPerSecond = new Smoother({ capacity: 30 })
-  #tickedAt: Instant | undefined
+  #intervalStartedAt: Instant | undefined
   #bytes = 0
 
   add(bytes: number, now: Instant): void {
-    this.#tickedAt ??= now
+    this.#intervalStartedAt ??= now
     this.#bytes += bytes
-    const elapsedMs = now - this.#tickedAt
-    if (elapsedMs < tickMs) return
+    const elapsedMs = now - this.#intervalStartedAt
+    if (elapsedMs < sampleIntervalMs) return
     // Intervals without writes are not sampled: all clients may have been blocked, so a rate of 0 would not reflect
     // their demand.
     if (this.#bytes > 0) this.#bytesPerSecond.observe(Math.floor((this.#bytes * 1000) / elapsedMs), now)
-    this.#tickedAt = now
+    this.#intervalStartedAt = now
     this.#bytes = 0
   }
 

@@ -2,6 +2,6 @@ import { columnFamilies, type FlowSignals } from '@stratakv/core'
 
 /** An engine without a backlog. */
 export function idleSignals(): FlowSignals {
-  const backlog = { columnFamilies, waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
+  const backlog = { columnFamilies, immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
   return { stallThresholds: {}, rangeDeletionCount: 0, backlogs: () => [backlog] }
 }

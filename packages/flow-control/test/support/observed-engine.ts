@@ -5,7 +5,7 @@ type Backlog = Partial<Omit<CompactionBacklog, 'columnFamilies'>>
 
 export const treeBacklog = (backlog: Backlog = {}, ...columnFamilies: ColumnFamily[]): CompactionBacklog => ({
   columnFamilies: columnFamilies.length > 0 ? columnFamilies : ['default'],
-  waitingMemtables: 0,
+  immutableMemtables: 0,
   level0Files: 0,
   pendingCompactionBytes: 0,
   ...backlog,
@@ -44,8 +44,8 @@ export class ObservedEngine {
   }
 
   /** A flush: one file more at level 0. */
-  flush(waitingMemtables: number, cf: ColumnFamily = 'default'): FlowDecision {
-    return this.setBacklog({ waitingMemtables, level0Files: this.#trees.get(cf)!.level0Files + 1 }, cf)
+  flush(immutableMemtables: number, cf: ColumnFamily = 'default'): FlowDecision {
+    return this.setBacklog({ immutableMemtables, level0Files: this.#trees.get(cf)!.level0Files + 1 }, cf)
   }
 
   deleteRange(isDeletingRange: boolean, backlog: Backlog = {}): FlowDecision {

@@ -9,18 +9,18 @@ const seen = (backlogs: Parameters<typeof treeBacklog>[0], isDeletingRange = fal
 const types = (events: readonly BacklogEvent[]) => events.map(({ type }) => type)
 
 describe('events from two observations', () => {
-  const before = seen({ waitingMemtables: 2, level0Files: 4, pendingCompactionBytes: 100 })
+  const before = seen({ immutableMemtables: 2, level0Files: 4, pendingCompactionBytes: 100 })
 
   it.each([
     ['nothing', {}, []],
-    ['a full memtable', { waitingMemtables: 3 }, []],
+    ['a full memtable', { immutableMemtables: 3 }, []],
     ['a flush: more files at level 0', { level0Files: 6 }, ['flush']],
-    ['a flush whose file is compacted already: fewer memtables', { waitingMemtables: 1 }, ['flush']],
+    ['a flush whose file is compacted already: fewer memtables', { immutableMemtables: 1 }, ['flush']],
     ['a compaction of level 0', { level0Files: 0 }, ['level0-compaction']],
     ['a compaction elsewhere', { pendingCompactionBytes: 99 }, ['compaction']],
     [
       'all of them',
-      { waitingMemtables: 0, level0Files: 1, pendingCompactionBytes: 101 },
+      { immutableMemtables: 0, level0Files: 1, pendingCompactionBytes: 101 },
       ['flush', 'level0-compaction', 'compaction'],
     ],
   ])('%s', (_, change, expected) => {

@@ -119,7 +119,7 @@ describe('the speed limit of tikv-6.1', () => {
 
   it('does not start after a restart with a backlog, until the backlog grows', () => {
     const engine = new ObservedEngine(tikvPolicy())
-    engine.setBacklog({ level0Files: 40, waitingMemtables: 8 })
+    engine.setBacklog({ level0Files: 40, immutableMemtables: 8 })
     engine.wait(1000, MiB(1))
     for (const level0Files of [39, 40, 41]) expect(actionNames(engine.setBacklog({ level0Files }))).toEqual([])
     expect(actionNames(engine.setBacklog({ level0Files: 46 }))).toEqual(['init'])

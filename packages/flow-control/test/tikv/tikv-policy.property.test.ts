@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { treeBacklog } from '../support/observed-engine.ts'
 
 const backlog = fc.record({
-  waitingMemtables: fc.nat({ max: 12 }),
+  immutableMemtables: fc.nat({ max: 12 }),
   level0Files: fc.nat({ max: 40 }),
   pendingCompactionBytes: fc.oneof(fc.constant(0), fc.nat({ max: 2000 }).map(GiB), fc.maxSafeNat()),
 })
@@ -47,7 +47,7 @@ it('has valid limits, gives a cause for each change, and lifts every limit when 
         last = decision
       }
       for (const observation of history) observe(observation)
-      const nothing = { waitingMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
+      const nothing = { immutableMemtables: 0, level0Files: 0, pendingCompactionBytes: 0 }
       for (let second = 0; second <= 11; second++) {
         observe({ elapsedMs: 1000, backlogs: [nothing, nothing], isDeletingRange: false, chargedBytes: 5000 })
       }

@@ -20,7 +20,7 @@ export class ByteRateLimiter {
   }
 
   /** Resolves when the caller may send `byteCount` bytes. */
-  async take(byteCount: number): Promise<void> {
+  async consume(byteCount: number): Promise<void> {
     if (this.#bytesPerSecond === 0) return
     const now = this.#clock.now()
     const startsAt = Math.max(now, this.#nextFreeAt)

@@ -26,9 +26,9 @@ import { shutdownMessage } from '../shutdown.ts'
 import { ByteRateLimiter } from './byte-rate-limiter.ts'
 import { checkHandshake, type Handshake, handshakeMethod, readHandshake } from './handshake.ts'
 import { batchRaftMethod, type RawSnapshotChunk, raftMethod, snapshotMethod } from './raw-messages.ts'
-import { incomingSnapshot } from './receive-snapshot.ts'
+import { receiveSnapshot } from './receive-snapshot.ts'
 import { sendSnapshot } from './send-snapshot.ts'
-import { performHandshake, StoreLink, type StoreLinkOptions } from './store-link.ts'
+import { performHandshake, StoreConnection, type StoreConnectionOptions } from './store-connection.ts'
 
 export interface GrpcTransportDeps {
   /** Owned by the caller: `close` leaves it open. */
@@ -87,20 +87,20 @@ const validDeps = is.having<GrpcTransportDeps>({
   onShutdown: is.optional(is.function),
 })
 
-const limit = is.optional(is.integer(1))
-const nonNegative = is.optional(is.number(0))
+const optionalPositiveInteger = is.optional(is.integer(1))
+const optionalNonNegative = is.optional(is.number(0))
 const validOptions = is.object<GrpcTransportOptions>({
   clusterId: is.uint64,
   storeId: is.integer(1),
-  maxQueueCount: limit,
-  maxQueueBytes: limit,
-  maxBatchCount: limit,
-  maxBatchBytes: limit,
-  maxConcurrentSnapshotSends: limit,
-  maxConcurrentSnapshotReceives: limit,
-  snapshotBytesPerSecond: nonNegative,
-  minBackoffMs: nonNegative,
-  maxBackoffMs: nonNegative,
+  maxQueueCount: optionalPositiveInteger,
+  maxQueueBytes: optionalPositiveInteger,
+  maxBatchCount: optionalPositiveInteger,
+  maxBatchBytes: optionalPositiveInteger,
+  maxConcurrentSnapshotSends: optionalPositiveInteger,
+  maxConcurrentSnapshotReceives: optionalPositiveInteger,
+  snapshotBytesPerSecond: optionalNonNegative,
+  minBackoffMs: optionalNonNegative,
+  maxBackoffMs: optionalNonNegative,
 })
 
 /**
@@ -120,15 +120,15 @@ export class GrpcTransport implements Transport {
   readonly methods: readonly MethodBinding[]
   readonly #deps: GrpcTransportDeps
   readonly #clusterId: bigint
-  readonly #linkOptions: StoreLinkOptions
+  readonly #connectionOptions: StoreConnectionOptions
   readonly #limits: { readonly maxConcurrentSnapshotSends: number; readonly maxConcurrentSnapshotReceives: number }
   readonly #rateLimiter: ByteRateLimiter
-  readonly #links = new Map<StoreId, StoreLink>()
+  readonly #connections = new Map<StoreId, StoreConnection>()
   readonly #lastReportedAt = new Map<StoreId, Instant>()
   /** Stores with a failure that has not been reported yet. */
   readonly #unreported = new Set<StoreId>()
-  readonly #incoming = new Set<{ fail(): void }>()
-  readonly #closing = new AbortController()
+  readonly #incomingCalls = new Set<{ fail(): void }>()
+  readonly #closeController = new AbortController()
   #receiver: TransportReceiver | undefined
   #sendingCount = 0
   #receivingCount = 0
@@ -141,7 +141,7 @@ export class GrpcTransport implements Transport {
     this.storeId = options.storeId
     this.#deps = deps
     this.#clusterId = options.clusterId
-    this.#linkOptions = {
+    this.#connectionOptions = {
       maxQueueCount: options.maxQueueCount ?? 8192,
       maxQueueBytes: options.maxQueueBytes ?? MiB(64),
       maxBatchCount: options.maxBatchCount ?? 128,
@@ -158,7 +158,7 @@ export class GrpcTransport implements Transport {
       unary(handshakeMethod, (handshake) => this.#acceptHandshake(handshake)),
       streaming(raftMethod, (stream) => this.#receiveMessages(stream, (message) => [message])),
       streaming(batchRaftMethod, (stream) => this.#receiveMessages(stream, (messages) => messages)),
-      streaming(snapshotMethod, (stream) => this.#takeSnapshot(stream)),
+      streaming(snapshotMethod, (stream) => this.#receiveSnapshot(stream)),
     ]
   }
 
@@ -173,11 +173,11 @@ export class GrpcTransport implements Transport {
       this.#droppedCount++
       return false
     }
-    return this.#linkTo(to).send(message)
+    return this.#connectionTo(to).send(message)
   }
 
   flush(): void {
-    for (const link of this.#links.values()) link.flush()
+    for (const connection of this.#connections.values()) connection.flush()
   }
 
   async sendSnapshot(
@@ -195,7 +195,7 @@ export class GrpcTransport implements Transport {
       const address = await this.#deps.resolve(to)
       await performHandshake(rpc, address, handshake)
       if (this.#isClosed) return 'closed'
-      const { signal } = this.#closing
+      const { signal } = this.#closeController
       return await sendSnapshot(this.#deps, this.#rateLimiter, { address, handshake, header, content, signal })
     } catch (error) {
       if (this.#isClosed) return 'closed'
@@ -212,23 +212,23 @@ export class GrpcTransport implements Transport {
 
   async close(): Promise<void> {
     if (this.#isClosed) return
-    this.#closing.abort()
-    for (const link of this.#links.values()) link.close()
-    for (const call of [...this.#incoming]) call.fail()
+    this.#closeController.abort()
+    for (const connection of this.#connections.values()) connection.close()
+    for (const call of [...this.#incomingCalls]) call.fail()
   }
 
   get #isClosed(): boolean {
-    return this.#closing.signal.aborted
+    return this.#closeController.signal.aborted
   }
 
   #handshakeFor(to: StoreId): Handshake {
     return { clusterId: this.#clusterId, from: this.storeId, to }
   }
 
-  #linkTo(to: StoreId): StoreLink {
-    const found = this.#links.get(to)
-    if (found !== undefined) return found
-    const link = new StoreLink(
+  #connectionTo(to: StoreId): StoreConnection {
+    const existing = this.#connections.get(to)
+    if (existing !== undefined) return existing
+    const connection = new StoreConnection(
       {
         ...this.#deps,
         onSent: (count) => {
@@ -246,10 +246,10 @@ export class GrpcTransport implements Transport {
         },
       },
       this.#handshakeFor(to),
-      this.#linkOptions,
+      this.#connectionOptions,
     )
-    this.#links.set(to, link)
-    return link
+    this.#connections.set(to, connection)
+    return connection
   }
 
   /** @param mayBeTransient if true, the error callback is deferred until the next attempt has also failed */
@@ -262,9 +262,9 @@ export class GrpcTransport implements Transport {
       this.#lastReportedAt.set(storeId, now)
       this.#receiver?.onUnreachable(storeId)
     }
-    const isUnreported = this.#unreported.delete(storeId)
+    const hasDeferredReport = this.#unreported.delete(storeId)
     if (mayBeTransient) this.#unreported.add(storeId)
-    else if (isRecentlyReported && !isUnreported) return
+    else if (isRecentlyReported && !hasDeferredReport) return
     else if (error.message === shutdownMessage) this.#deps.onShutdown?.(storeId)
     else this.#deps.onError?.(storeId, error)
   }
@@ -272,12 +272,12 @@ export class GrpcTransport implements Transport {
   // Receiving.
 
   #acceptHandshake(handshake: Handshake): Handshake {
-    this.#admit(handshake)
+    this.#validateHandshake(handshake)
     return this.#handshakeFor(handshake.from)
   }
 
   /** @throws RpcStatusError */
-  #admit(handshake: Handshake): TransportReceiver {
+  #validateHandshake(handshake: Handshake): TransportReceiver {
     if (this.#isClosed || this.#receiver === undefined) {
       throw new RpcStatusError(rpcStatus.unavailable, `store ${this.storeId} is not open`)
     }
@@ -286,11 +286,11 @@ export class GrpcTransport implements Transport {
   }
 
   #receiveMessages<M>(stream: RpcStream<M, Uint8Array>, messagesOf: (message: M) => readonly Uint8Array[]): void {
-    const { from } = this.#admitStream(stream)
+    const { from } = this.#acceptStream(stream)
     stream.onMessage((message) => {
       // End any backoff first, so that a response to the message can be sent.
-      this.#links.get(from)?.onActivity()
-      for (const one of messagesOf(message)) if (!this.#isClosed) this.#receiver!.onMessage(from, one)
+      this.#connections.get(from)?.onActivity()
+      for (const raftMessage of messagesOf(message)) if (!this.#isClosed) this.#receiver!.onMessage(from, raftMessage)
     })
     stream.onHalfClose(() => {
       stream.write(noBytes)
@@ -298,17 +298,17 @@ export class GrpcTransport implements Transport {
     })
   }
 
-  #takeSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
-    const { from } = this.#admitStream(stream)
+  #receiveSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>): void {
+    const { from } = this.#acceptStream(stream)
     if (this.#receivingCount >= this.#limits.maxConcurrentSnapshotReceives) {
       throw new RpcStatusError(rpcStatus.resourceExhausted, 'too many snapshots are being received')
     }
     this.#receivingCount++
-    const { header, chunks, abort } = incomingSnapshot(stream, from)
+    const { header, chunks, abort } = receiveSnapshot(stream, from)
     const call = { fail: abort }
-    this.#incoming.add(call)
+    this.#incomingCalls.add(call)
     header
-      .then((first) => this.#receiver!.onSnapshot(from, first, chunks))
+      .then((headerBytes) => this.#receiver!.onSnapshot(from, headerBytes, chunks))
       .then(
         () => {
           stream.write(noBytes)
@@ -324,7 +324,7 @@ export class GrpcTransport implements Transport {
       )
       .finally(() => {
         this.#receivingCount--
-        this.#incoming.delete(call)
+        this.#incomingCalls.delete(call)
       })
   }
 
@@ -332,12 +332,12 @@ export class GrpcTransport implements Transport {
    * Validates the sender of an incoming stream. Registers the stream so that `close` fails it.
    * @throws RpcStatusError if the sender is rejected
    */
-  #admitStream(stream: Pick<RpcStream<never, Uint8Array>, 'metadata' | 'peer' | 'signal' | 'fail'>): Handshake {
+  #acceptStream(stream: Pick<RpcStream<never, Uint8Array>, 'metadata' | 'peer' | 'signal' | 'fail'>): Handshake {
     const handshake = readHandshake(stream)
-    this.#admit(handshake)
-    const closed = { fail: () => stream.fail(new RpcStatusError(rpcStatus.unavailable, shutdownMessage)) }
-    this.#incoming.add(closed)
-    stream.signal.addEventListener('abort', () => this.#incoming.delete(closed))
+    this.#validateHandshake(handshake)
+    const call = { fail: () => stream.fail(new RpcStatusError(rpcStatus.unavailable, shutdownMessage)) }
+    this.#incomingCalls.add(call)
+    stream.signal.addEventListener('abort', () => this.#incomingCalls.delete(call))
     return handshake
   }
 }

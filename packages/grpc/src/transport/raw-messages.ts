@@ -25,12 +25,12 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
   let length = 0
   for (const [, value] of fields) length += 1 + varintBytes(value.length) + value.length
   const out = new Uint8Array(length)
-  let at = 0
-  for (const [number, value] of fields) {
-    out[at++] = (number << 3) | lengthDelimited
-    at = putVarint(out, at, value.length)
-    out.set(value, at)
-    at += value.length
+  let offset = 0
+  for (const [fieldNumber, value] of fields) {
+    out[offset++] = (fieldNumber << 3) | lengthDelimited
+    offset = putVarint(out, offset, value.length)
+    out.set(value, offset)
+    offset += value.length
   }
   return out
 }
@@ -42,48 +42,48 @@ function encodeFields(fields: readonly (readonly [number: number, value: Uint8Ar
 function decodeFields(
   bytes: Uint8Array,
   budget: FieldBudget | undefined,
-  onField: (number: number, value: Uint8Array) => void,
+  onField: (fieldNumber: number, value: Uint8Array) => void,
 ): void {
   const cursor = new VarintCursor().reset(bytes, 0, bytes.length)
-  const varint = (): number => {
+  const readVarint = (): number => {
     const value = cursor.next()
-    if (value === varintTruncated) throw malformed('truncated varint')
-    if (value === varintOverflow) throw malformed('varint too long')
+    if (value === varintTruncated) throw malformedMessageError('truncated varint')
+    if (value === varintOverflow) throw malformedMessageError('varint too long')
     // A value above `Number.MAX_SAFE_INTEGER` is valid in a skipped field. It is returned as Infinity, which is never
     // a valid tag or length.
     return value === varintUnsafe ? Number.POSITIVE_INFINITY : value
   }
   while (cursor.at < bytes.length) {
     budget?.take(1)
-    const tag = varint()
+    const tag = readVarint()
     const wireType = tag % 8
-    const number = Math.floor(tag / 8)
-    if (wireType === 0) varint()
+    const fieldNumber = Math.floor(tag / 8)
+    if (wireType === 0) readVarint()
     else if (wireType === 1) cursor.at += 8
     else if (wireType === 5) cursor.at += 4
     else if (wireType === lengthDelimited) {
-      const length = varint()
-      if (length > bytes.length - cursor.at) throw malformed('truncated field')
-      onField(number, bytes.subarray(cursor.at, cursor.at + length))
+      const length = readVarint()
+      if (length > bytes.length - cursor.at) throw malformedMessageError('truncated field')
+      onField(fieldNumber, bytes.subarray(cursor.at, cursor.at + length))
       cursor.at += length
-    } else throw malformed(`unsupported wire type ${wireType}`)
+    } else throw malformedMessageError(`unsupported wire type ${wireType}`)
   }
-  if (cursor.at > bytes.length) throw malformed('truncated field')
+  if (cursor.at > bytes.length) throw malformedMessageError('truncated field')
 }
 
-function malformed(detail: string): RpcStatusError {
+function malformedMessageError(detail: string): RpcStatusError {
   return new RpcStatusError(rpcStatus.internal, `malformed store message: ${detail}`)
 }
 
-const opaque: MessageCodec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes }
+const bytesCodec: MessageCodec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes }
 
 /** `tikvpb.BatchRaftMessage`: the messages are in field 1. */
-const batch: MessageCodec<readonly Uint8Array[]> = {
+const batchCodec: MessageCodec<readonly Uint8Array[]> = {
   encode: (messages) => encodeFields(messages.map((message) => [1, message] as const)),
   decode(bytes, budget) {
     const messages: Uint8Array[] = []
-    decodeFields(bytes, budget, (number, value) => {
-      if (number === 1) messages.push(value)
+    decodeFields(bytes, budget, (fieldNumber, value) => {
+      if (fieldNumber === 1) messages.push(value)
     })
     return messages
   },
@@ -104,27 +104,33 @@ export interface RawSnapshotChunk {
  */
 export const endOfSnapshot: RawSnapshotChunk = {}
 
-const snapshotChunk: MessageCodec<RawSnapshotChunk> = {
+const snapshotChunkCodec: MessageCodec<RawSnapshotChunk> = {
   encode: ({ message, data }) =>
     encodeFields([...(message ? [[1, message] as const] : []), ...(data ? [[2, data] as const] : [])]),
   decode(bytes, budget) {
     const chunk: { message?: Uint8Array; data?: Uint8Array } = {}
-    decodeFields(bytes, budget, (number, value) => {
-      if (number === 1) chunk.message = value
-      if (number === 2) chunk.data = value
+    decodeFields(bytes, budget, (fieldNumber, value) => {
+      if (fieldNumber === 1) chunk.message = value
+      if (fieldNumber === 2) chunk.data = value
     })
     return chunk
   },
 }
 
-const method = <Req>(name: string, request: MessageCodec<Req>): MethodDefinition<Req, Uint8Array> => ({
+const clientStreamMethod = <Req>(name: string, request: MessageCodec<Req>): MethodDefinition<Req, Uint8Array> => ({
   path: `/tikvpb.Tikv/${name}`,
   kind: 'client-stream',
   request,
   // The response is `raft_serverpb.Done`, which has no fields and is encoded as zero bytes.
-  response: opaque,
+  response: bytesCodec,
 })
 
-export const raftMethod: MethodDefinition<Uint8Array, Uint8Array> = method('Raft', opaque)
-export const batchRaftMethod: MethodDefinition<readonly Uint8Array[], Uint8Array> = method('BatchRaft', batch)
-export const snapshotMethod: MethodDefinition<RawSnapshotChunk, Uint8Array> = method('Snapshot', snapshotChunk)
+export const raftMethod: MethodDefinition<Uint8Array, Uint8Array> = clientStreamMethod('Raft', bytesCodec)
+export const batchRaftMethod: MethodDefinition<readonly Uint8Array[], Uint8Array> = clientStreamMethod(
+  'BatchRaft',
+  batchCodec,
+)
+export const snapshotMethod: MethodDefinition<RawSnapshotChunk, Uint8Array> = clientStreamMethod(
+  'Snapshot',
+  snapshotChunkCodec,
+)

@@ -15,9 +15,9 @@ export interface IncomingSnapshot {
  * Reads a snapshot from a stream of chunks, with backpressure. `chunks` throws SnapshotInterruptedError if the stream ends
  * early.
  */
-export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>, from: StoreId): IncomingSnapshot {
+export function receiveSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>, from: StoreId): IncomingSnapshot {
   const buffer: Uint8Array[] = []
-  let end: 'none' | 'complete' | 'aborted' = 'none'
+  let endState: 'none' | 'complete' | 'aborted' = 'none'
   let wake = (): void => {}
   let resolveHeader: (header: Uint8Array) => void
   let rejectHeader: (error: Error) => void
@@ -27,9 +27,9 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
   })
   header.catch(() => {})
   let hasHeader = false
-  const finish = (how: 'complete' | 'aborted'): void => {
-    if (end !== 'none') return
-    end = hasHeader ? how : 'aborted'
+  const finish = (outcome: 'complete' | 'aborted'): void => {
+    if (endState !== 'none') return
+    endState = hasHeader ? outcome : 'aborted'
     if (!hasHeader) rejectHeader(new SnapshotInterruptedError(from))
     wake()
   }
@@ -57,11 +57,11 @@ export function incomingSnapshot(stream: RpcStream<RawSnapshotChunk, Uint8Array>
       if (next !== undefined) {
         if (buffer.length < maxBufferedCount) stream.resume()
         yield next
-      } else if (end === 'complete') return
-      else if (end === 'aborted') throw new SnapshotInterruptedError(from)
+      } else if (endState === 'complete') return
+      else if (endState === 'aborted') throw new SnapshotInterruptedError(from)
       else {
-        await new Promise<void>((ready) => {
-          wake = ready
+        await new Promise<void>((resolve) => {
+          wake = resolve
         })
       }
     }

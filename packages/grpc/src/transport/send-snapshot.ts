@@ -66,15 +66,15 @@ export function sendSnapshot(
       let hasCapacity = stream.write({ message: header })
       for (;;) {
         if (!hasCapacity) {
-          await new Promise<void>((ready) => {
-            onDrained = ready
+          await new Promise<void>((resolveDrained) => {
+            onDrained = resolveDrained
           })
         }
         if (isFinished) return
         const next = await chunks.next()
         if (isFinished || next.done === true) break
         stallTimer.cancel()
-        await rateLimiter.take(next.value.length)
+        await rateLimiter.consume(next.value.length)
         if (isFinished) return
         stallTimer = startStallTimer()
         hasCapacity = stream.write({ data: next.value })

@@ -43,7 +43,7 @@ export function* gcKey(
   let foundCount = 0
   let deletedCount = 0
   let hasFoundNewest = false
-  let deleteMarker: Timestamp | undefined
+  let latestDeleteTs: Timestamp | undefined
   let version = yield* wait(reader.seekWrite(key, safePoint))
   while (version !== undefined) {
     if (txn.writeBytes >= maxWriteBytes) return { foundCount, deletedCount, isComplete: false }
@@ -54,12 +54,12 @@ export function* gcKey(
       deletedCount++
     } else {
       hasFoundNewest = true
-      if (write.kind === 'delete') deleteMarker = commitTs
+      if (write.kind === 'delete') latestDeleteTs = commitTs
     }
     version = yield* wait(reader.nextWrite(key))
   }
-  if (deleteMarker !== undefined) {
-    txn.deleteWrite(key, deleteMarker)
+  if (latestDeleteTs !== undefined) {
+    txn.deleteWrite(key, latestDeleteTs)
     deletedCount++
   }
   return { foundCount, deletedCount, isComplete: true }

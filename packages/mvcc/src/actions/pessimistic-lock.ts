@@ -12,7 +12,7 @@ import type { Lock } from '../lock-record.ts'
 import { type MvccReader, mvccReaderCheck } from '../reader.ts'
 import { type Steps, wait } from '../steps.ts'
 import type { VersionedWrite } from '../write-record.ts'
-import { type CommitTimestamps, maxTimestampOf } from './prewrite.ts'
+import { maxTimestampOf, type TxnConcurrencyControl } from './prewrite.ts'
 
 /** What to return for each locked key (kvrpcpb's `check_existence` and `return_values`). */
 export type LockReturnMode = 'nothing' | 'existence' | 'value'
@@ -54,7 +54,7 @@ const pessimisticLockPropertiesCheck = is.having<PessimisticLockProperties>({
   returns: lockReturnModeCheck,
   locksOnlyIfExists: is.optional(is.boolean),
 })
-const timestampsCheck = is.implementing('TxnConcurrencyControl', 'updateMaxTs')
+const concurrencyControlCheck = is.implementing('TxnConcurrencyControl', 'updateMaxTs')
 
 /**
  * Checks whether a transaction can acquire a pessimistic lock on one key. The caller stores the returned lock.
@@ -67,20 +67,20 @@ const timestampsCheck = is.implementing('TxnConcurrencyControl', 'updateMaxTs')
 export function* acquirePessimisticLock(
   reader: MvccReader,
   properties: PessimisticLockProperties,
-  timestamps: Pick<CommitTimestamps, 'updateMaxTs'>,
+  concurrencyControl: Pick<TxnConcurrencyControl, 'updateMaxTs'>,
   key: Uint8Array,
   mustNotExist: boolean,
 ): Steps<PessimisticLockOutcome> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('properties', properties, pessimisticLockPropertiesCheck)
-  checkArgument('concurrencyControl', timestamps, timestampsCheck)
+  checkArgument('concurrencyControl', concurrencyControl, concurrencyControlCheck)
   checkBytes('key', key)
   checkArgument('mustNotExist', mustNotExist, is.boolean)
   const { startTs, forUpdateTs, returns, locksOnlyIfExists = false } = properties
   const needsData = mustNotExist || locksOnlyIfExists || returns !== 'nothing'
   // Reading the key's data counts as a read at `forUpdateTs`, so later async or one-phase commits must get a higher
   // commit timestamp.
-  if (needsData) timestamps.updateMaxTs(forUpdateTs)
+  if (needsData) concurrencyControl.updateMaxTs(forUpdateTs)
 
   const existingLock = yield* wait(reader.loadLock(key))
   if (existingLock !== undefined) {
@@ -88,9 +88,9 @@ export function* acquirePessimisticLock(
     if (existingLock.kind !== 'pessimistic') throw new LockTypeNotMatchError(startTs, decodeKey(key), false)
     // The existing lock rules out a write conflict, but the request that acquired it may not have checked for
     // existence (tikv#14037).
-    const data = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
-    if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
-    return yield* buildOutcome(reader, key, returns, data, updatedLock(properties, existingLock))
+    const dataWrite = needsData ? yield* reader.dataWriteSteps(key, forUpdateTs) : undefined
+    if (mustNotExist && dataWrite?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
+    return yield* buildOutcome(reader, key, returns, dataWrite, updatedLock(properties, existingLock))
   }
 
   const newest = yield* wait(reader.seekWrite(key, maxTimestamp))
@@ -104,10 +104,10 @@ export function* acquirePessimisticLock(
   yield* checkRollback(reader, startTs, key, newest)
   // `checkRollback` may have moved the reader's cursor. That is harmless because `newestDataSteps` seeks again if it
   // needs the cursor.
-  const data = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
-  if (mustNotExist && data?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
-  const takesLock = !locksOnlyIfExists || data?.write.kind === 'put'
-  return yield* buildOutcome(reader, key, returns, data, takesLock ? newLock(properties) : undefined)
+  const dataWrite = needsData ? yield* reader.newestDataSteps(key, newest) : undefined
+  if (mustNotExist && dataWrite?.write.kind === 'put') throw new AlreadyExistError(decodeKey(key))
+  const takesLock = !locksOnlyIfExists || dataWrite?.write.kind === 'put'
+  return yield* buildOutcome(reader, key, returns, dataWrite, takesLock ? newLock(properties) : undefined)
 }
 
 /**
@@ -115,9 +115,9 @@ export function* acquirePessimisticLock(
  * leave a lock that remains until its TTL expires.
  */
 function* checkRollback(reader: MvccReader, startTs: Timestamp, key: Uint8Array, newest: VersionedWrite): Steps<void> {
-  const own = newest.commitTs > startTs ? yield* wait(reader.seekWrite(key, startTs)) : newest
-  if (own?.commitTs !== startTs) return
-  if (own.write.kind === 'rollback' || own.write.hasOverlappedRollback) {
+  const recordAtStartTs = newest.commitTs > startTs ? yield* wait(reader.seekWrite(key, startTs)) : newest
+  if (recordAtStartTs?.commitTs !== startTs) return
+  if (recordAtStartTs.write.kind === 'rollback' || recordAtStartTs.write.hasOverlappedRollback) {
     throw new PessimisticLockRolledBackError(startTs, decodeKey(key))
   }
 }
@@ -126,11 +126,11 @@ function* buildOutcome(
   reader: MvccReader,
   key: Uint8Array,
   returns: LockReturnMode,
-  data: VersionedWrite | undefined,
+  dataWrite: VersionedWrite | undefined,
   lock: MemoryLock | undefined,
 ): Steps<PessimisticLockOutcome> {
-  if (returns === 'nothing' || data?.write.kind !== 'put') return { lock, exists: false, value: undefined }
-  const value = returns === 'value' ? yield* wait(reader.loadValue(key, data.write)) : undefined
+  if (returns === 'nothing' || dataWrite?.write.kind !== 'put') return { lock, exists: false, value: undefined }
+  const value = returns === 'value' ? yield* wait(reader.loadValue(key, dataWrite.write)) : undefined
   return { lock, exists: true, value }
 }
 

@@ -78,7 +78,7 @@ export type PrewriteMode =
  * the timestamp of every earlier read. The prewrite reads `maxTs` and calls `setMemoryLock` in one synchronous step,
  * and `setMemoryLock` must make the lock visible to readers immediately.
  */
-export interface CommitTimestamps {
+export interface TxnConcurrencyControl {
   maxTs(): Timestamp
   updateMaxTs(timestamp: Timestamp): void
   setMemoryLock(key: Uint8Array, lock: Lock): void
@@ -105,7 +105,7 @@ const prewritePropertiesCheck = is.having<PrewriteProperties>({
   assertionLevel: assertionLevelCheck,
   commitKind: commitKindCheck,
 })
-const commitTimestampsCheck = is.implementing('TxnConcurrencyControl', 'maxTs', 'updateMaxTs')
+const concurrencyControlCheck = is.implementing('TxnConcurrencyControl', 'maxTs', 'updateMaxTs')
 /** Run-time check for arguments of type {@link MutationKind}. */
 export const mutationKindCheck = is.keyOf<MutationKind>({
   lock: true,
@@ -137,14 +137,14 @@ export function* prewriteKey(
   reader: MvccReader,
   txn: MvccTxn,
   properties: PrewriteProperties,
-  timestamps: CommitTimestamps,
+  concurrencyControl: TxnConcurrencyControl,
   mutation: KeyMutation,
   secondaries: readonly Uint8Array[] | undefined,
 ): Steps<Timestamp> {
   checkArgument('reader', reader, mvccReaderCheck)
   checkArgument('txn', txn, mvccTxnCheck)
   checkArgument('properties', properties, prewritePropertiesCheck)
-  checkArgument('concurrencyControl', timestamps, commitTimestampsCheck)
+  checkArgument('concurrencyControl', concurrencyControl, concurrencyControlCheck)
   checkArgument('mutation', mutation, keyMutationCheck)
   if (secondaries !== undefined) checkArgument('secondaries', secondaries, is.byteArrays)
   const { startTs, mode } = properties
@@ -154,13 +154,13 @@ export function* prewriteKey(
   }
   // The existence check counts as a read at `startTs`, so later async or one-phase commits must get a higher commit
   // timestamp.
-  if (mustNotExist) timestamps.updateMaxTs(startTs)
+  if (mustNotExist) concurrencyControl.updateMaxTs(startTs)
 
   const existingLock = yield* wait(reader.loadLock(mutation.key))
   let newest: VersionedWrite | undefined | 'not-loaded' = 'not-loaded'
   if (existingLock !== undefined) {
-    checkOwner(existingLock, properties, mutation)
-    if (existingLock.kind !== 'pessimistic') return duplicateMinCommitTs(existingLock, properties)
+    checkExistingLock(existingLock, properties, mutation)
+    if (existingLock.kind !== 'pessimistic') return minCommitTsForDuplicate(existingLock, properties)
     if (mutation.expectedForUpdateTs !== undefined && mutation.expectedForUpdateTs !== existingLock.forUpdateTs) {
       throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     }
@@ -172,11 +172,11 @@ export function* prewriteKey(
   if (!skipsConstraintCheck(mode, mutation))
     newest = yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
   yield* checkAssertion(reader, properties, mutation, mustNotExist, newest)
-  if (mutation.kind === 'check-not-exists') return checkOnlyMinCommitTs(properties, secondaries)
-  return putLock(txn, properties, timestamps, mutation, existingLock, secondaries)
+  if (mutation.kind === 'check-not-exists') return minCommitTsForCheckNotExists(properties, secondaries)
+  return putLock(txn, properties, concurrencyControl, mutation, existingLock, secondaries)
 }
 
-function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation: KeyMutation): void {
+function checkExistingLock(lock: Lock, { startTs, mode }: PrewriteProperties, mutation: KeyMutation): void {
   if (lock.startTs !== startTs) {
     if (mutation.isPessimisticLock) throw new PessimisticLockNotFoundError(startTs, decodeKey(mutation.key))
     const info = lockInfo(mutation.key, lock)
@@ -194,7 +194,7 @@ function checkOwner(lock: Lock, { startTs, mode }: PrewriteProperties, mutation:
  * commit it returns 0 to force a fallback to two-phase commit. Without the fallback, every other key would be committed
  * while this key kept its already persisted lock.
  */
-function duplicateMinCommitTs(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
+function minCommitTsForDuplicate(lock: Lock, { commitKind }: PrewriteProperties): Timestamp {
   return lock.useAsyncCommit && commitKind.type !== 'one-phase' ? lock.minCommitTs : 0n
 }
 
@@ -202,7 +202,7 @@ function duplicateMinCommitTs(lock: Lock, { commitKind }: PrewriteProperties): T
  * Returns the minimum commit timestamp for a `check-not-exists` mutation. The commit does not change the key, so the
  * commit timestamp does not have to exceed the timestamps of earlier reads (`maxTs`).
  */
-function checkOnlyMinCommitTs(
+function minCommitTsForCheckNotExists(
   { startTs, minCommitTs, commitKind }: PrewriteProperties,
   secondaries: readonly Uint8Array[] | undefined,
 ): Timestamp {
@@ -291,14 +291,20 @@ function* checkAssertion(
   const { assertion, key } = mutation
   if (assertion === 'none' || assertionLevel === 'off') return
   if (newest === 'not-loaded' && assertionLevel === 'fast') return
-  let data: VersionedWrite | undefined
-  if (newest === 'not-loaded') data = yield* reader.dataWriteSteps(key, maxTimestamp)
-  else if (newest !== undefined) data = yield* reader.newestDataSteps(key, newest)
-  const exists = data !== undefined && data.write.kind === 'put'
+  let dataWrite: VersionedWrite | undefined
+  if (newest === 'not-loaded') dataWrite = yield* reader.dataWriteSteps(key, maxTimestamp)
+  else if (newest !== undefined) dataWrite = yield* reader.newestDataSteps(key, newest)
+  const exists = dataWrite !== undefined && dataWrite.write.kind === 'put'
   if (exists === (assertion === 'exist')) return
   // If a conflict or a rollback is the reason for the failed assertion, the client should get that error instead.
   if (newest === 'not-loaded') yield* checkForNewerVersion(reader, properties, mutation, mustNotExist)
-  throw new AssertionFailedError(startTs, decodeKey(key), assertion, data?.write.startTs ?? 0n, data?.commitTs ?? 0n)
+  throw new AssertionFailedError(
+    startTs,
+    decodeKey(key),
+    assertion,
+    dataWrite?.write.startTs ?? 0n,
+    dataWrite?.commitTs ?? 0n,
+  )
 }
 
 function lockKindOf(kind: MutationKind): LockKind {
@@ -308,9 +314,9 @@ function lockKindOf(kind: MutationKind): LockKind {
 function putLock(
   txn: MvccTxn,
   properties: PrewriteProperties,
-  timestamps: CommitTimestamps,
+  concurrencyControl: TxnConcurrencyControl,
   mutation: KeyMutation,
-  pessimistic: Lock | undefined,
+  pessimisticLock: Lock | undefined,
   secondaries: readonly Uint8Array[] | undefined,
 ): Timestamp {
   const { startTs, primary, mode, commitKind, txnSize } = properties
@@ -323,10 +329,11 @@ function putLock(
     startTs,
     // Heartbeats and readers may have raised the pessimistic lock's TTL and `minCommitTs` without the client's
     // knowledge.
-    ttlMs: Math.max(properties.lockTtlMs, pessimistic?.ttlMs ?? 0),
-    minCommitTs: maxTimestampOf(properties.minCommitTs, pessimistic?.minCommitTs ?? 0n),
+    ttlMs: Math.max(properties.lockTtlMs, pessimisticLock?.ttlMs ?? 0),
+    minCommitTs: maxTimestampOf(properties.minCommitTs, pessimisticLock?.minCommitTs ?? 0n),
     shortValue: kind === 'put' && isShort ? mutation.value : undefined,
-    forUpdateTs: mode.type === 'pessimistic' ? maxTimestampOf(mode.forUpdateTs, pessimistic?.forUpdateTs ?? 0n) : 0n,
+    forUpdateTs:
+      mode.type === 'pessimistic' ? maxTimestampOf(mode.forUpdateTs, pessimisticLock?.forUpdateTs ?? 0n) : 0n,
     txnSize,
   })
 
@@ -335,7 +342,7 @@ function putLock(
     return 0n
   }
   const minCommitTs = maxTimestampOf(
-    maxTimestampOf(maxTimestampOf(timestamps.maxTs(), startTs), baseLock.forUpdateTs) + 1n,
+    maxTimestampOf(maxTimestampOf(concurrencyControl.maxTs(), startTs), baseLock.forUpdateTs) + 1n,
     baseLock.minCommitTs,
   )
   if (commitKind.maxCommitTs !== 0n && minCommitTs > commitKind.maxCommitTs) {
@@ -346,10 +353,10 @@ function putLock(
     secondaries === undefined
       ? { ...baseLock, minCommitTs }
       : { ...baseLock, minCommitTs, useAsyncCommit: true, secondaries }
-  timestamps.setMemoryLock(mutation.key, lock)
+  concurrencyControl.setMemoryLock(mutation.key, lock)
   // With one-phase commit the lock is deferred, and is written only on a fallback to two-phase commit. See
   // `MvccTxn.commitDeferred` and `MvccTxn.putDeferredLocks`.
-  if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimistic !== undefined)
+  if (commitKind.type === 'one-phase') txn.deferLock(mutation.key, lock, pessimisticLock !== undefined)
   else txn.putLock(mutation.key, lock)
   return minCommitTs
 }

@@ -110,7 +110,7 @@ export function* checkMissingLock(
   if (resolvesPessimisticLock) return { type: 'lock-not-exist-do-nothing' }
   const isProtected = action === 'protected-rollback'
   if (!isProtected) yield* collapseOlderRollback(reader, txn, key)
-  putMissingRollback(txn, key, otherLock, isProtected, record.overlapped)
+  putRollbackForMissingLock(txn, key, otherLock, isProtected, record.overlapped)
   return { type: 'lock-not-exist' }
 }
 
@@ -118,7 +118,7 @@ export function* checkMissingLock(
  * Writes the rollback record of a transaction that has no lock on `key`. If committing `otherLock` could overwrite that
  * record, the rollback is also recorded in `otherLock`.
  */
-export function putMissingRollback(
+export function putRollbackForMissingLock(
   txn: MvccTxn,
   key: Uint8Array,
   otherLock: Lock | undefined,
@@ -127,7 +127,7 @@ export function putMissingRollback(
 ): void {
   // If a write record already exists at `txn.startTs`, `otherLock` cannot commit at that timestamp, so it need not be
   // marked.
-  if (otherLock !== undefined && overlapped === undefined && isProtected) markRollback(txn, key, otherLock)
+  if (otherLock !== undefined && overlapped === undefined && isProtected) markRollbackOnLock(txn, key, otherLock)
   const write = rollbackRecord(txn.startTs, isProtected, overlapped)
   if (write !== undefined) txn.putWrite(key, txn.startTs, write)
 }
@@ -137,7 +137,7 @@ export function putMissingRollback(
  * timestamp may equal this transaction's start timestamp, so its commit record could overwrite the rollback record.
  * Listing the start timestamp in the lock's `rollbackTs` makes that commit record carry the overlapped rollback flag.
  */
-function markRollback(txn: MvccTxn, key: Uint8Array, lock: Lock): void {
+function markRollbackOnLock(txn: MvccTxn, key: Uint8Array, lock: Lock): void {
   if (!lock.useAsyncCommit || txn.startTs < lock.minCommitTs) return
   txn.putLock(key, { ...lock, rollbackTs: [...lock.rollbackTs, txn.startTs] })
 }

@@ -11,7 +11,7 @@ import {
   checkMissingLock,
   collapseOlderRollback,
   type MissingLockStatus,
-  putMissingRollback,
+  putRollbackForMissingLock,
   rollbackLock,
 } from './rollback.ts'
 
@@ -119,18 +119,18 @@ function* checkExistingLock(
     yield* rollbackLock(reader, txn, key, lock, false)
     return { type: 'expired' }
   }
-  let current = lock
+  let updatedLock = lock
   // If the lock's `minCommitTs` is 0, its client does not support `minCommitTs` at commit time, so there is no point
   // in pushing it.
   if (lock.minCommitTs !== 0n && callerStartTs !== maxTimestamp && callerStartTs >= lock.minCommitTs) {
-    const above = callerStartTs + 1n
-    current = { ...lock, minCommitTs: above > currentTs ? above : currentTs }
-    txn.putLock(key, current)
+    const afterCallerTs = callerStartTs + 1n
+    updatedLock = { ...lock, minCommitTs: afterCallerTs > currentTs ? afterCallerTs : currentTs }
+    txn.putLock(key, updatedLock)
   }
   // A caller that reads the latest version may always ignore the lock, because the commit will happen after the
   // caller's read began.
-  const isPushed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && current.minCommitTs > callerStartTs)
-  return { type: 'uncommitted', lock: lockInfo(key, current), minCommitTs: isPushed ? 'pushed' : 'unchanged' }
+  const isPushed = callerStartTs === maxTimestamp || (callerStartTs !== 0n && updatedLock.minCommitTs > callerStartTs)
+  return { type: 'uncommitted', lock: lockInfo(key, updatedLock), minCommitTs: isPushed ? 'pushed' : 'unchanged' }
 }
 
 /** State of one secondary key of an async-commit transaction. */
@@ -156,7 +156,7 @@ export function* checkSecondaryLock(reader: MvccReader, txn: MvccTxn, key: Uint8
     return { type: 'committed', commitTs: record.commitTs }
   }
   if (record.type === 'none') {
-    putMissingRollback(txn, key, isOwn ? undefined : lock, true, record.overlapped)
+    putRollbackForMissingLock(txn, key, isOwn ? undefined : lock, true, record.overlapped)
     yield* collapseOlderRollback(reader, txn, key)
   }
   return { type: 'rolled-back' }

@@ -72,10 +72,10 @@ export class CachedSnapshot implements EngineSnapshot {
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
     if ((cf !== 'lock' && cf !== 'default') || !this.isOpen) return this.engine.get(cf, key)
     const { records, lookups } = this.cache
-    const cached = this.cache.tableFor(cf, key)
-    const slot = cached.slotOf(key)
-    const record = cached.isUnchangedSince(this.completedSequence, slot) ? cached.find(slot, key) : 'unknown'
-    if (cached === records.raw) {
+    const table = this.cache.tableFor(cf, key)
+    const slot = table.slotOf(key)
+    const record = table.isUnchangedSince(this.completedSequence, slot) ? table.find(slot, key) : 'unknown'
+    if (table === records.raw) {
       // For raw keys the cache holds only the newest version, so the lookup is a hit only if the requested key has
       // exactly that version's timestamp.
       const isExactMatch = record !== 'unknown' && record !== 'none' && compareBytes(record.key, key) === 0
@@ -89,7 +89,7 @@ export class CachedSnapshot implements EngineSnapshot {
     return chain(this.engine.get(cf, key), (value) => {
       // Cache the value only if the key is still unchanged since the snapshot. A write during the read would make the
       // value stale.
-      if (cached.isUnchangedSince(this.completedSequence, slot)) cached.insert(slot, key, value)
+      if (table.isUnchangedSince(this.completedSequence, slot)) table.insert(slot, key, value)
       return value
     })
   }
@@ -99,14 +99,14 @@ export class CachedSnapshot implements EngineSnapshot {
   }
 
   iterate(cf: ColumnFamily, options: IterateOptions = {}): EngineIterator {
-    const { versionBytes, keysOnly = false, lowerBound = emptyBytes, upperBound = emptyBytes } = options
-    if (keysOnly && options.newestVersionBytes === timestampBytes) {
+    const { prefixSeekSuffixBytes, keysOnly = false, lowerBound = emptyBytes, upperBound = emptyBytes } = options
+    if (keysOnly && options.newestOnlySuffixBytes === timestampBytes) {
       const index = this.cache.versionedTableFor(cf, lowerBound, upperBound) && this.cache.rawIndex
       const isShort = options.expectedCount !== undefined && options.expectedCount <= maxIndexedScanKeys
       if (cf === 'default' && index !== undefined && isShort) return this.#openIndexCursor(index, options)
     }
     const records =
-      versionBytes === timestampBytes && !keysOnly
+      prefixSeekSuffixBytes === timestampBytes && !keysOnly
         ? this.cache.versionedTableFor(cf, lowerBound, upperBound)
         : undefined
     if (records === undefined) return this.engine.iterate(cf, options)
@@ -124,7 +124,7 @@ export class CachedSnapshot implements EngineSnapshot {
         index,
         snapshotSequence: this.completedSequence,
         isOpen: () => this.isOpen,
-        openEngine: () => this.engine.iterate('default', copiedOptions),
+        openEngineCursor: () => this.engine.iterate('default', copiedOptions),
       },
       copiedOptions,
     )
@@ -152,7 +152,7 @@ class CachedVersionsCursor implements EngineIterator {
   #record: NewestRecord | undefined
   #engineCursor: EngineIterator | undefined
   /** True if the current position comes from the engine cursor, not the cache. */
-  #isOnEngine = false
+  #usesEngineCursor = false
   #isClosed = false
 
   constructor(snapshot: CachedSnapshot, cf: ColumnFamily, records: RecordTable, options: IterateOptions) {
@@ -163,7 +163,7 @@ class CachedVersionsCursor implements EngineIterator {
   }
 
   get valid(): boolean {
-    if (this.#isOnEngine) return this.#engineCursor!.valid
+    if (this.#usesEngineCursor) return this.#engineCursor!.valid
     return this.#record !== undefined && this.#isOpen
   }
 
@@ -187,7 +187,7 @@ class CachedVersionsCursor implements EngineIterator {
     if (cached === 'unknown') return this.#seekNewest(slot, key)
     if (cached !== undefined && compareBytes(cached.key, key) >= 0 && this.#isInBounds(cached.key))
       return this.#setCachedPosition(cached)
-    this.#count('miss')
+    this.#countLookup('miss')
     return this.#switchToEngine().seek(key)
   }
 
@@ -216,9 +216,9 @@ class CachedVersionsCursor implements EngineIterator {
   prev(): MaybePromise<boolean> {
     this.#checkOpen()
     const { key } = this.#current()
-    const isFromMemory = this.#record !== undefined
+    const isFromCache = this.#record !== undefined
     const cursor = this.#switchToEngine()
-    return isFromMemory ? chain(cursor.seek(key), () => cursor.prev()) : cursor.prev()
+    return isFromCache ? chain(cursor.seek(key), () => cursor.prev()) : cursor.prev()
   }
 
   close(): void {
@@ -247,13 +247,13 @@ class CachedVersionsCursor implements EngineIterator {
   }
 
   #setCachedPosition(record: NewestRecord | undefined): boolean {
-    this.#count('hit')
-    this.#isOnEngine = false
+    this.#countLookup('hit')
+    this.#usesEngineCursor = false
     this.#record = record
     return record !== undefined
   }
 
-  #count(result: 'hit' | 'miss'): void {
+  #countLookup(result: 'hit' | 'miss'): void {
     this.#snapshot.cache.lookups.add(1, this.#cf, result)
   }
 
@@ -261,7 +261,7 @@ class CachedVersionsCursor implements EngineIterator {
   #switchToEngine(): EngineIterator {
     this.#engineCursor ??= this.#snapshot.engine.iterate(this.#cf, this.#options)
     this.#record = undefined
-    this.#isOnEngine = true
+    this.#usesEngineCursor = true
     return this.#engineCursor
   }
 
@@ -270,15 +270,15 @@ class CachedVersionsCursor implements EngineIterator {
    * timestamp in `key`, then seeks to `key` itself.
    */
   #seekNewest(slot: number, key: Uint8Array): MaybePromise<boolean> {
-    this.#count('miss')
+    this.#countLookup('miss')
     const cursor = this.#switchToEngine()
-    const first = new Uint8Array(key.length)
-    first.set(keyOf(key))
-    const last = new Uint8Array(key.length).fill(0xff)
-    last.set(keyOf(key))
+    const newestPossibleKey = new Uint8Array(key.length)
+    newestPossibleKey.set(keyOf(key))
+    const oldestPossibleKey = new Uint8Array(key.length).fill(0xff)
+    oldestPossibleKey.set(keyOf(key))
     // If the iterator's bounds exclude some versions of the key, the first version found may not be the newest, so it
     // must not be cached.
-    if (!this.#isInBounds(first) || !this.#isInBounds(last)) return cursor.seek(key)
+    if (!this.#isInBounds(newestPossibleKey) || !this.#isInBounds(oldestPossibleKey)) return cursor.seek(key)
     const onSeek = () => {
       const { completedSequence } = this.#snapshot
       const records = this.#records
@@ -291,7 +291,7 @@ class CachedVersionsCursor implements EngineIterator {
       }
       return isFound && compareBytes(cursor.key, key) < 0 ? cursor.seek(key) : cursor.valid
     }
-    const found = cursor.seek(first)
+    const found = cursor.seek(newestPossibleKey)
     return isPromise(found) ? found.then(onSeek) : onSeek()
   }
 }

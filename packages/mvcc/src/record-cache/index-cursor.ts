@@ -23,7 +23,7 @@ export interface IndexCursorDeps {
   /** False when the snapshot or the cache is closed. */
   isOpen(): boolean
   /** Opens an engine cursor with the same iterate options. */
-  openEngine(): EngineIterator
+  openEngineCursor(): EngineIterator
 }
 
 /**
@@ -40,13 +40,13 @@ export class IndexCursor implements EngineIterator {
   #cachedKey: Uint8Array | undefined
   #engineCursor: EngineIterator | undefined
   /** True if the current position comes from the engine cursor, not the cache. */
-  #isOnEngine = false
+  #usesEngineCursor = false
   /**
    * The newest versions of consecutive keys that were read from the engine and are not indexed yet, in iteration order.
    */
   #pendingKeys: Uint8Array[] = []
   #isDescending = false
-  #hasSkipped = false
+  #hasSkippedVersions = false
 
   constructor(deps: IndexCursorDeps, { lowerBound = emptyBytes, upperBound = emptyBytes }: IterateOptions) {
     this.#deps = deps
@@ -55,11 +55,11 @@ export class IndexCursor implements EngineIterator {
   }
 
   get hasSkippedVersions(): boolean {
-    return this.#hasSkipped
+    return this.#hasSkippedVersions
   }
 
   get valid(): boolean {
-    if (this.#isOnEngine) return this.#engineCursor!.valid
+    if (this.#usesEngineCursor) return this.#engineCursor!.valid
     return this.#cachedKey !== undefined && this.#isOpen
   }
 
@@ -109,7 +109,7 @@ export class IndexCursor implements EngineIterator {
     const { key } = this
     if (this.#isDescending) this.#flushToIndex()
     this.#isDescending = false
-    if (this.#isOnEngine) return this.#recordForwardStep(this.#engineCursor!.next(), key)
+    if (this.#usesEngineCursor) return this.#recordForwardStep(this.#engineCursor!.next(), key)
     const { index, snapshotSequence } = this.#deps
     const next = index.after(key, this.#end, snapshotSequence)
     if (next !== 'unknown') return this.#setCachedPosition(next)
@@ -121,12 +121,12 @@ export class IndexCursor implements EngineIterator {
     const { key } = this
     if (!this.#isDescending) this.#flushToIndex()
     this.#isDescending = true
-    if (this.#isOnEngine) {
+    if (this.#usesEngineCursor) {
       const cursor = this.#engineCursor!
       return chain(cursor.prev(), (isFound) => {
         // Moving backward visits versions from oldest to newest. So if this step left the user key, the entry before
         // the step was that key's newest version.
-        if (!isFound || !isVersionOf(cursor.key, keyOf(key))) this.#add(key)
+        if (!isFound || !isVersionOf(cursor.key, keyOf(key))) this.#addPendingKey(key)
         return isFound
       })
     }
@@ -154,17 +154,17 @@ export class IndexCursor implements EngineIterator {
   }
 
   #setCachedPosition(version: Uint8Array | 'none'): boolean {
-    this.#hasSkipped = true
-    this.#isOnEngine = false
+    this.#hasSkippedVersions = true
+    this.#usesEngineCursor = false
     this.#cachedKey = version === 'none' ? undefined : version
     return version !== 'none'
   }
 
   /** Switches to the engine cursor and returns it. */
   #switchToEngine(): EngineIterator {
-    this.#engineCursor ??= this.#deps.openEngine()
+    this.#engineCursor ??= this.#deps.openEngineCursor()
     this.#cachedKey = undefined
-    this.#isOnEngine = true
+    this.#usesEngineCursor = true
     return this.#engineCursor
   }
 
@@ -172,15 +172,16 @@ export class IndexCursor implements EngineIterator {
    * After the engine cursor has moved forward, queues its entry for the index if the entry is the first (newest)
    * version of a different key than `previousKey`.
    */
-  #recordForwardStep(moved: MaybePromise<boolean>, before: Uint8Array | undefined): MaybePromise<boolean> {
+  #recordForwardStep(moved: MaybePromise<boolean>, previousKey: Uint8Array | undefined): MaybePromise<boolean> {
     return chain(moved, (isFound) => {
       const { key } = isFound ? this.#engineCursor! : { key: undefined }
-      if (key !== undefined && (before === undefined || !isVersionOf(key, keyOf(before)))) this.#add(key)
+      if (key !== undefined && (previousKey === undefined || !isVersionOf(key, keyOf(previousKey))))
+        this.#addPendingKey(key)
       return isFound
     })
   }
 
-  #add(version: Uint8Array): void {
+  #addPendingKey(version: Uint8Array): void {
     this.#pendingKeys.push(version)
     if (this.#pendingKeys.length < maxPendingKeys) return
     this.#flushToIndex()

@@ -36,12 +36,12 @@ export interface RecordCacheOptions {
 }
 
 /** Fraction of the memory limit for each table. Locks need the least, because they are short-lived. */
-const shares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
+const memoryShares = { default: 1 / 2, lock: 1 / 8, write: 3 / 8, raw: 0 }
 /**
  * The fractions used when raw keys are versioned. Raw data then gets the half that `default` otherwise has: `raw` plus
  * `rawIndexShare`.
  */
-const sharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
+const memorySharesWithRaw = { default: 1 / 8, lock: 1 / 8, write: 1 / 4, raw: 3 / 8 }
 /** Fraction of the memory limit for the sorted index of raw keys. */
 const rawIndexShare = 1 / 8
 
@@ -58,8 +58,8 @@ const recordCacheOptionsCheck = is.object<RecordCacheOptions>({
  * lookup is a seek, the most expensive engine read.
  *
  * Three kinds of snapshot reads use the cache: `get`, cursors over write records or versions of raw keys with
- * {@link IterateOptions.versionBytes}, and cursors over the newest versions of raw keys with
- * {@link IterateOptions.newestVersionBytes}. All other calls go directly to the engine.
+ * {@link IterateOptions.prefixSeekSuffixBytes}, and cursors over the newest versions of raw keys with
+ * {@link IterateOptions.newestOnlySuffixBytes}. All other calls go directly to the engine.
  *
  * The cache preserves snapshot consistency. Writes have sequence numbers, and the cache tracks the last write that
  * changed each key. A snapshot may use a cached entry only if that write had completed when the snapshot was taken.
@@ -100,7 +100,7 @@ class CachedEngine implements RecordCache {
     if (engine.compactRange !== undefined) this.compactRange = engine.compactRange.bind(engine)
     if (engine.flowSignals !== undefined) this.flowSignals = engine.flowSignals
     if (rawVersions !== undefined) this.rawIndex = new SortedKeyIndex(maxBytes * rawIndexShare)
-    const share = rawVersions === undefined ? shares : sharesWithRaw
+    const share = rawVersions === undefined ? memoryShares : memorySharesWithRaw
     this.records = {
       default: new RecordTable({ timestampBytes: 0, maxBytes: maxBytes * share.default }),
       lock: new RecordTable({ timestampBytes: 0, maxBytes: maxBytes * share.lock }),
@@ -149,9 +149,9 @@ class CachedEngine implements RecordCache {
     const sequence = this.#sequencer.begin()
     for (const change of batch) {
       if (change.cf === 'raft') continue
-      const records = this.tableFor(change.cf, change.key)
-      records.change(change, sequence)
-      if (records === this.records.raw) this.rawIndex?.change(change, sequence)
+      const table = this.tableFor(change.cf, change.key)
+      table.applyChange(change, sequence)
+      if (table === this.records.raw) this.rawIndex?.applyChange(change, sequence)
     }
     this.#lastWrite = this.#trackWrite(sequence, () => this.#engine.write(batch, options))
     return this.#lastWrite

@@ -45,15 +45,15 @@ export class RecordRing {
   add(versionedKey: Uint8Array, value: Uint8Array | undefined): number {
     const entryBytes = headerBytes + versionedKey.length + (value?.length ?? 0)
     if (entryBytes > maxEntryBytes) return 0
-    const at = this.#reserve(entryBytes)
+    const offset = this.#reserve(entryBytes)
     const buffer = this.#buffer
     const valueLength = value?.length ?? negativeEntryLength
-    buffer[at] = versionedKey.length >>> 8
-    buffer[at + 1] = versionedKey.length
-    buffer[at + 2] = valueLength >>> 8
-    buffer[at + 3] = valueLength
-    buffer.set(versionedKey, at + headerBytes)
-    if (value !== undefined) buffer.set(value, at + headerBytes + versionedKey.length)
+    buffer[offset] = versionedKey.length >>> 8
+    buffer[offset + 1] = versionedKey.length
+    buffer[offset + 2] = valueLength >>> 8
+    buffer[offset + 3] = valueLength
+    buffer.set(versionedKey, offset + headerBytes)
+    if (value !== undefined) buffer.set(value, offset + headerBytes + versionedKey.length)
     const position = this.#end
     this.#end += entryBytes
     return position
@@ -63,14 +63,14 @@ export class RecordRing {
    * True if the entry at `position` has not been overwritten and has the same key as `versionedKey`, ignoring the
    * timestamp.
    */
-  holds(position: number, versionedKey: Uint8Array): boolean {
+  contains(position: number, versionedKey: Uint8Array): boolean {
     if (position === 0 || position < this.#end - this.#capacityBytes) return false
-    const at = position % this.#capacityBytes
+    const offset = position % this.#capacityBytes
     const buffer = this.#buffer
-    if (((buffer[at]! << 8) | buffer[at + 1]!) !== versionedKey.length) return false
+    if (((buffer[offset]! << 8) | buffer[offset + 1]!) !== versionedKey.length) return false
     // Compare from the last byte backward, because neighboring keys usually share a prefix.
     for (let index = versionedKey.length - this.#timestampBytes - 1; index >= 0; index--) {
-      if (buffer[at + headerBytes + index] !== versionedKey[index]) return false
+      if (buffer[offset + headerBytes + index] !== versionedKey[index]) return false
     }
     return true
   }
@@ -81,18 +81,18 @@ export class RecordRing {
    * and a positive number if `versionedKey` is older.
    */
   compareVersion(position: number, versionedKey: Uint8Array): number {
-    const at = position % this.#capacityBytes
+    const offset = position % this.#capacityBytes
     const buffer = this.#buffer
-    if (((buffer[at + 2]! << 8) | buffer[at + 3]!) === negativeEntryLength) return -1
+    if (((buffer[offset + 2]! << 8) | buffer[offset + 3]!) === negativeEntryLength) return -1
     for (let index = versionedKey.length - this.#timestampBytes; index < versionedKey.length; index++) {
-      const difference = versionedKey[index]! - buffer[at + headerBytes + index]!
+      const difference = versionedKey[index]! - buffer[offset + headerBytes + index]!
       if (difference !== 0) return difference
     }
     return 0
   }
 
   /** True when the entry is in the oldest quarter of a full ring, so that it will soon be overwritten. */
-  isOld(position: number): boolean {
+  isNearEviction(position: number): boolean {
     return position < this.#end - this.#capacityBytes * 0.75
   }
 
@@ -101,13 +101,13 @@ export class RecordRing {
    * overwritten.
    */
   read(position: number): NewestRecord | undefined {
-    const at = position % this.#capacityBytes
+    const offset = position % this.#capacityBytes
     const buffer = this.#buffer
-    const valueLength = (buffer[at + 2]! << 8) | buffer[at + 3]!
+    const valueLength = (buffer[offset + 2]! << 8) | buffer[offset + 3]!
     if (valueLength === negativeEntryLength) return undefined
-    const keyLength = (buffer[at]! << 8) | buffer[at + 1]!
+    const keyLength = (buffer[offset]! << 8) | buffer[offset + 1]!
     // The key and the value share one copy, because allocating a buffer takes longer than filling it.
-    const copy = buffer.slice(at + headerBytes, at + headerBytes + keyLength + valueLength)
+    const copy = buffer.slice(offset + headerBytes, offset + headerBytes + keyLength + valueLength)
     return { key: copy.subarray(0, keyLength), value: copy.subarray(keyLength) }
   }
 
@@ -115,17 +115,17 @@ export class RecordRing {
    * Reserves `entryBytes` contiguous bytes, wrapping around or growing the buffer if needed, and returns their offset.
    */
   #reserve(entryBytes: number): number {
-    let at = this.#end % this.#capacityBytes
-    if (at + entryBytes > this.#capacityBytes) {
+    let offset = this.#end % this.#capacityBytes
+    if (offset + entryBytes > this.#capacityBytes) {
       // An entry is never split. The rest of the buffer stays unused until the next wraparound.
-      this.#end += this.#capacityBytes - at
-      at = 0
+      this.#end += this.#capacityBytes - offset
+      offset = 0
     }
-    if (at + entryBytes > this.#buffer.length) {
+    if (offset + entryBytes > this.#buffer.length) {
       const larger = new Uint8Array(Math.min(this.#capacityBytes, 2 * this.#buffer.length))
       larger.set(this.#buffer)
       this.#buffer = larger
     }
-    return at
+    return offset
   }
 }

@@ -9,7 +9,7 @@ const slotBytes = 16
  * The memory limit is divided by this value to get the slot count. It is about the size of a ring entry, so most cached
  * keys get their own slot.
  */
-const bytesPerSlot = 128
+const memoryBudgetPerSlot = 128
 
 export interface RecordTableOptions {
   /** Length of the timestamp at the end of each key. 0 if keys are unversioned and so have at most one record. */
@@ -47,7 +47,7 @@ export class RecordTable {
   #invalidatedAt = 0
 
   constructor({ timestampBytes, maxBytes, cachesWrites = false }: RecordTableOptions) {
-    const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(maxBytes / bytesPerSlot)))
+    const slotCount = 2 ** Math.max(8, Math.floor(Math.log2(maxBytes / memoryBudgetPerSlot)))
     if (cachesWrites) this.#maxPutTimestamps = new Float64Array(slotCount)
     this.#timestampBytes = timestampBytes
     this.#slotMask = slotCount - 1
@@ -78,12 +78,12 @@ export class RecordTable {
    * Returns the newest record of the key, `none` if the key is known to have no record, or `unknown` on a cache miss.
    */
   find(slot: number, key: Uint8Array): NewestRecord | 'none' | 'unknown' {
-    const entrySlot = this.#indexOf(slot, key)
+    const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) return 'unknown'
     const position = this.#positions[entrySlot]!
     const record = this.#ring.read(position)
     // Reinsert an old entry on access, so that it is not evicted.
-    if (this.#ring.isOld(position)) this.insert(slot, record?.key ?? key, record?.value)
+    if (this.#ring.isNearEviction(position)) this.insert(slot, record?.key ?? key, record?.value)
     return record ?? 'none'
   }
 
@@ -92,20 +92,20 @@ export class RecordTable {
    * record must come from a snapshot for which `isUnchangedSince` is currently true.
    */
   insert(slot: number, key: Uint8Array, value: Uint8Array | undefined): void {
-    const entrySlot = this.#indexOf(slot, key) ?? this.#victimSlot(slot)
+    const entrySlot = this.#findEntrySlot(slot, key) ?? this.#victimSlot(slot)
     this.#positions[entrySlot] = this.#ring.add(key, value)
   }
 
   /**
    * Updates the cache for a change. Call this for every change, in apply order, before any snapshot can see the change.
    */
-  change(change: KeyChange, writeSequence: number): void {
+  applyChange(change: KeyChange, writeSequence: number): void {
     const { key } = change
     if (key.length < this.#timestampBytes) return
     const slot = this.slotOf(key)
     this.#writeSequences[slot] = writeSequence
     const isNewest = change.type === 'put' && this.#isNewestPut(slot, key)
-    const entrySlot = this.#indexOf(slot, key)
+    const entrySlot = this.#findEntrySlot(slot, key)
     if (entrySlot === undefined) {
       // An uncached key is cached only if this put is known to be its newest record.
       if (isNewest) this.insert(slot, key, change.value)
@@ -144,9 +144,9 @@ export class RecordTable {
   }
 
   /** The slot that holds the key's entry (`slot` or its neighbor); `undefined` if the key is not cached. */
-  #indexOf(slot: number, key: Uint8Array): number | undefined {
-    if (this.#ring.holds(this.#positions[slot]!, key)) return slot
-    return this.#ring.holds(this.#positions[slot ^ 1]!, key) ? slot ^ 1 : undefined
+  #findEntrySlot(slot: number, key: Uint8Array): number | undefined {
+    if (this.#ring.contains(this.#positions[slot]!, key)) return slot
+    return this.#ring.contains(this.#positions[slot ^ 1]!, key) ? slot ^ 1 : undefined
   }
 
   /** Chooses the slot for a new entry: `slot` or its neighbor, whichever is empty or has the older entry. */
@@ -160,11 +160,11 @@ export class RecordTable {
  * timestamps equal. Comparing numbers is much cheaper than allocating a bigint per write.
  */
 function roundedTimestamp(versionedKey: Uint8Array): number {
-  const at = versionedKey.length - timestampBytes
-  return complementOf(versionedKey, at) * 2 ** 32 + complementOf(versionedKey, at + 4)
+  const offset = versionedKey.length - timestampBytes
+  return readUint32Descending(versionedKey, offset) * 2 ** 32 + readUint32Descending(versionedKey, offset + 4)
 }
 
 /** The bitwise complement of the big-endian 32-bit integer at `offset`. */
-function complementOf(bytes: Uint8Array, offset: number): number {
+function readUint32Descending(bytes: Uint8Array, offset: number): number {
   return ~((bytes[offset]! << 24) | (bytes[offset + 1]! << 16) | (bytes[offset + 2]! << 8) | bytes[offset + 3]!) >>> 0
 }

@@ -2,7 +2,7 @@ import { compareBytes, type KeyChange } from '@stratakv/core'
 import { isVersionOf, keyOf, timestampBytes } from '../key.ts'
 
 /** Approximate memory per entry, excluding its key. */
-const entryBytes = 256
+const entryOverheadBytes = 256
 /**
  * Capacity of the log of recent changes. Before the keys found by a scan are indexed, the log is checked for writes to
  * their range since the scan's snapshot. Few writes complete during one scan, so this capacity is enough for almost all
@@ -42,7 +42,7 @@ export class SortedKeyIndex {
   /** Sequence number of the last write that invalidated all entries. */
   #invalidatedAt = 0
   /** Sequence number of the last write that changed a key. */
-  #lastChange = 0
+  #lastChangeSequence = 0
   /**
    * False until the first scan. Changes are not tracked before that, so that writes cost nothing in workloads without
    * scans.
@@ -59,18 +59,18 @@ export class SortedKeyIndex {
    * cache miss. The bounds are keys without timestamps; an empty `end` is unbounded.
    */
   first(start: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
-    const index = this.#indexOf(start)
+    const index = this.#lowerBound(start)
     const before = this.#entries[index - 1]
     const isAdjacent = before !== undefined && before.adjacentSince <= snapshotSequence
-    if (!isAdjacent && !this.#isAt(index, start)) return 'unknown'
+    if (!isAdjacent && !this.#hasKeyAt(index, start)) return 'unknown'
     return this.#visibleVersion(index, snapshotSequence, (newest) => end.length === 0 || compareBytes(newest, end) < 0)
   }
 
   /** Like `first`, for the first key that is greater than the key of `version` and less than `end`. */
   after(version: Uint8Array, end: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
     const key = keyOf(version)
-    const index = this.#indexOf(key)
-    if (!this.#isAt(index, key) || this.#entries[index]!.adjacentSince > snapshotSequence) return 'unknown'
+    const index = this.#lowerBound(key)
+    if (!this.#hasKeyAt(index, key) || this.#entries[index]!.adjacentSince > snapshotSequence) return 'unknown'
     return this.#visibleVersion(
       index + 1,
       snapshotSequence,
@@ -80,7 +80,7 @@ export class SortedKeyIndex {
 
   /** Like `first`, for the last key in `[start, end)`. */
   before(end: Uint8Array, start: Uint8Array, snapshotSequence: number): Uint8Array | 'none' | 'unknown' {
-    const index = this.#indexOf(end) - 1
+    const index = this.#lowerBound(end) - 1
     const last = this.#entries[index]
     if (last === undefined || last.adjacentSince > snapshotSequence) return 'unknown'
     return this.#visibleVersion(index, snapshotSequence, (newest) => compareBytes(newest, start) >= 0)
@@ -94,36 +94,36 @@ export class SortedKeyIndex {
     if (versions.length < 2) return
     if (!this.#isInUse) {
       this.#isInUse = true
-      this.#invalidatedAt = Math.max(this.#invalidatedAt, this.#lastChange)
+      this.#invalidatedAt = Math.max(this.#invalidatedAt, this.#lastChangeSequence)
     }
     if (this.#invalidatedAt > snapshotSequence) return
     const [first, last] = [keyOf(versions[0]!), keyOf(versions.at(-1)!)]
     if (this.#hasChanged(first, last, snapshotSequence)) return
     if (this.#bytes > this.#maxBytes) this.#clear()
-    const start = this.#indexOf(first)
-    const end = this.#indexOf(last)
-    const knownLast = this.#isAt(end, last) ? this.#entries[end] : undefined
+    const start = this.#lowerBound(first)
+    const end = this.#lowerBound(last)
+    const existingLast = this.#hasKeyAt(end, last) ? this.#entries[end] : undefined
     const inserted = versions.map((version) => ({
       newest: version.slice(),
       newestSince: snapshotSequence,
       adjacentSince: snapshotSequence,
     }))
-    inserted.at(-1)!.adjacentSince = knownLast?.adjacentSince ?? Number.POSITIVE_INFINITY
-    const replaced = this.#entries.splice(start, end - start + (knownLast === undefined ? 0 : 1), ...inserted)
+    inserted.at(-1)!.adjacentSince = existingLast?.adjacentSince ?? Number.POSITIVE_INFINITY
+    const replaced = this.#entries.splice(start, end - start + (existingLast === undefined ? 0 : 1), ...inserted)
     this.#bytes += estimateBytes(inserted) - estimateBytes(replaced)
   }
 
   /**
    * Updates the index for a change. Call this for every change, in apply order, before any snapshot can see the change.
    */
-  change({ type, key: version }: KeyChange, writeSequence: number): void {
-    this.#lastChange = writeSequence
+  applyChange({ type, key: version }: KeyChange, writeSequence: number): void {
+    this.#lastChangeSequence = writeSequence
     if (!this.#isInUse || version.length < timestampBytes) return
     this.#recentChanges[this.#changeCount++ % recentChangeCount] = { key: version.slice(), writeSequence }
     if (this.#entries.length === 0) return
     const key = keyOf(version)
-    const index = this.#indexOf(key)
-    if (!this.#isAt(index, key)) {
+    const index = this.#lowerBound(key)
+    if (!this.#hasKeyAt(index, key)) {
       // The key is not indexed. After a put, the indexed keys on either side of it are no longer adjacent.
       const before = this.#entries[index - 1]
       if (type === 'put' && before !== undefined) before.adjacentSince = Number.POSITIVE_INFINITY
@@ -169,9 +169,9 @@ export class SortedKeyIndex {
   }
 
   /** Index of the first entry that is at or above `key`. */
-  #indexOf(key: Uint8Array): number {
+  #lowerBound(key: Uint8Array): number {
     for (const index of [this.#lastIndex, this.#lastIndex + 1]) {
-      if (this.#isAt(index, key)) {
+      if (this.#hasKeyAt(index, key)) {
         this.#lastIndex = index
         return index
       }
@@ -188,7 +188,7 @@ export class SortedKeyIndex {
     return low
   }
 
-  #isAt(index: number, key: Uint8Array): boolean {
+  #hasKeyAt(index: number, key: Uint8Array): boolean {
     const entry = this.#entries[index]
     return entry !== undefined && isVersionOf(entry.newest, key)
   }
@@ -207,5 +207,5 @@ export class SortedKeyIndex {
 }
 
 function estimateBytes(entries: readonly CachedKey[]): number {
-  return entries.reduce((sum, { newest }) => sum + entryBytes + newest.length, 0)
+  return entries.reduce((sum, { newest }) => sum + entryOverheadBytes + newest.length, 0)
 }

@@ -2,7 +2,6 @@ import type { EngineReader, KvEngine, Timestamp } from '@stratakv/core'
 import { createMemoryEngine } from '@stratakv/memory'
 import {
   appendTs,
-  type CommitTimestamps,
   cleanupKey,
   commitKey,
   createLock,
@@ -17,6 +16,7 @@ import {
   type PrewriteProperties,
   prewriteKey,
   type Steps,
+  type TxnConcurrencyControl,
   type Write,
   withReader,
 } from '../../src/index.ts'
@@ -34,7 +34,7 @@ export class PercolatorStore {
   readonly engine: KvEngine = createMemoryEngine()
   maxTs: Timestamp = 0n
   readonly guarded: { key: Uint8Array; lock: Lock }[] = []
-  readonly timestamps: CommitTimestamps = {
+  readonly timestamps: TxnConcurrencyControl = {
     maxTs: () => this.maxTs,
     updateMaxTs: (timestamp) => {
       if (timestamp > this.maxTs) this.maxTs = timestamp

@@ -4,9 +4,9 @@ import { assert, compareBytes } from '@stratakv/core'
 export interface HeatmapBoundary {
   readonly key: Uint8Array
   /** First version that contains the boundary. */
-  readonly since: number
+  readonly sinceVersion: number
   /** First later version that no longer contains it. */
-  readonly until: number
+  readonly untilVersion: number
 }
 
 /**
@@ -28,7 +28,7 @@ export class HeatmapBoundaries {
   #version: number
 
   constructor(
-    boundaries: readonly HeatmapBoundary[] = [{ key: new Uint8Array(0), since: 1, until: openEnded }],
+    boundaries: readonly HeatmapBoundary[] = [{ key: new Uint8Array(0), sinceVersion: 1, untilVersion: openEnded }],
     version = 1,
   ) {
     this.#boundaries = boundaries
@@ -62,29 +62,29 @@ export class HeatmapBoundaries {
     const version = this.#version + 1
     const next: HeatmapBoundary[] = []
     let isChanged = false
-    let at = 0
+    let index = 0
     const add = (key: Uint8Array) => {
-      next.push({ key, since: version, until: openEnded })
+      next.push({ key, sinceVersion: version, untilVersion: openEnded })
       isChanged = true
     }
     for (const boundary of this.#boundaries) {
       // An unchanged key is usually the same object as in the previous layout, which avoids a byte comparison.
-      if (boundary.key === startKeys[at] && boundary.until === openEnded) {
+      if (boundary.key === startKeys[index] && boundary.untilVersion === openEnded) {
         next.push(boundary)
-        at++
+        index++
         continue
       }
-      while (at < startKeys.length && compareBytes(startKeys[at]!, boundary.key) < 0) add(startKeys[at++]!)
-      if (boundary.until !== openEnded) next.push(boundary)
-      else if (at < startKeys.length && compareBytes(startKeys[at]!, boundary.key) === 0) {
+      while (index < startKeys.length && compareBytes(startKeys[index]!, boundary.key) < 0) add(startKeys[index++]!)
+      if (boundary.untilVersion !== openEnded) next.push(boundary)
+      else if (index < startKeys.length && compareBytes(startKeys[index]!, boundary.key) === 0) {
         next.push(boundary)
-        at++
+        index++
       } else {
-        next.push({ ...boundary, until: version })
+        next.push({ ...boundary, untilVersion: version })
         isChanged = true
       }
     }
-    while (at < startKeys.length) add(startKeys[at++]!)
+    while (index < startKeys.length) add(startKeys[index++]!)
     if (!isChanged) return
     this.#boundaries = next
     this.#version = version
@@ -96,7 +96,7 @@ export class HeatmapBoundaries {
    */
   retainVersions(versions: readonly number[]): void {
     this.#boundaries = this.#boundaries.filter(
-      (boundary) => boundary.until === openEnded || isInAnyVersion(boundary, versions),
+      (boundary) => boundary.untilVersion === openEnded || isInAnyVersion(boundary, versions),
     )
   }
 
@@ -105,13 +105,13 @@ export class HeatmapBoundaries {
     const bytes = new Uint8Array(4 + this.sizeBytes)
     const view = new DataView(bytes.buffer)
     view.setUint32(0, this.#version, true)
-    let at = 4
-    for (const { key, since, until } of this.#boundaries) {
-      view.setUint32(at, since, true)
-      view.setUint32(at + 4, until, true)
-      view.setUint16(at + 8, key.length, true)
-      bytes.set(key, at + boundaryHeaderBytes)
-      at += boundaryHeaderBytes + key.length
+    let offset = 4
+    for (const { key, sinceVersion, untilVersion } of this.#boundaries) {
+      view.setUint32(offset, sinceVersion, true)
+      view.setUint32(offset + 4, untilVersion, true)
+      view.setUint16(offset + 8, key.length, true)
+      bytes.set(key, offset + boundaryHeaderBytes)
+      offset += boundaryHeaderBytes + key.length
     }
     return bytes
   }
@@ -119,28 +119,32 @@ export class HeatmapBoundaries {
   static decode(bytes: Uint8Array): HeatmapBoundaries {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     const boundaries: HeatmapBoundary[] = []
-    for (let at = 4; at < bytes.length; ) {
-      const end = at + boundaryHeaderBytes + view.getUint16(at + 8, true)
-      const key = bytes.slice(at + boundaryHeaderBytes, end)
-      boundaries.push({ key, since: view.getUint32(at, true), until: view.getUint32(at + 4, true) })
-      at = end
+    for (let offset = 4; offset < bytes.length; ) {
+      const end = offset + boundaryHeaderBytes + view.getUint16(offset + 8, true)
+      const key = bytes.slice(offset + boundaryHeaderBytes, end)
+      boundaries.push({
+        key,
+        sinceVersion: view.getUint32(offset, true),
+        untilVersion: view.getUint32(offset + 4, true),
+      })
+      offset = end
     }
     return new HeatmapBoundaries(boundaries, view.getUint32(0, true))
   }
 }
 
-export function isInVersion({ since, until }: HeatmapBoundary, version: number): boolean {
-  return since <= version && version < until
+export function isInVersion({ sinceVersion, untilVersion }: HeatmapBoundary, version: number): boolean {
+  return sinceVersion <= version && version < untilVersion
 }
 
 /** Returns true if the boundary is in any of `versions`, which must be in ascending order. */
-export function isInAnyVersion({ since, until }: HeatmapBoundary, versions: readonly number[]): boolean {
+export function isInAnyVersion({ sinceVersion, untilVersion }: HeatmapBoundary, versions: readonly number[]): boolean {
   let low = 0
   let high = versions.length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if (versions[middle]! < since) low = middle + 1
+    if (versions[middle]! < sinceVersion) low = middle + 1
     else high = middle
   }
-  return low < versions.length && versions[low]! < until
+  return low < versions.length && versions[low]! < untilVersion
 }

@@ -12,14 +12,14 @@ export class HeatmapColumn {
   /** Unix ms, exclusive. */
   readonly endMs: number
   /** The row layout, as a version of `HeatmapBoundaries`. */
-  readonly version: number
+  readonly layoutVersion: number
 
   constructor(bytes: Uint8Array) {
     this.bytes = bytes
     const view = viewOf(bytes)
     this.startMs = view.getFloat64(0, true)
     this.endMs = view.getFloat64(8, true)
-    this.version = view.getUint32(16, true)
+    this.layoutVersion = view.getUint32(16, true)
   }
 
   /**
@@ -38,11 +38,11 @@ export class HeatmapColumn {
     view.setFloat64(0, time.startMs, true)
     view.setFloat64(8, time.endMs, true)
     view.setUint32(16, version, true)
-    let at = headerBytes
-    for (const list of rates) {
-      for (const rate of list) {
-        view.setUint16(at, encodeRate(rate), true)
-        at += 2
+    let offset = headerBytes
+    for (const ratesByRow of rates) {
+      for (const rate of ratesByRow) {
+        view.setUint16(offset, encodeRate(rate), true)
+        offset += 2
       }
     }
     return new HeatmapColumn(bytes)

@@ -71,12 +71,12 @@ export class HeatmapHistory {
     // All layer widths and ages are even, so compaction is only needed after every second column.
     if (floorTo(time.endMs, 2 * this.#columnMs) === time.endMs) this.#compact(time.endMs)
     this.#pruneBoundaries()
-    for (let part = 8; this.boundaries.all.length > maxHeatmapBoundaries && part > 0; part--)
-      this.#reprojectOldest(part)
+    for (let divisor = 8; this.boundaries.all.length > maxHeatmapBoundaries && divisor > 0; divisor--)
+      this.#reprojectOldest(divisor)
   }
 
   /** Drops the columns that end after `unixMs`. Used when the clock has stepped backward. */
-  dropFrom(unixMs: number): void {
+  truncateAfter(unixMs: number): void {
     this.#columns = this.#columns.filter(({ endMs }) => endMs <= unixMs)
   }
 
@@ -90,9 +90,9 @@ export class HeatmapHistory {
     }
     for (const column of this.#columns) {
       if (column.endMs <= nowMs - layers.at(-1)!.maxAge * this.#columnMs) continue
-      const next = bucketStartMs(column.startMs, nowMs, this.#columnMs)
-      if (next !== bucketStart) flush()
-      bucketStart = next
+      const columnBucketStart = bucketStartMs(column.startMs, nowMs, this.#columnMs)
+      if (columnBucketStart !== bucketStart) flush()
+      bucketStart = columnBucketStart
       group.push(column)
     }
     flush()
@@ -104,41 +104,41 @@ export class HeatmapHistory {
    * column.
    */
   #merge(columns: readonly HeatmapColumn[]): HeatmapColumn {
-    const { version, endMs } = columns.at(-1)!
+    const { layoutVersion, endMs } = columns.at(-1)!
     const coveredMs = columns.reduce((sum, column) => sum + column.endMs - column.startMs, 0)
-    const startKeys = this.boundaries.rowStartKeys(version)
+    const startKeys = this.boundaries.rowStartKeys(layoutVersion)
     const rates = trafficKinds.map(() => new Float64Array(startKeys.length))
     for (const column of columns) {
       const share = (column.endMs - column.startMs) / coveredMs
-      const moved = this.#projectRates(column, version, startKeys)
-      rates.forEach((list, kind) => {
-        for (let row = 0; row < list.length; row++) list[row]! += moved[kind]![row]! * share
+      const projected = this.#projectRates(column, layoutVersion, startKeys)
+      rates.forEach((ratesByRow, kind) => {
+        for (let row = 0; row < ratesByRow.length; row++) ratesByRow[row]! += projected[kind]![row]! * share
       })
     }
-    return HeatmapColumn.of({ startMs: columns[0]!.startMs, endMs }, version, rates)
+    return HeatmapColumn.of({ startMs: columns[0]!.startMs, endMs }, layoutVersion, rates)
   }
 
   #projectRates(column: HeatmapColumn, version: number, startKeys: readonly Uint8Array[]): Float64Array[] {
     const rates = trafficKinds.map((_, kind) => column.rates(kind))
-    if (column.version === version) return rates
-    const from = this.boundaries.rowStartKeys(column.version)
+    if (column.layoutVersion === version) return rates
+    const from = this.boundaries.rowStartKeys(column.layoutVersion)
     return rates.map((list) => projectRows(from, list, startKeys))
   }
 
   #pruneBoundaries(): void {
-    this.boundaries.retainVersions([...new Set(this.#columns.map(({ version }) => version))])
+    this.boundaries.retainVersions([...new Set(this.#columns.map(({ layoutVersion }) => layoutVersion))])
   }
 
   /**
    * Projects the oldest 1/`divisor` of the columns onto the layout of the next column, so that the boundaries that only
    * they used can be dropped.
    */
-  #reprojectOldest(part: number): void {
-    const count = Math.ceil(this.#columns.length / part)
-    const version = this.#columns[count]?.version ?? this.boundaries.version
+  #reprojectOldest(divisor: number): void {
+    const count = Math.ceil(this.#columns.length / divisor)
+    const version = this.#columns[count]?.layoutVersion ?? this.boundaries.version
     const startKeys = this.boundaries.rowStartKeys(version)
     this.#columns = this.#columns.map((column, index) =>
-      index >= count || column.version === version
+      index >= count || column.layoutVersion === version
         ? column
         : HeatmapColumn.of(column, version, this.#projectRates(column, version, startKeys)),
     )

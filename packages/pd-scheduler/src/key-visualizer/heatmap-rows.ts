@@ -18,9 +18,9 @@ interface HeatmapRow {
    * True if the row's start key is no longer a region boundary, because a reported region spans it. The row is merged
    * into its predecessor when the current column ends.
    */
-  isOutdated: boolean
+  isStale: boolean
   /** The hottest region in the current column, if it shares this row with other regions. */
-  hottest: (HeatmapRange & { readonly bytes: number }) | undefined
+  hottestRegion: (HeatmapRange & { readonly bytes: number }) | undefined
 }
 
 /**
@@ -69,8 +69,8 @@ export class HeatmapRows {
     // A region that has just merged still spans several rows. Its traffic is split equally, because the distribution
     // is unknown.
     const rowCount = end - first
-    for (let at = first; at < end; at++) {
-      const { sums } = this.#rows[at]!
+    for (let index = first; index < end; index++) {
+      const { sums } = this.#rows[index]!
       for (let kind = 0; kind < trafficKindCount; kind++) {
         const value = traffic[trafficKinds[kind]!] / rowCount
         sums[kind]! += value * earlierShare
@@ -79,14 +79,15 @@ export class HeatmapRows {
     }
     const bytes = traffic.bytesWritten + traffic.bytesRead
     const row = this.#rows[first]!
-    if (bytes > (row.hottest?.bytes ?? 0) && !this.#isDedicated(first, range)) row.hottest = { ...range, bytes }
+    if (bytes > (row.hottestRegion?.bytes ?? 0) && !this.#coversExactly(first, range))
+      row.hottestRegion = { ...range, bytes }
   }
 
   /**
    * Closes the earlier column and opens a new one after the later column. @returns the closed column's sums by row, for
    * each of `trafficKinds`
    */
-  endColumn(): Float64Array<ArrayBuffer>[] {
+  closeColumn(): Float64Array<ArrayBuffer>[] {
     const sums = trafficKinds.map((_, kind) => Float64Array.from(this.#rows, (row) => row.sums[kind]!))
     for (const row of this.#rows) {
       const bytes = row.sums[0]! + row.sums[1]!
@@ -94,7 +95,8 @@ export class HeatmapRows {
       row.sums.copyWithin(0, trafficKindCount)
       row.sums.fill(0, trafficKindCount)
     }
-    for (let at = this.#rows.length - 1; at > 0; at--) if (this.#rows[at]!.isOutdated) this.#mergeWithPrevious(at)
+    for (let index = this.#rows.length - 1; index > 0; index--)
+      if (this.#rows[index]!.isStale) this.#mergeWithPrevious(index)
     return sums
   }
 
@@ -105,36 +107,36 @@ export class HeatmapRows {
 
   /** Gives hot regions their own rows, and merges cold rows to stay within the limit. */
   rebalanceRows(): void {
-    const shared = this.#rows.filter(({ hottest }) => hottest !== undefined)
-    shared.sort((left, right) => right.hottest!.bytes - left.hottest!.bytes)
-    if (shared.length === 0) return
-    const coldPairs = this.#rows.slice(1).map((row, before) => {
-      const neighbor = this.#rows[before]!
+    const sharedRows = this.#rows.filter(({ hottestRegion }) => hottestRegion !== undefined)
+    sharedRows.sort((left, right) => right.hottestRegion!.bytes - left.hottestRegion!.bytes)
+    if (sharedRows.length === 0) return
+    const coldPairs = this.#rows.slice(1).map((row, previousIndex) => {
+      const neighbor = this.#rows[previousIndex]!
       return { row, neighbor, weight: row.weight + neighbor.weight }
     })
     coldPairs.sort((left, right) => left.weight - right.weight)
-    const taken = new Set(shared.slice(0, maxSplitsPerColumn))
-    let next = 0
-    for (const { hottest } of [...taken]) {
-      const joined: HeatmapRow[] = []
-      for (; joined.length < 2 && next < coldPairs.length; next++) {
-        const pair = coldPairs[next]!
-        if (pair.weight * mergeTrafficRatio > hottest!.bytes) break
-        if (taken.has(pair.row) || taken.has(pair.neighbor)) continue
-        taken.add(pair.row).add(pair.neighbor)
-        joined.push(pair.row)
+    const reservedRows = new Set(sharedRows.slice(0, maxSplitsPerColumn))
+    let pairIndex = 0
+    for (const { hottestRegion } of [...reservedRows]) {
+      const rowsToMerge: HeatmapRow[] = []
+      for (; rowsToMerge.length < 2 && pairIndex < coldPairs.length; pairIndex++) {
+        const pair = coldPairs[pairIndex]!
+        if (pair.weight * mergeTrafficRatio > hottestRegion!.bytes) break
+        if (reservedRows.has(pair.row) || reservedRows.has(pair.neighbor)) continue
+        reservedRows.add(pair.row).add(pair.neighbor)
+        rowsToMerge.push(pair.row)
       }
-      if (joined.length < 2) break
-      for (const row of joined) this.#mergeWithPrevious(this.#rows.indexOf(row))
-      this.#alignRowsToRange(hottest!)
+      if (rowsToMerge.length < 2) break
+      for (const row of rowsToMerge) this.#mergeWithPrevious(this.#rows.indexOf(row))
+      this.#alignRowsToRange(hottestRegion!)
     }
-    for (const row of this.#rows) row.hottest = undefined
+    for (const row of this.#rows) row.hottestRegion = undefined
   }
 
   /** True if the row covers exactly this region. */
-  #isDedicated(at: number, { startKey, endKey }: HeatmapRange): boolean {
-    const end = this.#rows[at + 1]?.startKey ?? noKey
-    return isSameKey(this.#rows[at]!.startKey, startKey) && isSameKey(end, endKey)
+  #coversExactly(index: number, { startKey, endKey }: HeatmapRange): boolean {
+    const end = this.#rows[index + 1]?.startKey ?? emptyKey
+    return isSameKey(this.#rows[index]!.startKey, startKey) && isSameKey(end, endKey)
   }
 
   /**
@@ -145,7 +147,7 @@ export class HeatmapRows {
     let first = this.#indexOf(startKey)
     if (this.#split(first, startKey)) first++
     let end = first + 1
-    while (end < this.#rows.length && isBefore(this.#rows[end]!.startKey, endKey)) this.#rows[end++]!.isOutdated = true
+    while (end < this.#rows.length && isBefore(this.#rows[end]!.startKey, endKey)) this.#rows[end++]!.isStale = true
     if (endKey.length > 0) this.#split(end - 1, endKey)
     return [first, end]
   }
@@ -165,36 +167,36 @@ export class HeatmapRows {
    * Splits the row that contains `key` at that key. @returns false if a row already starts there, or the row limit is
    * reached
    */
-  #split(at: number, key: Uint8Array): boolean {
-    const row = this.#rows[at]!
-    const next = this.#rows[at + 1]
+  #split(index: number, key: Uint8Array): boolean {
+    const row = this.#rows[index]!
+    const next = this.#rows[index + 1]
     const boundary = isSameKey(row.startKey, key)
       ? row
       : next !== undefined && isSameKey(next.startKey, key)
         ? next
         : undefined
-    if (boundary !== undefined) boundary.isOutdated = false
+    if (boundary !== undefined) boundary.isStale = false
     if (boundary !== undefined || this.#rows.length >= this.#maxRowCount) return false
     row.sums.forEach((sum, index) => {
       row.sums[index] = sum / 2
     })
     row.weight /= 2
-    this.#rows.splice(at + 1, 0, { ...emptyRow(key), sums: row.sums.slice(), weight: row.weight })
+    this.#rows.splice(index + 1, 0, { ...emptyRow(key), sums: row.sums.slice(), weight: row.weight })
     return true
   }
 
-  #mergeWithPrevious(at: number): void {
-    const [row] = this.#rows.splice(at, 1)
-    const before = this.#rows[at - 1]!
-    for (let index = 0; index < row!.sums.length; index++) before.sums[index]! += row!.sums[index]!
-    before.weight += row!.weight
+  #mergeWithPrevious(index: number): void {
+    const [row] = this.#rows.splice(index, 1)
+    const previous = this.#rows[index - 1]!
+    for (let index = 0; index < row!.sums.length; index++) previous.sums[index]! += row!.sums[index]!
+    previous.weight += row!.weight
   }
 }
 
-const noKey = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 function emptyRow(startKey: Uint8Array): HeatmapRow {
-  return { startKey, sums: new Float64Array(2 * trafficKindCount), weight: 0, isOutdated: false, hottest: undefined }
+  return { startKey, sums: new Float64Array(2 * trafficKindCount), weight: 0, isStale: false, hottestRegion: undefined }
 }
 
 function truncateKey(key: Uint8Array): Uint8Array {

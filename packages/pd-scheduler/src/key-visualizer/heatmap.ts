@@ -42,16 +42,16 @@ export async function buildHeatmap(
   const columns = history.columns.filter(({ startMs, endMs }) => endMs > query.fromMs && startMs < query.toMs)
   const grid = buildGrid(history.boundaries.all, columns, query)
   const kinds = query.kinds.map((kind) => trafficKinds.indexOf(kind))
-  let starts: { readonly version: number; readonly lines: readonly number[] } | undefined
+  let cachedLayout: { readonly version: number; readonly lines: readonly number[] } | undefined
   /**
    * Adds the traffic of a column to `target`.
    * @param rowOf maps a grid line (see {@link Grid}) to a row of `target`
    */
-  const add = (column: HeatmapColumn, target: Float64Array, rowOf: (line: number) => number) => {
-    if (starts?.version !== column.version) {
-      starts = { version: column.version, lines: grid.rowStartLines(column.version) }
+  const addColumn = (column: HeatmapColumn, target: Float64Array, rowOf: (line: number) => number) => {
+    if (cachedLayout?.version !== column.layoutVersion) {
+      cachedLayout = { version: column.layoutVersion, lines: grid.rowStartLines(column.layoutVersion) }
     }
-    const { lines } = starts
+    const { lines } = cachedLayout
     const [rates, ...others] = kinds.map((kind) => column.rates(kind))
     for (const other of others) for (let row = 0; row < other.length; row++) rates![row]! += other[row]!
     for (let row = 0; row < lines.length; row++) {
@@ -66,7 +66,7 @@ export async function buildHeatmap(
   if (keys.length > query.maxRowCount) {
     const sums = new Float64Array(keys.length)
     for (const column of columns) {
-      add(column, sums, rowOf)
+      addColumn(column, sums, rowOf)
       await yieldIfDue()
     }
     const rows = mergeRows(sums, query.maxRowCount)
@@ -80,7 +80,7 @@ export async function buildHeatmap(
     if (timesMs.length === 0 || isAfterGap) timesMs.push(column.startMs)
     if (isAfterGap) outputColumns.push(undefined)
     const values = new Float64Array(keys.length)
-    add(column, values, rowOf)
+    addColumn(column, values, rowOf)
     outputColumns.push(values)
     timesMs.push(column.endMs)
     await yieldIfDue()
@@ -105,7 +105,7 @@ function buildGrid(
   columns: readonly HeatmapColumn[],
   { startKey, endKey }: HeatmapRange,
 ): Grid {
-  const versions = [...new Set(columns.map(({ version }) => version))]
+  const versions = [...new Set(columns.map(({ layoutVersion }) => layoutVersion))]
   const used = boundaries.filter((boundary) => isInAnyVersion(boundary, versions))
   const keys = [startKey]
   const lines = used.map(({ key }) => {
@@ -133,17 +133,17 @@ function buildGrid(
  */
 export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
   const total = sums.reduce((sum, each) => sum + each, 0)
-  const base = total === 0 ? 1 : total / sums.length
+  const baseWeight = total === 0 ? 1 : total / sums.length
   const rows = new Int32Array(sums.length)
   const assignRows = (maxRowWeight: number): number => {
     let row = 0
     let weight = 0
     sums.forEach((sum, line) => {
-      if (weight > 0 && weight + sum + base > maxRowWeight) {
+      if (weight > 0 && weight + sum + baseWeight > maxRowWeight) {
         row++
         weight = 0
       }
-      weight += sum + base
+      weight += sum + baseWeight
       rows[line] = row
     })
     return row + 1
@@ -151,7 +151,7 @@ export function mergeRows(sums: Float64Array, maxCount: number): Int32Array {
   // Binary search for the smallest limit on the row weight that yields at most `maxCount` rows. Twenty steps give a
   // precision of one in a million.
   let low = 0
-  let high = total + base * sums.length
+  let high = total + baseWeight * sums.length
   for (let step = 0; step < 20; step++) {
     const middle = (low + high) / 2
     if (assignRows(middle) > maxCount) low = middle

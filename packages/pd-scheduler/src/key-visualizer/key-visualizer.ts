@@ -33,7 +33,7 @@ interface OpenColumn {
   readonly startMs: number
   readonly endMs: number
   /** False until a heartbeat covers this interval. */
-  isReported: boolean
+  hasHeartbeat: boolean
 }
 
 /**
@@ -51,7 +51,7 @@ export class KeyVisualizer {
   /** `undefined` if the current column is the first after startup or a gap. */
   #earlier: OpenColumn | undefined
   #current: OpenColumn | undefined
-  #unsavedCount = 0
+  #unsavedColumnCount = 0
 
   /** @internal */
   constructor({ clock, metadata }: KeyVisualizerDeps, { columnMs }: KeyVisualizerOptions) {
@@ -87,8 +87,8 @@ export class KeyVisualizer {
     const currentMs = nowMs - Math.max(current.startMs, fromMs)
     const hasDuration = earlierMs + currentMs > 0
     const earlierShare = hasDuration ? earlierMs / (earlierMs + currentMs) : 0
-    current.isReported = true
-    if (earlier !== undefined && earlierShare > 0) earlier.isReported = true
+    current.hasHeartbeat = true
+    if (earlier !== undefined && earlierShare > 0) earlier.hasHeartbeat = true
     this.#rows.record(region, traffic, earlierShare, 1 - earlierShare)
   }
 
@@ -96,9 +96,9 @@ export class KeyVisualizer {
   async close(): Promise<void> {
     const { startMs, endMs } = this.#current ?? { startMs: 0, endMs: 0 }
     this.#rotateColumns()
-    const closedMs = Math.min(floorToSecond(this.#clock.unixMs()), endMs)
-    if (this.#earlier !== undefined && closedMs > startMs) {
-      this.#earlier = { ...this.#earlier, endMs: closedMs }
+    const closedAtMs = Math.min(floorToSecond(this.#clock.unixMs()), endMs)
+    if (this.#earlier !== undefined && closedAtMs > startMs) {
+      this.#earlier = { ...this.#earlier, endMs: closedAtMs }
       this.#closeEarlierColumn()
     }
     await this.#save()
@@ -128,7 +128,7 @@ export class KeyVisualizer {
    * be opened too.
    */
   #openFirstColumns(nowMs: number, fromMs: number): OpenColumn {
-    this.#history.dropFrom(nowMs)
+    this.#history.truncateAfter(nowMs)
     const startMs = floorToSecond(Math.max(fromMs, this.#history.columns.at(-1)?.endMs ?? 0))
     const boundaryMs = Math.floor(nowMs / this.#columnMs) * this.#columnMs
     if (startMs < boundaryMs) this.#earlier = openColumn(startMs, boundaryMs)
@@ -146,13 +146,13 @@ export class KeyVisualizer {
     const ended = this.#earlier
     this.#earlier = undefined
     const startKeys = this.#rows.startKeys
-    const sums = this.#rows.endColumn()
+    const sums = this.#rows.closeColumn()
     // An interval without heartbeats remains a gap.
-    if (ended === undefined || !ended.isReported) return
+    if (ended === undefined || !ended.hasHeartbeat) return
     this.#history.add(ended, startKeys, sums)
     this.#rows.rebalanceRows()
-    if (++this.#unsavedCount < saveIntervalColumns) return
-    this.#unsavedCount = 0
+    if (++this.#unsavedColumnCount < saveIntervalColumns) return
+    this.#unsavedColumnCount = 0
     void this.#save()
   }
 
@@ -175,5 +175,5 @@ function floorToSecond(ms: number): number {
 }
 
 function openColumn(startMs: number, endMs: number): OpenColumn {
-  return { startMs, endMs, isReported: false }
+  return { startMs, endMs, hasHeartbeat: false }
 }

@@ -26,19 +26,19 @@ export type DiscoveryStep =
  */
 function nextDiscoveryStep(
   self: MemberInfo,
-  join: readonly string[],
+  joinList: readonly string[],
   responses: ReadonlyMap<string, DescribeResponse>,
-  ownCluster: string | undefined,
+  ownClusterId: string | undefined,
 ): DiscoveryStep {
   const selfAddress = addressOfMember(self)
   const membersWithCluster = [...responses].filter(([, { cluster }]) => cluster !== undefined)
   if (membersWithCluster[0] !== undefined) {
     const [address, { cluster, leader }] = membersWithCluster[0]
     const description = membersWithCluster
-      .map(([at, response]) => `${at} belongs to cluster ${response.cluster}`)
+      .map(([memberAddress, response]) => `${memberAddress} belongs to cluster ${response.cluster}`)
       .join(', ')
-    if (ownCluster !== undefined) {
-      const reason = `${description}, and this node has standalone data of cluster ${ownCluster}. Start all nodes but one with an empty data directory`
+    if (ownClusterId !== undefined) {
+      const reason = `${description}, and this node has standalone data of cluster ${ownClusterId}. Start all nodes but one with an empty data directory`
       return { type: 'conflict', reason }
     }
     if (membersWithCluster.some(([, response]) => response.cluster !== cluster)) {
@@ -46,16 +46,19 @@ function nextDiscoveryStep(
     }
     return { type: 'join', address: leader === undefined ? address : addressOfMember(leader) }
   }
-  const unresponsive = join.filter((address) => address !== selfAddress && !responses.has(address))
+  const unresponsive = joinList.filter((address) => address !== selfAddress && !responses.has(address))
   if (unresponsive.length > 0) return { type: 'wait', reason: `${unresponsive.join(', ')} to respond` }
   for (const [address, { join: otherJoinList }] of responses) {
-    if (otherJoinList?.join() !== join.join()) {
+    if (otherJoinList?.join() !== joinList.join()) {
       const list = otherJoinList === undefined ? 'no list' : `the list ${otherJoinList.join(',')}`
-      return { type: 'wait', reason: `${address} to use the join list ${join.join(',')}; it was started with ${list}` }
+      return {
+        type: 'wait',
+        reason: `${address} to use the join list ${joinList.join(',')}; it was started with ${list}`,
+      }
     }
   }
-  if (ownCluster !== undefined) return { type: 'create', members: [self] }
-  if (selfAddress !== join[0]) return { type: 'wait', reason: `${join[0]} to create the cluster` }
+  if (ownClusterId !== undefined) return { type: 'create', members: [self] }
+  if (selfAddress !== joinList[0]) return { type: 'wait', reason: `${joinList[0]} to create the cluster` }
   return { type: 'create', members: [self, ...[...responses.values()].map((response) => response.self)] }
 }
 
@@ -72,7 +75,7 @@ export interface GroupDiscoveryDeps {
   readonly leader: () => MemberInfo | undefined
   readonly createGroup: (members: readonly MemberInfo[]) => Promise<void>
   /** Returns the id, as a decimal string, of the cluster whose data this member holds. */
-  readonly cluster: () => string | undefined
+  readonly clusterId: () => string | undefined
   readonly onConflict: (reason: string) => void
   readonly onChange: () => void
 }
@@ -127,13 +130,13 @@ export class GroupDiscovery {
   async #discover(membership: 'none' | 'outdated'): Promise<string> {
     const { self, leader, createGroup } = this.#deps
     if (membership === 'outdated') {
-      const known = leader()
-      return known === undefined ? 'a leader' : this.#join(addressOfMember(known))
+      const currentLeader = leader()
+      return currentLeader === undefined ? 'a leader' : this.#join(addressOfMember(currentLeader))
     }
     const { join } = this.#options
     const responses = await queryMembers(this.#deps, join, this.#options)
     if (this.#isClosed || this.#deps.membership() !== 'none') return 'the cluster'
-    const step = nextDiscoveryStep(self, join, responses, this.#deps.cluster())
+    const step = nextDiscoveryStep(self, join, responses, this.#deps.clusterId())
     if (step.type === 'conflict') this.#deps.onConflict(step.reason)
     if (step.type === 'wait' || step.type === 'conflict') return step.reason
     if (step.type === 'join') return this.#join(step.address)

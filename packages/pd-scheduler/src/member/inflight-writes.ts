@@ -5,12 +5,12 @@ export class InflightWrites {
   readonly #clock: Clock
   /** Oldest first. */
   readonly #inflight = new Set<{ readonly since: Instant }>()
-  readonly #onFailed: (error: Error) => void
+  readonly #onWriteFailed: (error: Error) => void
 
   /** @param onWriteFailed called with the error of each failed write */
-  constructor(clock: Clock, onFailed: (error: Error) => void) {
+  constructor(clock: Clock, onWriteFailed: (error: Error) => void) {
     this.#clock = clock
-    this.#onFailed = onFailed
+    this.#onWriteFailed = onWriteFailed
   }
 
   /** Age of the oldest write in flight; 0 if there is none. */
@@ -22,6 +22,6 @@ export class InflightWrites {
   add(promise: Promise<unknown>): void {
     const write = { since: this.#clock.now() }
     this.#inflight.add(write)
-    promise.catch(this.#onFailed).finally(() => this.#inflight.delete(write))
+    promise.catch(this.#onWriteFailed).finally(() => this.#inflight.delete(write))
   }
 }

@@ -8,7 +8,7 @@ import { Lease } from '@stratakv/raft'
 const maxPendingRenewals = 64
 
 interface Renewal {
-  readonly number: number
+  readonly sequence: number
   readonly startedAt: Instant
   readonly startedAtUnixMs: number
 }
@@ -26,7 +26,7 @@ export class LeaderLease {
   readonly #durationMs: number
   readonly #lease: Lease
   #renewals: Renewal[] = []
-  #lastNumber = 0
+  #lastSequence = 0
   #confirmedAtUnixMs = Number.NEGATIVE_INFINITY
 
   constructor(clock: Clock, durationMs: number) {
@@ -37,26 +37,26 @@ export class LeaderLease {
 
   /** Returns the context for a new ReadIndex request. */
   beginRenewal(): Uint8Array {
-    const number = ++this.#lastNumber
-    this.#renewals.push({ number, startedAt: this.#clock.now(), startedAtUnixMs: this.#clock.unixMs() })
+    const sequence = ++this.#lastSequence
+    this.#renewals.push({ sequence, startedAt: this.#clock.now(), startedAtUnixMs: this.#clock.unixMs() })
     if (this.#renewals.length > maxPendingRenewals) this.#renewals.shift()
     const context = new Uint8Array(8)
-    new DataView(context.buffer).setFloat64(0, number)
+    new DataView(context.buffer).setFloat64(0, sequence)
     return context
   }
 
   /** Called when a quorum has confirmed the request with this context while this member was the leader in `term`. */
   confirmRenewal(context: Uint8Array, term: Term): void {
-    const number = new DataView(context.buffer, context.byteOffset).getFloat64(0)
-    const renewal = this.#renewals.find((each) => each.number === number)
-    this.#renewals = this.#renewals.filter((each) => each.number > number)
+    const sequence = new DataView(context.buffer, context.byteOffset).getFloat64(0)
+    const renewal = this.#renewals.find((pending) => pending.sequence === sequence)
+    this.#renewals = this.#renewals.filter((pending) => pending.sequence > sequence)
     if (renewal === undefined) return
     this.#lease.renew(term, renewal.startedAt)
     this.#confirmedAtUnixMs = renewal.startedAtUnixMs
   }
 
   /** Revokes the lease for the rest of `term`. Called on leader transfer. */
-  forfeit(term: Term): void {
+  revoke(term: Term): void {
     this.#lease.revoke(term)
   }
 

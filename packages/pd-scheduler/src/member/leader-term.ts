@@ -20,7 +20,7 @@ export class LeaderTerm {
    * Closes the PD instance. Expected errors are ignored: a deposed leader cannot persist anything, and does not need
    * to.
    */
-  async end(): Promise<void> {
+  async close(): Promise<void> {
     await this.driver.close().catch(rethrowUnexpected)
   }
 }

@@ -64,14 +64,14 @@ export class LeaderTransfer {
   #waitForNewLeader(): Promise<void> {
     const { clock, node, self, subscribe } = this.#deps
     return new Promise((resolve) => {
-      const end = () => {
+      const finish = () => {
         timer.cancel()
         unsubscribe()
         resolve()
       }
-      const timer = clock.after(this.#options.timeoutMs, end)
+      const timer = clock.after(this.#options.timeoutMs, finish)
       const unsubscribe = subscribe(() => {
-        if (node.leader !== self && node.leader !== 0) end()
+        if (node.leader !== self && node.leader !== 0) finish()
       })
     })
   }

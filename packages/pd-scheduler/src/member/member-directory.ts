@@ -97,7 +97,7 @@ export async function createGroup(
 ): Promise<void> {
   const applyState = bootstrapApplyState(voters.map(({ id }) => id))
   await MemberRaftLog.create(logEngine, applyState)
-  const cluster: MetadataChange[] =
+  const clusterInitChanges: MetadataChange[] =
     store.get(metadataKeys.clusterId) !== undefined
       ? []
       : [
@@ -106,7 +106,7 @@ export async function createGroup(
           { key: metadataKeys.tsoWindowEnd, value: encodeDecimal(0) },
         ]
   await store.commit([
-    ...cluster,
+    ...clusterInitChanges,
     ...voters.map(putMember),
     { key: groupKeys.applyState, value: encodeApplyState(applyState) },
   ])

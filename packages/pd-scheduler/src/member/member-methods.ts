@@ -67,27 +67,27 @@ function jsonCodec<T>(): MessageCodec<T> {
  */
 const framesCodec: MessageCodec<{ readonly text: string; readonly frames: readonly Uint8Array[] }> = {
   encode({ text, frames }) {
-    const all = [encoder.encode(text), ...frames]
-    const bytes = new Uint8Array(all.reduce((sum, frame) => sum + 4 + frame.length, 0))
+    const allFrames = [encoder.encode(text), ...frames]
+    const bytes = new Uint8Array(allFrames.reduce((sum, frame) => sum + 4 + frame.length, 0))
     const view = new DataView(bytes.buffer)
-    let at = 0
-    for (const frame of all) {
-      view.setUint32(at, frame.length, true)
-      bytes.set(frame, at + 4)
-      at += 4 + frame.length
+    let offset = 0
+    for (const frame of allFrames) {
+      view.setUint32(offset, frame.length, true)
+      bytes.set(frame, offset + 4)
+      offset += 4 + frame.length
     }
     return bytes
   },
   decode(bytes, budget) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     const frames: Uint8Array[] = []
-    for (let at = 0; at < bytes.length; ) {
-      const end = at + 4 + view.getUint32(at, true)
+    for (let offset = 0; offset < bytes.length; ) {
+      const end = offset + 4 + view.getUint32(offset, true)
       if (end > bytes.length)
         throw new RangeError(`truncated packet: it has ${bytes.length} bytes, but a frame ends at byte ${end}`)
       budget?.take(1)
-      frames.push(bytes.subarray(at + 4, end))
-      at = end
+      frames.push(bytes.subarray(offset + 4, end))
+      offset = end
     }
     return { text: decodeJsonText(frames[0], budget), frames: frames.slice(1) }
   },
@@ -113,7 +113,7 @@ const snapshotPacketCodec: MessageCodec<SnapshotPacket> = {
   },
 }
 
-function method<Req, Res>(
+function defineMethod<Req, Res>(
   name: string,
   request: MessageCodec<Req>,
   response: MessageCodec<Res>,
@@ -123,10 +123,10 @@ function method<Req, Res>(
 
 /** Internal RPCs between PD members, served on the client address. */
 export const memberMethods = {
-  step: method('Step', raftPacketCodec, jsonCodec<PacketResponse>()),
-  snapshot: method('Snapshot', snapshotPacketCodec, jsonCodec<PacketResponse>()),
+  step: defineMethod('Step', raftPacketCodec, jsonCodec<PacketResponse>()),
+  snapshot: defineMethod('Snapshot', snapshotPacketCodec, jsonCodec<PacketResponse>()),
   /** Returns the member's identity, cluster and leader. Its wire name is `Look`. */
-  describe: method('Look', jsonCodec<Record<string, never>>(), jsonCodec<DescribeResponse>()),
+  describe: defineMethod('Look', jsonCodec<Record<string, never>>(), jsonCodec<DescribeResponse>()),
   /** Requests that the leader add the sender to the group, or update its name and URLs. */
-  join: method('Join', jsonCodec<MemberInfo>(), jsonCodec<Record<string, never>>()),
+  join: defineMethod('Join', jsonCodec<MemberInfo>(), jsonCodec<Record<string, never>>()),
 } as const

@@ -113,7 +113,7 @@ export class MemberNode {
     const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
     this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
     this.#node = new AsyncReadyNode(
-      { storage: log.storage, confChanges: eraftConfChangeCodec, random },
+      { storage: log.storage, confChangeCodec: eraftConfChangeCodec, random },
       {
         id,
         electionTicks,
@@ -137,7 +137,7 @@ export class MemberNode {
   }
 
   /** Replication progress of the other members, while this one is the leader. */
-  get followers(): AsyncReadyNode['progress'] {
+  get progress(): AsyncReadyNode['progress'] {
     return this.#node.progress
   }
 
@@ -165,7 +165,7 @@ export class MemberNode {
   }
 
   /** Age of the oldest write in flight. */
-  get stalledMs(): number {
+  get oldestWriteAgeMs(): number {
     return this.#writes.oldestAgeMs
   }
 
@@ -197,16 +197,21 @@ export class MemberNode {
     if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
     // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
     if (message.type === 'snapshot' && entries === undefined) return
-    const isPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
+    const wasSnapshotPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
     try {
       this.#node.step(message)
     } catch (error) {
       // The sender is unknown because the two members have not yet applied the same membership changes.
       if (!(error instanceof RaftPeerNotFoundError)) throw error
     }
-    const pending = this.#node.pendingSnapshot
-    if (entries !== undefined && !isPending && pending !== undefined && pending.index === message.snapshot?.index) {
-      this.#receivedSnapshot = { index: pending.index, entries }
+    const pendingSnapshot = this.#node.pendingSnapshot
+    if (
+      entries !== undefined &&
+      !wasSnapshotPending &&
+      pendingSnapshot !== undefined &&
+      pendingSnapshot.index === message.snapshot?.index
+    ) {
+      this.#receivedSnapshot = { index: pendingSnapshot.index, entries }
     }
     this.#schedulePoll()
   }
@@ -235,8 +240,8 @@ export class MemberNode {
    * Proposes a membership change, with metadata changes that are applied atomically with it.
    * @throws PdNotLeaderError, PdBusyError, MemberChangeError
    */
-  changeMembers(changes: readonly ConfChangeSingle[], metadata: readonly MetadataChange[]): Promise<void> {
-    return this.#propose('conf-change-v2', metadata, (context) => {
+  changeMembers(changes: readonly ConfChangeSingle[], metadataChanges: readonly MetadataChange[]): Promise<void> {
+    return this.#propose('conf-change-v2', metadataChanges, (context) => {
       this.#node.proposeConfChange(
         'conf-change-v2',
         eraftConfChangeCodec.encode({ transition: 'auto', changes, context }),
@@ -258,10 +263,10 @@ export class MemberNode {
 
   /** Stops the node. Writes in flight may still complete. */
   stop(): void {
-    this.#halt(new PdNotLeaderError(undefined))
+    this.#stopWithError(new PdNotLeaderError(undefined))
   }
 
-  #halt(error: Error): void {
+  #stopWithError(error: Error): void {
     this.#isStopped = true
     this.#lease.expire()
     this.#proposals.failAll(error)
@@ -280,8 +285,8 @@ export class MemberNode {
         submit(encodeRecord(0n, changes))
       } catch (error) {
         if (!(error instanceof RaftProposalDroppedError)) throw error
-        const isLeaving = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
-        if (isLeaving) throw new PdNotLeaderError(undefined, { cause: error })
+        const isSteppingDown = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
+        if (isSteppingDown) throw new PdNotLeaderError(undefined, { cause: error })
         throw new PdBusyError('bytes of metadata changes', maxUncommittedBytes)
       }
       this.#proposals.add(this.#node.lastIndex, { term: this.#node.term, type, resolve, reject })
@@ -344,7 +349,7 @@ export class MemberNode {
     for (const message of messages) {
       if (message.type === 'timeout-now') {
         // The receiver campaigns immediately, and the others may vote for it despite this leader's lease.
-        this.#lease.forfeit(message.term)
+        this.#lease.revoke(message.term)
         this.#transferTerm = message.term
         this.#deps.onChange()
       }
@@ -427,7 +432,7 @@ export class MemberNode {
   /** Stops the node after a failed write. Otherwise the member could acknowledge data that it has not persisted. */
   #onWriteFailed(error: Error): void {
     if (this.#isStopped) return
-    this.#halt(error)
+    this.#stopWithError(error)
     this.#deps.onFailed(error)
   }
 }

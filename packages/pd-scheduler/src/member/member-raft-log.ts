@@ -60,7 +60,7 @@ export class MemberRaftLog {
   /** The last write to the engine. After one write has failed, all later writes are rejected. */
   #lastWrite: Promise<unknown> = Promise.resolve()
   /** The next batch, which is written when the write in flight completes. */
-  #queued: { readonly changes: RaftLogChange[]; sync: boolean } | undefined
+  #pendingBatch: { readonly changes: RaftLogChange[]; sync: boolean } | undefined
   #state: LogState
   /** Total size of the entries' data. Overwritten entries are counted until the next compaction. */
   #entryBytes: number
@@ -84,18 +84,18 @@ export class MemberRaftLog {
   ): Promise<MemberRaftLog> {
     const state = await readState(engine, applyState)
     const { base } = state
-    const last = engine.lastIndex(regionId) ?? base.index
-    if (applyState.index < base.index || applyState.index > last) {
+    const lastIndex = engine.lastIndex(regionId) ?? base.index
+    if (applyState.index < base.index || applyState.index > lastIndex) {
       throw new MemberLogError(
-        `the log has entries ${base.index + 1} to ${last}, but the applied index of the metadata is ${applyState.index}`,
+        `the log has entries ${base.index + 1} to ${lastIndex}, but the applied index of the metadata is ${applyState.index}`,
       )
     }
     const storage = new OnDemandSnapshotStorage(
       { ...base, confState: applyState.confState, data: new Uint8Array(0) },
       takeSnapshot,
     )
-    if (last > base.index) {
-      const read = engine.entries(regionId, base.index + 1, last + 1)
+    if (lastIndex > base.index) {
+      const read = engine.entries(regionId, base.index + 1, lastIndex + 1)
       storage.append((isPromise(read) ? await read : read).map(decodeEntry))
     }
     if (storage.term(applyState.index) !== applyState.term) {
@@ -103,7 +103,7 @@ export class MemberRaftLog {
         `entry ${applyState.index} has term ${storage.term(applyState.index)}, but was applied with term ${applyState.term}`,
       )
     }
-    const commit = Math.min(last, Math.max(state.commit, applyState.index))
+    const commit = Math.min(lastIndex, Math.max(state.commit, applyState.index))
     storage.setHardState({ term: Math.max(state.term, applyState.term), vote: state.vote, commit })
     return new MemberRaftLog(engine, state, storage)
   }
@@ -162,7 +162,7 @@ export class MemberRaftLog {
    * Compacts the log if it exceeds `maxEntries` or `maxEntryBytes`.
    * @param appliedIndex index of the last entry that is durably applied to the metadata file
    */
-  async maybeCompact(applied: LogIndex): Promise<void> {
+  async maybeCompact(appliedIndex: LogIndex): Promise<void> {
     const { base } = this.#state
     const entryCount = this.storage.lastIndex() - base.index
     if (entryCount <= maxEntries && this.#entryBytes <= maxEntryBytes) return
@@ -173,7 +173,7 @@ export class MemberRaftLog {
       if (keptBytes > maxEntryBytes / 2 || keptCount >= maxEntries / 2) break
       keptCount++
     }
-    await this.compact(Math.min(applied, this.storage.lastIndex() - keptCount))
+    await this.compact(Math.min(appliedIndex, this.storage.lastIndex() - keptCount))
   }
 
   /**
@@ -199,16 +199,16 @@ export class MemberRaftLog {
    * accept writes after a failed one, which would leave a gap in the log.
    */
   #enqueue(changes: readonly RaftLogChange[], { sync }: { readonly sync: boolean }): Promise<unknown> {
-    if (this.#queued === undefined) {
+    if (this.#pendingBatch === undefined) {
       const batch = { changes: [], sync }
-      this.#queued = batch
+      this.#pendingBatch = batch
       this.#lastWrite = this.#lastWrite.then(() => {
-        this.#queued = undefined
+        this.#pendingBatch = undefined
         return this.#engine.write(batch.changes, { sync: batch.sync })
       })
     }
-    this.#queued.changes.push(...changes)
-    this.#queued.sync ||= sync
+    this.#pendingBatch.changes.push(...changes)
+    this.#pendingBatch.sync ||= sync
     return this.#lastWrite
   }
 
@@ -240,9 +240,9 @@ async function readState(engine: RaftLogEngine, applyState: MemberApplyState): P
   if (state.restoring === 0) return state
   // The snapshot was never applied to the metadata. Clear `restoring` now: otherwise, once the applied index has
   // passed it, a restart would wrongly conclude that the snapshot had been applied.
-  const old = { ...state, restoring: 0 }
-  await engine.write([putState(old)], { sync: true })
-  return old
+  const cleared = { ...state, restoring: 0 }
+  await engine.write([putState(cleared)], { sync: true })
+  return cleared
 }
 
 function stateAfterRestore(state: LogState, { index, term }: LogPosition): LogState {

@@ -42,7 +42,7 @@ export class MemberTransport {
   readonly #recentSenders = new Map<MemberId, MemberInfo>()
   /** The latest snapshot, kept until all transfers have finished. */
   #cachedSnapshot: { readonly index: number; readonly entries: MetadataEntries } | undefined
-  #transferCount = 0
+  #lastTransferId = 0
   #activeTransferCount = 0
   #isClosed = false
 
@@ -65,13 +65,13 @@ export class MemberTransport {
   get methods(): MethodBinding[] {
     return [
       unary(memberMethods.step, (packet) => {
-        const validateAndCheckRemoved = this.#validateAndCheckRemoved(packet)
+        const isSenderRemoved = this.#validateAndCheckRemoved(packet)
         let isRejected = false
         for (const record of packet.messages) {
           const message = decodeOrReject(record)
           // Reject only the vote requests of a removed member. Its other messages are accepted, because a leader that
           // has removed itself remains the leader until another member takes over.
-          if (validateAndCheckRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
+          if (isSenderRemoved && (message.type === 'vote' || message.type === 'pre-vote')) isRejected = true
           else this.#deps.node().step(message)
         }
         return { isRemoved: isRejected }
@@ -118,7 +118,7 @@ export class MemberTransport {
     let succeeded = false
     try {
       if (cachedSnapshot?.index === message.snapshot?.index && info !== undefined && header !== undefined) {
-        const target = { address: addressOfMember(info), header, transfer: ++this.#transferCount }
+        const target = { address: addressOfMember(info), header, transfer: ++this.#lastTransferId }
         await sendSnapshot(rpc, target, cachedSnapshot!.entries, message, this.#options)
         succeeded = true
       }
@@ -131,11 +131,11 @@ export class MemberTransport {
 
   #createPacketHeader(to: MemberId): PacketHeader | undefined {
     // A new member responds to its leader before it knows the cluster id.
-    const cluster = this.#cluster ?? ''
-    return { cluster, from: this.#deps.self, to }
+    const clusterId = this.#clusterId ?? ''
+    return { cluster: clusterId, from: this.#deps.self, to }
   }
 
-  get #cluster(): string | undefined {
+  get #clusterId(): string | undefined {
     return new PersistedValues(this.#deps.store).text(metadataKeys.clusterId)
   }
 
@@ -149,15 +149,18 @@ export class MemberTransport {
    */
   #validateAndCheckRemoved({ cluster, from, to }: PacketHeader): boolean {
     const { self, store } = this.#deps
-    const own = this.#cluster
-    const invalid = isMemberInfo(from)
-    if (invalid !== undefined)
-      throw new RpcStatusError(rpcStatus.invalidArgument, `from${invalid.path} ${invalid.reason}`)
+    const ownClusterId = this.#clusterId
+    const violation = isMemberInfo(from)
+    if (violation !== undefined)
+      throw new RpcStatusError(rpcStatus.invalidArgument, `from${violation.path} ${violation.reason}`)
     if (to !== self.id) {
       throw new RpcStatusError(rpcStatus.notFound, `the packet is for member ${to}, but this is member ${self.id}`)
     }
-    if (own !== undefined && cluster !== '' && cluster !== own) {
-      throw new RpcStatusError(rpcStatus.failedPrecondition, `mismatch cluster id, need ${own} but got ${cluster}`)
+    if (ownClusterId !== undefined && cluster !== '' && cluster !== ownClusterId) {
+      throw new RpcStatusError(
+        rpcStatus.failedPrecondition,
+        `mismatch cluster id, need ${ownClusterId} but got ${cluster}`,
+      )
     }
     // Reject the packet if the directory is still that of a standalone PD. It may be an old copy from before the group
     // was created, which has the member's cluster id and member id but not its vote or its Raft log.

@@ -78,7 +78,7 @@ export class MembershipChanges {
         `only ${activeCount} of the ${voters.length} remaining voters are active, which is not a majority`,
       )
     }
-    await node.changeMembers([{ type: 'remove-node', nodeId: id }], dropMember(id))
+    await node.changeMembers([{ type: 'remove-node', nodeId: id }], deleteMember(id))
   }
 
   /**
@@ -90,20 +90,20 @@ export class MembershipChanges {
     const { node, members } = this.#deps
     if (this.#isPromoting || node.activeLeaderTerm === undefined) return
     const all = members()
-    const next = all.find(({ id, isVoter }) => !isVoter && this.#hasCaughtUp(id))
-    if (next === undefined) return
+    const learner = all.find(({ id, isVoter }) => !isVoter && this.#hasCaughtUp(id))
+    if (learner === undefined) return
     const replaced = all.filter(
-      ({ id, ...other }) => id !== next.id && addressOfMember(other) === addressOfMember(next),
+      ({ id, ...other }) => id !== learner.id && addressOfMember(other) === addressOfMember(learner),
     )
     const changes: ConfChangeSingle[] = [
-      { type: 'add-node', nodeId: next.id },
+      { type: 'add-node', nodeId: learner.id },
       ...replaced.map(({ id }): ConfChangeSingle => ({ type: 'remove-node', nodeId: id })),
     ]
     this.#isPromoting = true
     try {
       await node.changeMembers(
         changes,
-        replaced.flatMap(({ id }) => dropMember(id)),
+        replaced.flatMap(({ id }) => deleteMember(id)),
       )
     } finally {
       this.#isPromoting = false
@@ -116,7 +116,7 @@ export class MembershipChanges {
    */
   pickTransferee(): MemberId | undefined {
     const { node, self, members } = this.#deps
-    const matchOf = ({ id }: MemberInfo) => node.followers.get(id)?.match ?? 0
+    const matchOf = ({ id }: MemberInfo) => node.progress.get(id)?.match ?? 0
     return members()
       .filter(({ id, isVoter }) => isVoter && id !== self && this.#isActive(id))
       .sort((left, right) => matchOf(right) - matchOf(left))[0]?.id
@@ -124,12 +124,12 @@ export class MembershipChanges {
 
   #isActive(id: MemberId): boolean {
     const { node, self } = this.#deps
-    return id === self || node.followers.get(id)?.isRecentlyActive === true
+    return id === self || node.progress.get(id)?.isRecentlyActive === true
   }
 
   #hasCaughtUp(id: MemberId): boolean {
     const { node } = this.#deps
-    const follower = node.followers.get(id)
+    const follower = node.progress.get(id)
     return (
       follower !== undefined &&
       follower.state === 'replicate' &&
@@ -142,7 +142,7 @@ export function putMember(info: MemberInfo): MetadataChange {
   return { key: groupKeys.member(info.id), value: encodeMember(info) }
 }
 
-function dropMember(id: MemberId): MetadataChange[] {
+function deleteMember(id: MemberId): MetadataChange[] {
   return [
     { key: groupKeys.member(id), value: undefined },
     { key: groupKeys.removed(id), value: new Uint8Array(0) },

@@ -121,7 +121,7 @@ export class PlacementDriverMember {
   readonly #deps: PlacementDriverMemberDeps
   readonly #options: PlacementDriverMemberOptions
   readonly #directory: MemberDirectory
-  readonly #join: readonly string[]
+  readonly #joinList: readonly string[]
   readonly #tickMs: number
   readonly #transport: MemberTransport
   readonly #discovery: GroupDiscovery
@@ -135,7 +135,7 @@ export class PlacementDriverMember {
   #ticker: Timer | undefined
   #tickCount = 0
   #isRefreshScheduled = false
-  #lastNotified = ''
+  #lastNotifiedState = ''
   #isStopped = false
   #closing: Promise<void> | undefined
 
@@ -148,7 +148,7 @@ export class PlacementDriverMember {
     this.#deps = deps
     this.#options = options
     this.#directory = directory
-    this.#join = join
+    this.#joinList = join
     this.#tickMs = options.tickMs ?? defaultTickMs
     this.self = createMemberInfo(directory.id, options)
     this.failed = new Promise((resolve) => {
@@ -174,7 +174,7 @@ export class PlacementDriverMember {
         membership: () => this.#membership,
         leader: () => this.leader,
         createGroup: (members) => this.#createGroup(members),
-        cluster: () => this.clusterId?.toString(),
+        clusterId: () => this.clusterId?.toString(),
         onConflict: (reason) => this.#fail(new JoinListError(reason)),
         onChange: () => this.#notify(),
       },
@@ -209,7 +209,7 @@ export class PlacementDriverMember {
     try {
       const member = new PlacementDriverMember(deps, options, memberDirectory, join)
       await member.#start(memberDirectory.kind === 'new' ? 'new' : 'restored')
-      member.#tick()
+      member.#scheduleTick()
       void member.#discovery.run()
       return member
     } catch (error) {
@@ -257,7 +257,7 @@ export class PlacementDriverMember {
       ...this.#transport.methods,
       unary(memberMethods.describe, (): DescribeResponse => {
         const cluster = this.clusterId?.toString()
-        return { self: this.self, cluster, leader: this.leader, join: this.#join }
+        return { self: this.self, cluster, leader: this.leader, join: this.#joinList }
       }),
       unary(memberMethods.join, async (info) => {
         try {
@@ -337,12 +337,12 @@ export class PlacementDriverMember {
     // Keep ticking while the PD instance closes. If there is no quorum, the ticks make the leader step down, which
     // rejects pending commits that would otherwise hang forever.
     await this.#endLeaderTerm()
-    this.#halt()
+    this.#stop()
     await this.#directory.store.close()
     await this.#directory.lock.release()
   }
 
-  #halt(): void {
+  #stop(): void {
     this.#isStopped = true
     this.#ticker?.cancel()
     this.#discovery.close()
@@ -352,7 +352,7 @@ export class PlacementDriverMember {
 
   #fail(error: Error): void {
     if (this.#isStopped) return
-    this.#halt()
+    this.#stop()
     void this.#endLeaderTerm()
     this.#resolveFailed(error)
     this.#notify()
@@ -424,14 +424,15 @@ export class PlacementDriverMember {
     return this.#members.find((member) => member.id === id)
   }
 
-  #tick(): void {
+  #scheduleTick(): void {
     this.#ticker = this.#deps.clock.after(this.#tickMs, () => {
       if (this.#isStopped) return
-      this.#tick()
+      this.#scheduleTick()
       this.#node.tick()
       // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
       // cannot take over until they have applied the removal.
-      if (this.#isRemoved || this.#node.stalledMs > maxStalledTicks * this.#tickMs) this.#leaderTransfer.tryStart()
+      if (this.#isRemoved || this.#node.oldestWriteAgeMs > maxStalledTicks * this.#tickMs)
+        this.#leaderTransfer.tryStart()
       // Failures are retried on the next tick.
       this.#membershipChanges.promote().catch(rethrowUnexpected)
       if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#onPurgeFailed(error))
@@ -482,7 +483,7 @@ export class PlacementDriverMember {
   async #endLeaderTerm(): Promise<void> {
     const leaderTerm = this.#leaderTerm
     this.#leaderTerm = undefined
-    await leaderTerm?.end()
+    await leaderTerm?.close()
   }
 
   #notify(): void {
@@ -495,8 +496,8 @@ export class PlacementDriverMember {
       waitingFor,
       this.#isStopped,
     ])
-    if (state === this.#lastNotified) return
-    this.#lastNotified = state
+    if (state === this.#lastNotifiedState) return
+    this.#lastNotifiedState = state
     for (const listener of [...this.#listeners]) listener()
   }
 }

@@ -21,18 +21,18 @@ export type MetadataEntries = ReadonlyMap<string, Uint8Array>
  */
 export async function sendSnapshot(
   rpc: Rpc,
-  to: { readonly address: string; readonly header: PacketHeader; readonly transfer: number },
+  target: { readonly address: string; readonly header: PacketHeader; readonly transfer: number },
   entries: MetadataEntries,
   message: Message,
   { timeoutMs }: { readonly timeoutMs: number },
 ): Promise<void> {
-  const { address, header, transfer } = to
-  let part = 0
+  const { address, header, transfer } = target
+  let chunkIndex = 0
   const sendChunk = async (changes: readonly MetadataChange[], raftMessage: Message | undefined) => {
     const packet: SnapshotPacket = {
       ...header,
       transfer,
-      part: part++,
+      part: chunkIndex++,
       record: encodeRecord(0n, changes),
       message: raftMessage && encodeMessage(raftMessage),
     }
@@ -57,8 +57,8 @@ export async function sendSnapshot(
 }
 
 interface IncomingSnapshot {
-  readonly transfer: number
-  nextChunk: number
+  readonly transferId: number
+  nextChunkIndex: number
   readonly entries: Map<string, Uint8Array>
 }
 
@@ -73,13 +73,13 @@ export class IncomingSnapshots {
    * Adds a chunk. Returns all entries of the snapshot if it was the last chunk.
    * @throws RpcStatusError if an earlier chunk is missing
    */
-  addChunk({ from, transfer, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
-    if (part === 0) this.#incoming.set(from.id, { transfer, nextChunk: 0, entries: new Map() })
+  addChunk({ from, transfer: transferId, part, record, message }: SnapshotPacket): MetadataEntries | undefined {
+    if (part === 0) this.#incoming.set(from.id, { transferId, nextChunkIndex: 0, entries: new Map() })
     const incoming = this.#incoming.get(from.id)
-    if (incoming?.transfer !== transfer || incoming.nextChunk !== part) {
+    if (incoming?.transferId !== transferId || incoming.nextChunkIndex !== part) {
       throw new RpcStatusError(rpcStatus.aborted, `snapshot part ${part} arrived out of order`)
     }
-    incoming.nextChunk++
+    incoming.nextChunkIndex++
     for (const { key, value } of decodeRecord('a snapshot from another member', record)) {
       if (value !== undefined) incoming.entries.set(key, value)
     }

@@ -21,7 +21,7 @@ const defaultToleranceRatio = 0.02
  */
 export function balanceRegions(view: ClusterView, random: Random): OperatorPlan | undefined {
   const countOf = ({ id, load }: StoreView) => load.regionCount + view.influence(id).regionCount
-  const scoreOf = (store: StoreView, change = 0) => (countOf(store) + change) / regionWeight(store)
+  const scoreOf = (store: StoreView, delta = 0) => (countOf(store) + delta) / regionWeight(store)
   const stores = view.stores.filter(({ state }) => state === 'Up').sort((left, right) => scoreOf(left) - scoreOf(right))
   const tolerance = scoreTolerance(
     stores.map((store) => scoreOf(store)),
@@ -71,13 +71,13 @@ function findPlanInSample(
   list: RegionList,
   view: ClusterView,
   random: Random,
-  plan: (state: RegionState) => OperatorPlan | undefined,
+  createPlan: (state: RegionState) => OperatorPlan | undefined,
 ): OperatorPlan | undefined {
   for (const state of sampleRegions(list, view, random, maxRegionsSampled)) {
     if (view.hasOperator(state.region.id) || !view.hasLeaderStream(state)) continue
     // Hot regions are left to the hot region scheduler. Otherwise the two schedulers would move them back and forth.
     if (view.flows.isHot(state.region.id, view.config.hotRegionCacheHitsThreshold)) continue
-    const found = plan(state)
+    const found = createPlan(state)
     if (found !== undefined) return found
   }
   return undefined

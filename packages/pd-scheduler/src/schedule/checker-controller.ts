@@ -88,11 +88,11 @@ function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
 /** Rules and labels apply to whole regions, so a region that crosses one of their boundaries is split there. */
 function splitAtBoundaries(state: RegionState, view: ClusterView): OperatorPlan | undefined {
   const { region } = state
-  const byLabels = view.labels.boundaries(region)
-  const keys = byLabels.length > 0 ? byLabels : view.rules.boundaries(region)
+  const labelBoundaries = view.labels.boundaries(region)
+  const keys = labelBoundaries.length > 0 ? labelBoundaries : view.rules.boundaries(region)
   if (keys.length === 0) return undefined
   return {
-    reason: byLabels.length > 0 ? 'labeler-split-region' : 'rule-split-region',
+    reason: labelBoundaries.length > 0 ? 'labeler-split-region' : 'rule-split-region',
     kind: 'split',
     state,
     ...placementOf(state),

@@ -215,7 +215,7 @@ export class Coordinator {
    * Scatters regions over the stores, so that the regions of the scatter group `group` are evenly distributed. @returns
    * the regions that cannot be moved now
    */
-  scatterer(ids: readonly RegionId[], group: string): RegionId[] {
+  scatter(ids: readonly RegionId[], group: string): RegionId[] {
     checkArgument('ids', ids, isIds)
     checkArgument('group', group, is.string)
     this.#view.refresh()
@@ -264,8 +264,8 @@ export class Coordinator {
     checkArgument('leader', leader, is.optional(isId))
     checkArgument('targetLearners', targetLearners, is.optional(isIds))
     return this.#startAdminOperator(id, (state) => {
-      const current = baseAdminPlan(state).learners?.filter((storeId) => !voters.includes(storeId)) ?? []
-      const learners = targetLearners ?? current
+      const remainingLearners = baseAdminPlan(state).learners?.filter((storeId) => !voters.includes(storeId)) ?? []
+      const learners = targetLearners ?? remainingLearners
       const leaderCandidateIds = leaderCandidates(this.#view, voters, state.region)
       return [
         { reason, kind: 'admin', state, voters, learners, leaderCandidateIds, ...(leader !== undefined && { leader }) },
@@ -309,11 +309,11 @@ export class Coordinator {
     this.streams.closeAll()
   }
 
-  #startAdminOperator(id: RegionId, plan: (state: RegionState) => readonly OperatorPlan[]): boolean {
+  #startAdminOperator(id: RegionId, createPlans: (state: RegionState) => readonly OperatorPlan[]): boolean {
     this.#view.refresh()
     const state = this.#deps.regions.byId(id)
     if (state === undefined || this.#view.hasOperator(id) || !this.#view.hasLeaderStream(state)) return false
-    return this.#tryStart(plan(state))
+    return this.#tryStart(createPlans(state))
   }
 
   #updateTimer(): void {
@@ -323,8 +323,8 @@ export class Coordinator {
       return
     }
     const { clock } = this.#deps
-    const roundInMs = this.#lastRoundAt + roundIntervalMs - clock.now()
-    this.#timer ??= clock.after(Math.max(1, Math.min(roundInMs, this.schedulers.dueInMs())), () => {
+    const msUntilNextRound = this.#lastRoundAt + roundIntervalMs - clock.now()
+    this.#timer ??= clock.after(Math.max(1, Math.min(msUntilNextRound, this.schedulers.dueInMs())), () => {
       this.#timer = undefined
       if (clock.now() - this.#lastRoundAt >= roundIntervalMs) this.#runRound()
       if (this.#canSchedule()) this.schedulers.run()
@@ -369,13 +369,13 @@ export class Coordinator {
     if (this.#view.hasOperator(state.region.id) || !this.#view.hasLeaderStream(state)) return false
     const isInStartupGracePeriod =
       this.#deps.clock.now() - this.#startedAt < this.#settings.current.splitMergeIntervalMs
-    const found = this.checkers.check(
+    const result = this.checkers.check(
       state,
       this.#view,
       !isInStartupGracePeriod && this.#quotaOf('merge').freeSlots >= 2,
     )
-    if (found === undefined) return false
-    const { checker, plans } = found
+    if (result === undefined) return false
+    const { checker, plans } = result
     const isWithinLimit = this.#quotaOf(plans[0]!.kind).freeSlots >= plans.length
     const isStarted = isWithinLimit && this.#tryStart(plans)
     this.#checkerEventCounter.add(
@@ -413,8 +413,8 @@ export class Coordinator {
     if (!plans.every((plan) => this.#isWithinStoreLimits(plan))) return false
     const counts = plans.map((plan) => storesNeedingPeers(plan).length)
     const count = counts.reduce((sum, each) => sum + each, 0)
-    const first = count === 0 ? 0 : this.#deps.ids.tryAllocate(count)
-    if (first !== undefined) return this.#start(plans, first)
+    const allocatedId = count === 0 ? 0 : this.#deps.ids.tryAllocate(count)
+    if (allocatedId !== undefined) return this.#start(plans, allocatedId)
     for (const { state, kind } of plans) this.#view.reserve(state.region.id, kind)
     const release = () => {
       for (const { state } of plans) this.#view.release(state.region.id)
@@ -425,8 +425,8 @@ export class Coordinator {
         this.#view.refresh()
         // The plan is only valid if the region has not changed in the meantime.
         const refreshed = plans.map((plan) => ({ ...plan, state: this.#currentStateIfUnchanged(plan.state) }))
-        const current = refreshed.filter((plan): plan is OperatorPlan => plan.state !== undefined)
-        if (!this.#isClosed && current.length === plans.length) this.#start(current, firstId)
+        const validPlans = refreshed.filter((plan): plan is OperatorPlan => plan.state !== undefined)
+        if (!this.#isClosed && validPlans.length === plans.length) this.#start(validPlans, firstId)
       },
       // Id allocation failed, so drop the plans. A later heartbeat plans them again, and the write error is reported
       // by the other metadata writers.
@@ -436,22 +436,22 @@ export class Coordinator {
   }
 
   #currentStateIfUnchanged({ region, leader }: RegionState): RegionState | undefined {
-    const now = this.#deps.regions.byId(region.id)
+    const current = this.#deps.regions.byId(region.id)
     const isSame =
-      now?.region.epoch.confVer === region.epoch.confVer &&
-      now.region.epoch.version === region.epoch.version &&
-      now.leader?.id === leader?.id
-    return isSame && !this.#view.hasOperator(region.id) ? now : undefined
+      current?.region.epoch.confVer === region.epoch.confVer &&
+      current.region.epoch.version === region.epoch.version &&
+      current.leader?.id === leader?.id
+    return isSame && !this.#view.hasOperator(region.id) ? current : undefined
   }
 
   #start(plans: readonly OperatorPlan[], firstId: PeerId): boolean {
     const { clock } = this.#deps
     const now = clock.now()
-    const joint = this.#settings.current.enableJointConsensus && this.#deps.supportsJointConsensus()
+    const useJointConsensus = this.#settings.current.enableJointConsensus && this.#deps.supportsJointConsensus()
     let nextId = firstId
     const operators = plans.map((plan) => {
       const ids = storesNeedingPeers(plan).map(() => nextId++)
-      return new Operator(plan, buildSteps(plan, ids, joint), now, clock.unixMs())
+      return new Operator(plan, buildSteps(plan, ids, useJointConsensus), now, clock.unixMs())
     })
     if (operators.some(({ steps }) => steps.length === 0)) return false
     const [source, target] = operators

@@ -59,11 +59,11 @@ export function evictLeaders(
   let remainingCount = 0
   let transferringCount = 0
   for (const { id, ranges } of stores) {
-    const list = view.regions.leadersOn(id)
+    const leaderRegions = view.regions.leadersOn(id)
     const transferring = Math.max(0, -view.influence(id).leaderCount)
     transferringCount += transferring
-    remainingCount += Math.max(0, list.count - transferring)
-    for (const state of sampleRegions(list, view, random)) {
+    remainingCount += Math.max(0, leaderRegions.count - transferring)
+    for (const state of sampleRegions(leaderRegions, view, random)) {
       if (plans.length === freeSlots) break
       if (!isRegionInRanges(state.region, ranges)) continue
       const target = pickTargetStore(view, state, plannedCounts)
@@ -115,15 +115,15 @@ function pickTargetStore(
   if (view.hasOperator(region.id)) return 'operator'
   if (!view.hasLeaderStream(state)) return 'no-stream'
   if (isSchedulingDenied(region, view.labels)) return 'denied'
-  const ready = caughtUpFollowers(state)
-  if (ready.length === 0) return 'no-replica'
-  const countOf = (id: StoreId) => leaderCount(view, id) + (plannedCounts.get(id) ?? 0)
-  const allowed = ready.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
+  const followers = caughtUpFollowers(state)
+  if (followers.length === 0) return 'no-replica'
+  const leaderCountOf = (id: StoreId) => leaderCount(view, id) + (plannedCounts.get(id) ?? 0)
+  const allowed = followers.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
   // The leader must be evicted, so fall back to a flapping store if no stable store is eligible.
   const stable = allowed.filter((id) => view.store(id)!.isStable)
   const [first, ...others] = stable.length > 0 ? stable : allowed
   if (first === undefined) return 'no-store'
-  return others.reduce((best, id) => (countOf(id) < countOf(best) ? id : best), first)
+  return others.reduce((best, id) => (leaderCountOf(id) < leaderCountOf(best) ? id : best), first)
 }
 
 /** The stores of the follower voters that are neither down nor pending. */

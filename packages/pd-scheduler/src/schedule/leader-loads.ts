@@ -20,7 +20,7 @@ export class LeaderLoads {
     this.#isBySize = view.config.leaderSchedulePolicy === 'size'
   }
 
-  estimatorFor({ id, load }: StoreView): number {
+  loadOf({ id, load }: StoreView): number {
     const influence = this.#view.influence(id)
     const current = this.#isBySize
       ? load.leaderSizeMiB + influence.leaderSizeMiB
@@ -30,7 +30,7 @@ export class LeaderLoads {
 
   /** The leader score: load divided by the store's weight. */
   score(store: StoreView): number {
-    return this.estimatorFor(store) / leaderWeight(store)
+    return this.loadOf(store) / leaderWeight(store)
   }
 
   /** The load that one leader contributes to its store. */
@@ -50,10 +50,7 @@ export class LeaderLoads {
    * Each such transfer improves the balance, so balancing converges and never reverses an earlier transfer.
    */
   improvesBalance(source: StoreView, target: StoreView, cost: number): boolean {
-    return (
-      (this.estimatorFor(source) - cost) / leaderWeight(source) >=
-      (this.estimatorFor(target) + cost) / leaderWeight(target)
-    )
+    return (this.loadOf(source) - cost) / leaderWeight(source) >= (this.loadOf(target) + cost) / leaderWeight(target)
   }
 
   /** Adds a planned transfer to the loads. */

@@ -45,7 +45,7 @@ export function countNeededTransfers(view: ClusterView, isBalancing: boolean): n
   const difference = loads.score(highest) - loads.score(lowest)
   if (difference < tolerance || !loads.improvesBalance(highest, lowest, cost)) return 0
   const transfersToReachMean = (store: StoreView, sign: 1 | -1) =>
-    Math.max(0, Math.floor((sign * (loads.estimatorFor(store) - mean * leaderWeight(store))) / cost))
+    Math.max(0, Math.floor((sign * (loads.loadOf(store) - mean * leaderWeight(store))) / cost))
   const [surplus, deficit] = [
     sourceStores.reduce((sum, store) => sum + transfersToReachMean(store, 1), 0),
     targetStores.reduce((sum, store) => sum + transfersToReachMean(store, -1), 0),
@@ -70,7 +70,7 @@ export function planLeaderTransfers(
   const mean = meanScore(targetStores, loads)
   const isSource = (store: StoreView) => loads.score(store) > mean
   const isTarget = (store: StoreView) => loads.score(store) < mean
-  const direct = findTransfers(view, random, {
+  const directTransfers = findTransfers(view, random, {
     sources: sourceStores,
     targets: targetStores,
     loads,
@@ -79,11 +79,11 @@ export function planLeaderTransfers(
     isSource,
     isTarget,
   })
-  if (direct.length > 0) return direct
-  const everyStore = () => true
+  if (directTransfers.length > 0) return directTransfers
+  const acceptAnyStore = () => true
   return findTransfers(view, random, {
     ...{ sources: sourceStores, targets: targetStores, loads, maxCount: Math.min(maxCount, 1) },
-    ...{ ranges, isSource: everyStore, isTarget: everyStore },
+    ...{ ranges, isSource: acceptAnyStore, isTarget: acceptAnyStore },
   })
 }
 
@@ -107,18 +107,18 @@ function findTransfers(view: ClusterView, random: Random, params: SearchParams):
   const planned = new Set<RegionId>()
   // Iterate over the regions of either the source or the target stores, whichever set is smaller, because a larger
   // fraction of its regions is suitable.
-  const isFromSources = sources.size <= targets.size
-  const byScore = [...(isFromSources ? sources : targets).values()].sort((left, right) =>
-    isFromSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),
+  const scansSources = sources.size <= targets.size
+  const byScore = [...(scansSources ? sources : targets).values()].sort((left, right) =>
+    scansSources ? loads.score(right) - loads.score(left) : loads.score(left) - loads.score(right),
   )
   const samplesPerStore = Math.ceil(maxRegionsSampled / Math.max(1, byScore.length))
   const transfersPerStore = Math.ceil(maxCount / Math.max(1, byScore.length))
   for (const store of byScore) {
-    const list = isFromSources ? view.regions.leadersOn(store.id) : view.regions.followersOn(store.id)
+    const regionList = scansSources ? view.regions.leadersOn(store.id) : view.regions.followersOn(store.id)
     const countBefore = transfers.length
-    for (const state of sampleRegions(list, view, random, samplesPerStore)) {
+    for (const state of sampleRegions(regionList, view, random, samplesPerStore)) {
       if (transfers.length === maxCount || transfers.length - countBefore === transfersPerStore) break
-      if (!(isFromSources ? params.isSource(store) : params.isTarget(store))) break
+      if (!(scansSources ? params.isSource(store) : params.isTarget(store))) break
       const source = sources.get(state.leader?.storeId ?? 0)
       if (source === undefined || !params.isSource(source) || planned.has(state.region.id)) continue
       const cost = loads.costOf(state)
@@ -177,5 +177,5 @@ export function canBeLeaderSource({ state, isLeaderTransferPaused }: StoreView):
 
 function meanScore(stores: readonly StoreView[], loads: LeaderLoads): number {
   const weight = stores.reduce((sum, store) => sum + leaderWeight(store), 0)
-  return stores.reduce((sum, store) => sum + loads.estimatorFor(store), 0) / Math.max(weight, Number.MIN_VALUE)
+  return stores.reduce((sum, store) => sum + loads.loadOf(store), 0) / Math.max(weight, Number.MIN_VALUE)
 }

@@ -116,9 +116,9 @@ export class LiveClusterView implements ClusterView {
   }
 
   isRecentlySplit(id: RegionId): boolean {
-    const at = this.#splitAt.get(id)
-    if (at === undefined) return false
-    if (this.#deps.clock.now() - at < this.config.splitMergeIntervalMs) return true
+    const splitAt = this.#splitAt.get(id)
+    if (splitAt === undefined) return false
+    if (this.#deps.clock.now() - splitAt < this.config.splitMergeIntervalMs) return true
     this.#splitAt.delete(id)
     return false
   }
@@ -152,7 +152,7 @@ export class LiveClusterView implements ClusterView {
   }
 
   #buildStoreView(record: StoreRecord): StoreView {
-    const { meta, weights, report, lastHeartbeatMs } = record
+    const { meta, weights, stats, lastHeartbeatMs } = record
     const state = this.#deps.stores.stateName(record)
     // The store has closed its heartbeat stream, but has not yet reached the disconnect timeout. Treat it as
     // disconnected until its next heartbeat.
@@ -164,24 +164,24 @@ export class LiveClusterView implements ClusterView {
       id: meta.id,
       labels: meta.labels,
       state: isDisconnected ? 'Disconnected' : state,
-      hasReported: report !== undefined,
-      isBusy: report?.isBusy ?? false,
-      capacityBytes: report?.capacityBytes ?? 0,
-      availableBytes: report?.availableBytes ?? 0,
+      hasReported: stats !== undefined,
+      isBusy: stats?.isBusy ?? false,
+      capacityBytes: stats?.capacityBytes ?? 0,
+      availableBytes: stats?.availableBytes ?? 0,
       snapshotCount: Math.max(
-        report?.sendingSnapshotCount ?? 0,
-        report?.receivingSnapshotCount ?? 0,
-        report?.applyingSnapshotCount ?? 0,
+        stats?.sendingSnapshotCount ?? 0,
+        stats?.receivingSnapshotCount ?? 0,
+        stats?.applyingSnapshotCount ?? 0,
       ),
       weights,
       isStable: this.#deps.stability.isStable(meta.id, this.#deps.clock.now()),
       isLeaderRejected,
       isLeaderTransferPaused: this.#deps.isLeaderTransferPaused(meta.id) || isLeaderRejected,
       reportedAtMs: lastHeartbeatMs,
-      slowScore: report?.slowScore ?? 1,
-      proposeWaitMs: report?.proposeWaitMs,
-      loopDelayMs: report?.loopDelayMs,
-      load: this.#deps.regions.load(meta.id),
+      slowScore: stats?.slowScore ?? 1,
+      proposeWaitMs: stats?.proposeWaitMs,
+      loopDelayMs: stats?.loopDelayMs,
+      load: this.#deps.regions.storeLoad(meta.id),
     }
     this.#views.set(meta.id, view)
     return view

@@ -20,13 +20,13 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
   const { config } = view
   if (state.approximateSizeMiB === 0 || state.approximateSizeMiB > config.maxMergeRegionSizeMiB) return undefined
   if (state.approximateKeyCount > config.maxMergeRegionKeys) return undefined
-  if (!mayMerge(state, view)) return undefined
+  if (!isMergeable(state, view)) return undefined
   const next = findNeighbor(state, view, 'next')
   const previous = config.enableOneWayMerge ? undefined : findNeighbor(state, view, 'previous')
   const ifEligible = (target: RegionState | undefined) =>
     target !== undefined &&
     target.approximateSizeMiB <= maxTargetSizeMiB &&
-    mayMerge(target, view) &&
+    isMergeable(target, view) &&
     !hasBoundary(state, target, view)
       ? target
       : undefined
@@ -37,8 +37,8 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
 /** Plans to move the source region's peers to the target region's stores and then merge the regions. */
 export function createMergePlan(source: RegionState, target: RegionState, view: ClusterView): MergePlan {
   const placement = placementOf(target)
-  const leaders = leaderCandidates(view, placement.voters, target.region)
-  const common = { kind: 'merge', reason: 'merge-region', ...placement, leaderCandidateIds: leaders } as const
+  const leaderCandidateIds = leaderCandidates(view, placement.voters, target.region)
+  const common = { kind: 'merge', reason: 'merge-region', ...placement, leaderCandidateIds } as const
   return {
     source: { ...common, state: source, finalStep: { type: 'merge-into', target: target.region } },
     target: {
@@ -49,7 +49,7 @@ export function createMergePlan(source: RegionState, target: RegionState, view: 
   }
 }
 
-function mayMerge(state: RegionState, view: ClusterView): boolean {
+function isMergeable(state: RegionState, view: ClusterView): boolean {
   const { region } = state
   const isSchedulable = view.hasLeaderStream(state) && !view.hasOperator(region.id) && !view.isRecentlySplit(region.id)
   return isSchedulable && isHealthyAndReplicated(state, view) && !isMergeDenied(region, view.labels)

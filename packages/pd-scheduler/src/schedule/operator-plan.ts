@@ -61,14 +61,14 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJoi
   // Without joint consensus a voter cannot become a learner. It is removed, and the next check of the region adds a learner.
   const demoted = region.peers.filter((peer) => isVoter(peer) && learners.includes(peer.storeId)).map(toStepPeer)
   const removedInsteadOfDemoted = useJointConsensus ? [] : demoted.map(({ storeId }) => storeId)
-  const staying = new Set([...voters, ...learners].filter((storeId) => !removedInsteadOfDemoted.includes(storeId)))
+  const keptStores = new Set([...voters, ...learners].filter((storeId) => !removedInsteadOfDemoted.includes(storeId)))
   const isExistingVoter = (storeId: StoreId) => {
     const peer = peerOn(region, storeId)
     return peer !== undefined && isVoter(peer)
   }
-  const leaving = region.peers.filter(({ storeId }) => !staying.has(storeId))
-  const leavingVoters = leaving.filter(isVoter).map(toStepPeer)
-  for (const peer of leaving) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: toStepPeer(peer) })
+  const removedPeers = region.peers.filter(({ storeId }) => !keptStores.has(storeId))
+  const removedVoters = removedPeers.filter(isVoter).map(toStepPeer)
+  for (const peer of removedPeers) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: toStepPeer(peer) })
 
   const newPeerStores = storesNeedingPeers(plan)
   assert(newPeerStores.length === newIds.length, 'every new peer has its id')
@@ -81,7 +81,7 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJoi
 
   const leader =
     plan.leader ?? (voters.includes(currentLeader) ? currentLeader : (pickExistingVoter(plan) ?? promoted[0]?.storeId))
-  const demote = useJointConsensus ? [...demoted, ...leavingVoters] : []
+  const demote = useJointConsensus ? [...demoted, ...removedVoters] : []
   if (useJointConsensus && (promoted.length + demote.length > 1 || demoted.length > 0)) {
     if (leader !== undefined && isExistingVoter(leader)) transfer(leader)
     steps.push({ type: 'enter-joint', promote: promoted, demote })
@@ -91,7 +91,7 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJoi
     for (const peer of promoted) steps.push({ type: 'promote-learner', peer })
     transfer(leader)
   }
-  for (const peer of leavingVoters) steps.push({ type: 'remove-peer', peer })
+  for (const peer of removedVoters) steps.push({ type: 'remove-peer', peer })
   if (plan.finalStep !== undefined) steps.push(plan.finalStep)
   return steps
 }

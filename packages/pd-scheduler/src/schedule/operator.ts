@@ -20,7 +20,7 @@ export interface OperatorRecord {
   readonly reason: string
   /** A short description of the change. */
   readonly brief: string
-  readonly pendingPeerChanges: readonly OperatorMove[]
+  readonly moves: readonly OperatorMove[]
   readonly kind: OperatorKind
   readonly status: OperatorStatus
   /** Empty while the operator is running and after it has succeeded. */
@@ -37,8 +37,8 @@ export interface OperatorRecord {
 }
 
 /** Resend intervals of unfinished steps. Steps that move no data are resent sooner. */
-const quickResendMs = 2000
-const slowResendMs = 5000
+const fastStepResendMs = 2000
+const slowStepResendMs = 5000
 
 /**
  * Drives one region to the placement in a plan. It does no I/O: it accepts heartbeats and the current time, and returns
@@ -111,30 +111,30 @@ export class Operator {
    */
   advance(state: RegionState, now: Instant): number[] {
     this.#state = state
-    const durationMs: number[] = []
+    const stepDurationsMs: number[] = []
     for (let step = this.step; step !== undefined && isStepFinished(step, state); step = this.step) {
-      durationMs.push(now - this.#stepStartedAt)
+      stepDurationsMs.push(now - this.#stepStartedAt)
       this.#stepIndex++
       this.#stepStartedAt = now
       this.#sentAt = undefined
     }
     if (this.step === undefined) this.finish('success', '', now)
-    return durationMs
+    return stepDurationsMs
   }
 
   /** Returns why the operator must be canceled given the last heartbeat, or `undefined` if it can continue. */
   checkStale(): string | undefined {
     const { step } = this
     if (step === undefined) return undefined
-    const origin = this.plan.state.region.epoch
+    const initialEpoch = this.plan.state.region.epoch
     const expectedDelta = this.steps
       .slice(0, this.#stepIndex + 1)
       .reduce((sum, each) => sum + stepConfVerDelta(each), 0)
-    if (this.#state.region.epoch.confVer - origin.confVer > expectedDelta) return 'conf_ver changed unexpectedly'
+    if (this.#state.region.epoch.confVer - initialEpoch.confVer > expectedDelta) return 'conf_ver changed unexpectedly'
     const isMerge = this.plan.finalStep?.type === 'merge-into' || this.plan.finalStep?.type === 'merge-from'
     // PrepareMerge increments the source region's version.
     const allowedVersionDelta = step.type === 'merge-into' ? 1 : 0
-    if (isMerge && this.#state.region.epoch.version > origin.version + allowedVersionDelta)
+    if (isMerge && this.#state.region.epoch.version > initialEpoch.version + allowedVersionDelta)
       return 'the region version changed unexpectedly'
     return checkStep(step, this.#state)
   }
@@ -146,7 +146,7 @@ export class Operator {
   needsResend(now: Instant): boolean {
     const { step } = this
     if (step === undefined) return false
-    const waitMs = step.type === 'add-learner' || step.type === 'add-peer' ? slowResendMs : quickResendMs
+    const waitMs = step.type === 'add-learner' || step.type === 'add-peer' ? slowStepResendMs : fastStepResendMs
     return this.#sentAt === undefined || now - this.#sentAt >= waitMs
   }
 
@@ -192,7 +192,7 @@ export class Operator {
       regionId: this.regionId,
       reason: this.plan.reason,
       brief: operatorBrief(this.plan),
-      pendingPeerChanges: operatorMoves(this.plan),
+      moves: operatorMoves(this.plan),
       kind: this.plan.kind,
       status: this.#status,
       failureReason: this.#failureReason,

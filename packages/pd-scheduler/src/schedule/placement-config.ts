@@ -267,7 +267,7 @@ export type PlacementConfig = {
 export const placementOptionNames = Object.keys(placementOptions) as readonly PlacementOptionName[]
 
 /** Rejects unknown options. {@link resolvePlacementConfig} checks the values. */
-export const hasPlacementOptionNames = is.object<Record<string, unknown>>(
+export const hasOnlyKnownOptions = is.object<Record<string, unknown>>(
   Object.fromEntries(placementOptionNames.map((name) => [name, () => undefined])),
 )
 

@@ -5,7 +5,7 @@ import { encodeJson, metadataKeys, type PersistedValues } from '../persisted-val
 import type { SerialQueue } from '../serial-queue.ts'
 import {
   checkRelatedOptions,
-  hasPlacementOptionNames,
+  hasOnlyKnownOptions,
   type PlacementConfig,
   type PlacementOptionName,
   placementOptionNames,
@@ -118,7 +118,7 @@ export class PlacementSettings {
 
   /** Validates, persists and applies the changes atomically. @throws InvalidPlacementConfigError */
   async change(changes: Partial<PlacementConfig>): Promise<void> {
-    checkArgument('changes', changes, hasPlacementOptionNames)
+    checkArgument('changes', changes, hasOnlyKnownOptions)
     return this.#deps.queue.run(async () => {
       const changed = { ...this.#changed, ...changes }
       checkRelatedOptions(resolvePlacementConfig({ ...this.startup, ...changed }))
@@ -132,7 +132,7 @@ export class PlacementSettings {
    * @throws InvalidPlacementConfigError
    */
   async changeWithTtl(changes: Partial<PlacementConfig>, durationMs: number): Promise<void> {
-    checkArgument('changes', changes, hasPlacementOptionNames)
+    checkArgument('changes', changes, hasOnlyKnownOptions)
     checkArgument('durationMs', durationMs, isNonNegative)
     return this.#deps.queue.run(async () => {
       resolvePlacementConfig({ ...this.startup, ...changes })

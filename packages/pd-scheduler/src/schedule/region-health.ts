@@ -27,7 +27,7 @@ export function isHealthyAndReplicated(state: RegionState, view: ClusterView): b
   // Fast path: nearly all regions have a single rule, which needs no search for the best fit.
   return (
     region.peers.length === rule.count &&
-    region.peers.every((peer, at) => hasRole(rule, peer, leader.id) && allowsStore(rule, stores[at]!.labels))
+    region.peers.every((peer, index) => hasRole(rule, peer, leader.id) && allowsStore(rule, stores[index]!.labels))
   )
 }
 

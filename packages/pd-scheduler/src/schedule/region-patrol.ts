@@ -20,7 +20,7 @@ export class RegionPatrol {
   readonly #clock: Clock
   #cursor: Uint8Array = emptyKey
   #nextPassAt: Instant
-  #isWorkLeft = false
+  #needsRescan = false
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -31,9 +31,9 @@ export class RegionPatrol {
   next(regions: RegionLookup): RegionState[] {
     const now = this.#clock.now()
     if (this.#cursor.length === 0) {
-      if (now < this.#nextPassAt && !this.#isWorkLeft) return []
+      if (now < this.#nextPassAt && !this.#needsRescan) return []
       this.#nextPassAt = now + minPassIntervalMs
-      this.#isWorkLeft = false
+      this.#needsRescan = false
     }
     const states = regions.scan(this.#cursor, emptyKey, regionsPerRound)
     this.#cursor = states.length < regionsPerRound ? emptyKey : states.at(-1)!.region.endKey
@@ -45,12 +45,12 @@ export class RegionPatrol {
    * limit may have blocked that operator, so the region should be checked again soon.
    */
   onWorkFound(): void {
-    this.#isWorkLeft = true
+    this.#needsRescan = true
   }
 
   /** Moves the scan cursor to `key`, for example because the placement rules for that key have changed. */
   seek(key: Uint8Array): void {
     this.#cursor = key
-    this.#isWorkLeft = true
+    this.#needsRescan = true
   }
 }

@@ -30,17 +30,17 @@ export class RegionScatterer {
   plan(state: RegionState, group: string, view: ClusterView): ScatterResult {
     if (!isHealthyAndReplicated(state, view) || view.hasOperator(state.region.id)) return 'ineligible'
     if (!view.hasLeaderStream(state)) return 'ineligible'
-    const counts = this.#group(group)
+    const counts = this.#getOrCreateGroup(group)
     const currentStores = storeIds(state.region.peers)
-    const moved = currentStores.reduce(
+    const stateAfterMove = currentStores.reduce(
       (before, id) => withMovedPeer(before, id, pickTargetStore(id, before, counts, view)),
       state,
     )
-    const placement = placementOf(moved)
+    const placement = placementOf(stateAfterMove)
     const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
-    const allowed = leaderCandidateIds.filter((id) => canBecomeLeader(moved, id, view))
+    const allowed = leaderCandidateIds.filter((id) => canBecomeLeader(stateAfterMove, id, view))
     const leader = storeWithLowestCount(allowed, counts.leaders, state.leader?.storeId)
-    const targetStores = storeIds(moved.region.peers)
+    const targetStores = storeIds(stateAfterMove.region.peers)
     for (const storeId of targetStores) increment(counts.peers, storeId)
     if (leader !== undefined) increment(counts.leaders, leader)
     const isInPlace = targetStores.every((id) => currentStores.includes(id))
@@ -55,7 +55,7 @@ export class RegionScatterer {
     }
   }
 
-  #group(name: string): GroupCounts {
+  #getOrCreateGroup(name: string): GroupCounts {
     const counts = this.#groups.get(name) ?? { peers: new Map(), leaders: new Map() }
     this.#groups.delete(name)
     this.#groups.set(name, counts)
@@ -83,13 +83,13 @@ function storeWithLowestCount(
   counts: ReadonlyMap<StoreId, number>,
   preferred: StoreId | undefined,
 ): StoreId | undefined {
-  let least: StoreId | undefined
+  let best: StoreId | undefined
   const countOf = (id: StoreId) => counts.get(id) ?? 0
   for (const id of ids) {
-    if (least === undefined || countOf(id) < countOf(least) || (countOf(id) === countOf(least) && id === preferred))
-      least = id
+    if (best === undefined || countOf(id) < countOf(best) || (countOf(id) === countOf(best) && id === preferred))
+      best = id
   }
-  return least
+  return best
 }
 
 function increment(counts: Map<StoreId, number>, id: StoreId): void {

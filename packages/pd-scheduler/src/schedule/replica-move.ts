@@ -36,9 +36,9 @@ export function createMovePeerPlan(
   target: StoreView,
   descriptor: Pick<OperatorPlan, 'reason' | 'kind'>,
 ): OperatorPlan {
-  const moved = withMovedPeer(state, source.id, target.id)
-  const placement = placementOf(moved)
+  const stateAfterMove = withMovedPeer(state, source.id, target.id)
+  const placement = placementOf(stateAfterMove)
   const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
-  const movesLeader = state.leader?.storeId === source.id && canBecomeLeader(moved, target.id, view)
+  const movesLeader = state.leader?.storeId === source.id && canBecomeLeader(stateAfterMove, target.id, view)
   return { ...descriptor, state, ...placement, leaderCandidateIds, ...(movesLeader && { leader: target.id }) }
 }

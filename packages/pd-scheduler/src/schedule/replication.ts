@@ -36,6 +36,6 @@ export function replicationProgress(
   })
   const draining = stores
     .filter(({ meta }) => meta.state === 'offline')
-    .map(({ meta }) => ({ storeId: meta.id, replicaCount: regions.onStore(meta.id).length }))
+    .map(({ meta }) => ({ storeId: meta.id, replicaCount: regions.regionsOnStore(meta.id).length }))
   return { regionCount: all.length, replicatedCount: replicated.length, voterCount, draining }
 }

@@ -75,10 +75,10 @@ class RuleCheck {
       (this.#view.config.enableRemoveExtraReplica || this.#failureOf(peer) !== undefined) &&
       (areAllHealthy || !this.#isHealthy(peer)) &&
       this.#hasQuorumWithout(peer)
-    const [worst] = orphanPeers
+    const [orphan] = orphanPeers
       .filter(canRemove)
-      .sort((excluded, right) => Number(this.#isHealthy(excluded)) - Number(this.#isHealthy(right)))
-    return worst && this.#plan('remove-orphan-peer', { remove: worst })
+      .sort((left, right) => Number(this.#isHealthy(left)) - Number(this.#isHealthy(right)))
+    return orphan && this.#plan('remove-orphan-peer', { remove: orphan })
   }
 
   addMissingPeer(): OperatorPlan | undefined {
@@ -86,7 +86,7 @@ class RuleCheck {
     const isLearner = ({ rule }: RuleFit) => Number(rule.role === 'learner')
     const underReplicated = this.#fit.fits.filter(({ rule, peers }) => peers.length < rule.count)
     // Add voters before learners: a region with too few voters is at risk of losing data.
-    for (const { rule, peers } of underReplicated.sort((excluded, right) => isLearner(excluded) - isLearner(right))) {
+    for (const { rule, peers } of underReplicated.sort((left, right) => isLearner(left) - isLearner(right))) {
       const target = this.#selectStore(peers, rule) ?? this.#selectStoreBySwap(rule)
       if (target !== undefined) return this.#plan('add-rule-peer', { add: target })
     }
@@ -98,7 +98,7 @@ class RuleCheck {
     const { enableRemoveDownReplica, enableReplaceOfflineReplica } = this.#view.config
     if (!(failure === 'down' ? enableRemoveDownReplica : enableReplaceOfflineReplica)) return undefined
     for (const { rule, peers } of this.#fit.fits) {
-      for (const peer of peers.filter((each) => this.#failureOf(each) === failure)) {
+      for (const peer of peers.filter((candidate) => this.#failureOf(candidate) === failure)) {
         const add = this.#selectStore(without(peers, peer), rule)
         const peerKind = peer.id === this.#state.leader?.id ? 'leader-peer' : 'peer'
         if (add !== undefined) return this.#plan(`replace-rule-${failure}-${peerKind}`, { remove: peer, add })
@@ -111,7 +111,7 @@ class RuleCheck {
   fixPeerRole(): OperatorPlan | undefined {
     for (const { rule, peersWithWrongRole } of this.#fit.fits) {
       // A learner that has not caught up would delay commits as a voter, and could not become the leader.
-      for (const peer of peersWithWrongRole.filter((each) => this.#isHealthy(each))) {
+      for (const peer of peersWithWrongRole.filter((candidate) => this.#isHealthy(candidate))) {
         const plan = this.#planRoleChange(peer, rule)
         if (plan !== undefined) return plan
       }
@@ -156,7 +156,7 @@ class RuleCheck {
       const others = storesOf(this.#view, storeIds(without(peers, peer)))
       return { peer, distinctScore: store === undefined ? 0 : distinctScore(store, others, rule.locationLabels) }
     })
-    return scored.reduce((least, each) => (each.distinctScore < least.distinctScore ? each : least))
+    return scored.reduce((least, candidate) => (candidate.distinctScore < least.distinctScore ? candidate : least))
   }
 
   #selectStore(peers: readonly Peer[], rule: PlacementRule): NewPeer | undefined {
@@ -171,8 +171,8 @@ class RuleCheck {
    */
   #selectStoreBySwap(rule: PlacementRule): NewPeer | undefined {
     for (const { rule: other, peers } of this.#fit.fits) {
-      const isShared = storesOf(this.#view, storeIds(peers)).some(({ labels }) => allowsStore(rule, labels))
-      const found = other !== rule && isShared ? this.#selectStore(peers, other) : undefined
+      const hasEligibleStore = storesOf(this.#view, storeIds(peers)).some(({ labels }) => allowsStore(rule, labels))
+      const found = other !== rule && hasEligibleStore ? this.#selectStore(peers, other) : undefined
       if (found !== undefined) return found
     }
     return undefined

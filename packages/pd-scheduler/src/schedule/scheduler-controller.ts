@@ -54,7 +54,7 @@ export interface SchedulerStatus {
 
 const maxConsecutiveRuns = 16
 /** Poll interval while a scheduler is blocked by its limit. */
-const limitCheckMs = 500
+const blockedPollIntervalMs = 500
 
 /** Runs one scheduler, starts the operators that it plans, and records its diagnostic status. */
 export class SchedulerController {
@@ -173,15 +173,16 @@ export class SchedulerController {
     const { kind, name, maxRunning } = this.#scheduler
     if (this.isPaused) {
       this.#setStatus('paused', 'it is paused')
-      return limitCheckMs
+      return blockedPollIntervalMs
     }
     this.#statusGauge.set(1, name, 'allow')
     const { limitKey, limit, runningCount, freeSlots } = this.#deps.quotaOf(kind, maxRunning)
     if (freeSlots <= 0) {
-      const pendingGauge = this.#pendingOperatorCount > 0 ? `; ${this.#pendingOperatorCount} operators pending` : ''
-      const reached = limitKey === undefined ? `${limit} operators are in flight` : `${limitKey} ${limit} is reached`
-      this.#setStatus('pending', limit === 0 ? `${limitKey} is 0` : `${reached}${pendingGauge}`)
-      return this.#hasFixedInterval ? this.#nextRunMs : limitCheckMs
+      const pendingSuffix = this.#pendingOperatorCount > 0 ? `; ${this.#pendingOperatorCount} operators pending` : ''
+      const limitMessage =
+        limitKey === undefined ? `${limit} operators are in flight` : `${limitKey} ${limit} is reached`
+      this.#setStatus('pending', limit === 0 ? `${limitKey} is 0` : `${limitMessage}${pendingSuffix}`)
+      return this.#hasFixedInterval ? this.#nextRunMs : blockedPollIntervalMs
     }
     const result = this.#scheduler.plan(view, {
       ...{ now: clock.now(), freeSlots, runningCount, random },
@@ -196,7 +197,7 @@ export class SchedulerController {
     this.#eventCounter.add(1, name, startedCount > 0 ? 'new-operator' : 'skip')
     this.#recordResult(result, startedCount)
     if (result.settings !== undefined) this.#onChange(result.settings)
-    return startedCount === 0 && result.nextRunMs === 0 ? limitCheckMs : result.nextRunMs
+    return startedCount === 0 && result.nextRunMs === 0 ? blockedPollIntervalMs : result.nextRunMs
   }
 
   #recordResult(result: ScheduleResult, startedCount: number): void {

@@ -25,7 +25,7 @@ export interface SchedulerSetDeps extends SchedulerControllerDeps {
 }
 
 /** The persisted JSON of a scheduler. */
-interface SavedScheduler {
+interface PersistedScheduler {
   /** Keeps a removed default scheduler from being recreated at startup. */
   readonly isRemoved: boolean
   readonly settings: SchedulerSettings
@@ -51,7 +51,7 @@ export class SchedulerSet {
     const defaults = schedulerTypes.filter(({ isDefault }) => isDefault).map(({ name }) => name)
     for (const name of new Set([...defaults, ...names])) {
       const scheduler = this.#restore(name)
-      if (scheduler !== undefined) this.#put(scheduler)
+      if (scheduler !== undefined) this.#install(scheduler)
     }
   }
 
@@ -164,7 +164,7 @@ export class SchedulerSet {
     checkArgument('name', name, is.string)
     checkArgument('durationMs', durationMs, is.number(0))
     const controllers = name === 'all' ? [...this.#controllers.values()] : [this.#getController(name)]
-    for (const each of controllers) each.pause(durationMs)
+    for (const controller of controllers) controller.pause(durationMs)
   }
 
   /** Time until the next scheduler is due. */
@@ -204,7 +204,7 @@ export class SchedulerSet {
       return undefined
     }
     try {
-      const saved = this.#deps.values.json<SavedScheduler>(metadataKeys.scheduler(name))
+      const saved = this.#deps.values.json<PersistedScheduler>(metadataKeys.scheduler(name))
       return saved?.isRemoved ? undefined : type.create(saved?.settings ?? {})
     } catch (error) {
       const outcome = type.isDefault ? 'it runs with its default settings' : 'it is disabled'
@@ -237,7 +237,7 @@ export class SchedulerSet {
 
   async #persistAndApply(scheduler: ClusterScheduler): Promise<void> {
     await this.#save(scheduler.name, { isRemoved: false, settings: scheduler.settings })
-    this.#put(scheduler)
+    this.#install(scheduler)
   }
 
   async #drop(name: string): Promise<void> {
@@ -248,12 +248,12 @@ export class SchedulerSet {
     this.#updatePausedStores()
   }
 
-  #put(scheduler: ClusterScheduler): void {
+  #install(scheduler: ClusterScheduler): void {
     const existing = this.#controllers.get(scheduler.name)
     if (existing !== undefined) existing.replace(scheduler)
     else {
       const controller = new SchedulerController(this.#deps, scheduler, (settings) =>
-        this.#persistOwnChange(controller, settings),
+        this.#persistSettingsChange(controller, settings),
       )
       this.#controllers.set(scheduler.name, controller)
     }
@@ -264,7 +264,7 @@ export class SchedulerSet {
    * Persists a settings change that the scheduler itself made, rather than a user. The new settings are already in
    * effect.
    */
-  #persistOwnChange({ scheduler }: SchedulerController, settings: SchedulerSettings): void {
+  #persistSettingsChange({ scheduler }: SchedulerController, settings: SchedulerSettings): void {
     const { name } = scheduler
     this.#updatePausedStores()
     this.#deps.queue
@@ -283,7 +283,7 @@ export class SchedulerSet {
     this.#deps.onPausedStoresChanged()
   }
 
-  #save(name: string, saved: SavedScheduler): Promise<void> {
+  #save(name: string, saved: PersistedScheduler): Promise<void> {
     return this.#deps.metadata.commit([{ key: metadataKeys.scheduler(name), value: encodeJson(saved) }])
   }
 }

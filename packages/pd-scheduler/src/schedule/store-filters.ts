@@ -84,19 +84,23 @@ export function selectTargetStore(
 ): { readonly storeId: StoreId; readonly distinctScore: number } | undefined {
   const otherStores = storesOf(view, others)
   let best: { store: StoreView; distinctScore: number; score: number } | undefined
-  let maxDistance = 0
+  let maxIsolationScore = 0
   for (const store of view.stores) {
     if (excluded.has(store.id) || !allowsStore(rule, store.labels) || !isIsolated(store, otherStores, rule)) continue
     const rejection = filterTargetStore(store, sizeMiB, view)
     if (rejection !== undefined && !rejection.isTemporary) continue
-    const distance = distinctScore(store, otherStores, rule.locationLabels)
-    maxDistance = Math.max(maxDistance, distance)
+    const isolationScore = distinctScore(store, otherStores, rule.locationLabels)
+    maxIsolationScore = Math.max(maxIsolationScore, isolationScore)
     if (rejection !== undefined) continue
     const score = storeScore(store, view)
-    if (best === undefined || distance > best.distinctScore || (distance === best.distinctScore && score < best.score))
-      best = { store, distinctScore: distance, score }
+    if (
+      best === undefined ||
+      isolationScore > best.distinctScore ||
+      (isolationScore === best.distinctScore && score < best.score)
+    )
+      best = { store, distinctScore: isolationScore, score }
   }
-  if (best === undefined || best.distinctScore < maxDistance) return undefined
+  if (best === undefined || best.distinctScore < maxIsolationScore) return undefined
   return { storeId: best.store.id, distinctScore: best.distinctScore }
 }
 
@@ -131,11 +135,11 @@ export function leaderCount(view: ClusterView, id: StoreId): number {
  * `voter` rule.
  */
 export function leaderCandidates(view: ClusterView, ids: readonly StoreId[], region: RegionRange): StoreId[] {
-  const ready = ids.map((id) => view.store(id)).filter(canHoldLeaders)
+  const eligible = ids.map((id) => view.store(id)).filter(canHoldLeaders)
   const rules = view.rules.forRegion(region)
   // A region that crosses a rule boundary has no rules until it is split, so any store qualifies.
   const storesForRole = (role: RuleRole) =>
-    ready.filter(({ labels }) => rules?.some((rule) => rule.role === role && allowsStore(rule, labels)) ?? true)
+    eligible.filter(({ labels }) => rules?.some((rule) => rule.role === role && allowsStore(rule, labels)) ?? true)
   const leaderStores = storesForRole('leader')
   return (leaderStores.length > 0 ? leaderStores : storesForRole('voter'))
     .sort(

@@ -23,7 +23,7 @@ export function storeLimitCost(sizeMiB: number): number {
  */
 export class StoreLimits {
   readonly #perMinute: (id: StoreId, limitType: StoreLimitType) => number
-  readonly #buckets = new Map<string, { tokens: number; at: Instant }>()
+  readonly #buckets = new Map<string, { tokens: number; updatedAt: Instant }>()
 
   /** @param perMinute returns a store's current limit, in replicas of large regions per minute */
   constructor(perMinute: (id: StoreId, limitType: StoreLimitType) => number) {
@@ -41,7 +41,7 @@ export class StoreLimits {
   take(id: StoreId, limitType: StoreLimitType, sizeMiB: number, now: Instant): void {
     const cost = storeLimitCost(sizeMiB)
     if (cost === 0) return
-    this.#buckets.set(`${limitType} ${id}`, { tokens: this.#tokens(id, limitType, now) - cost, at: now })
+    this.#buckets.set(`${limitType} ${id}`, { tokens: this.#tokens(id, limitType, now) - cost, updatedAt: now })
   }
 
   #tokens(id: StoreId, limitType: StoreLimitType, now: Instant): number {
@@ -51,6 +51,6 @@ export class StoreLimits {
     const capacity = Math.max(largeRegionCost, perMs * 1000)
     const bucket = this.#buckets.get(`${limitType} ${id}`)
     if (bucket === undefined) return capacity
-    return Math.min(capacity, bucket.tokens + perMs * (now - bucket.at))
+    return Math.min(capacity, bucket.tokens + perMs * (now - bucket.updatedAt))
   }
 }

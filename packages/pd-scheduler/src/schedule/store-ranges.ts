@@ -31,7 +31,7 @@ export function parseStoreRanges(scheduler: string, settings: SchedulerSettings)
   })
   if (stores.length === 0) throw new InvalidSchedulerError(scheduler, 'missing store id')
   if (stores.length > maxStores) throw new InvalidSchedulerError(scheduler, `at most ${maxStores} stores are allowed`)
-  return stores.sort((remaining, right) => remaining.id - right.id)
+  return stores.sort((left, right) => left.id - right.id)
 }
 
 /**

@@ -21,7 +21,7 @@ const transferSlackMs = 10
  */
 const resendThresholdMs = 2000
 /** A store is slow if one of its latency metrics exceeds 1.5 times the baseline plus this slack. */
-const clientSlackMs = 5
+const latencySlackMs = 5
 /** A slow store that has sent no heartbeat for this long no longer throttles transfers. */
 const slowStoreExpiryMs = 30_000
 /** Amount by which each healthy store heartbeat raises the latency-based window limit. */
@@ -56,7 +56,7 @@ interface StoreHistory {
  */
 export class TransferWindow {
   /** The window allowed by transfer durations. */
-  #size = initialWindow
+  #durationLimit = initialWindow
   /** The window allowed by client latency. */
   #latencyLimit = maxWindow
   #isSlowStart = true
@@ -66,20 +66,20 @@ export class TransferWindow {
    * Number of transfers finished in the current round. A round ends when as many transfers have finished as the window
    * allows at once. Congestion is evaluated per round, because a single transfer can be slow for many reasons.
    */
-  #roundCount = 0
+  #finishedInRound = 0
   /** The shortest duration in the current round. */
   #roundMinDurationMs = Number.POSITIVE_INFINITY
   readonly #stores = new Map<StoreId, StoreHistory>()
-  readonly #slow = new Map<StoreId, SlowStore>()
+  readonly #slowStores = new Map<StoreId, SlowStore>()
 
   /** The current limit on concurrent transfers per store. */
-  get count(): number {
-    return Math.max(minWindow, Math.floor(Math.min(this.#size, this.#latencyLimit)))
+  get size(): number {
+    return Math.max(minWindow, Math.floor(Math.min(this.#durationLimit, this.#latencyLimit)))
   }
 
   /** The store that is throttling transfers, if any. */
   get slowStore(): SlowStore | undefined {
-    return this.#slow.values().next().value
+    return this.#slowStores.values().next().value
   }
 
   /** Records a successful transfer. */
@@ -89,11 +89,12 @@ export class TransferWindow {
     const isSlow = (ms: number) => ms > this.#minDurationMs * 2 + transferSlackMs
     // The minimum drifts up slowly, because the network or the load may have changed permanently.
     this.#minDurationMs = Math.min(durationMs, this.#minDurationMs * 1.0001)
-    if (!isSlow(durationMs)) this.#size = Math.min(maxWindow, this.#size + (this.#isSlowStart ? 1 : 1 / this.#size))
+    if (!isSlow(durationMs))
+      this.#durationLimit = Math.min(maxWindow, this.#durationLimit + (this.#isSlowStart ? 1 : 1 / this.#durationLimit))
     this.#roundMinDurationMs = Math.min(this.#roundMinDurationMs, durationMs)
-    if (++this.#roundCount < this.#size) return
+    if (++this.#finishedInRound < this.#durationLimit) return
     if (isSlow(this.#roundMinDurationMs)) this.#shrinkWindow()
-    else this.#roundCount = 0
+    else this.#finishedInRound = 0
     this.#roundMinDurationMs = Number.POSITIVE_INFINITY
   }
 
@@ -102,11 +103,11 @@ export class TransferWindow {
     this.#isSlowStart = false
     // If transfers are slow even at the minimum window, concurrency is not the cause: the stores are busy with other
     // work. Adopt this round's shortest duration as the new baseline.
-    if (this.#size <= minWindow) this.#minDurationMs = this.#roundMinDurationMs
-    this.#size = Math.max(minWindow, this.#size * 0.7)
+    if (this.#durationLimit <= minWindow) this.#minDurationMs = this.#roundMinDurationMs
+    this.#durationLimit = Math.max(minWindow, this.#durationLimit * 0.7)
     // The next transfers to finish were started before the window shrank, so they do not count toward the length of
     // the next round.
-    this.#roundCount = -this.#size
+    this.#finishedInRound = -this.#durationLimit
   }
 
   /** Records the client latency in a store's latest heartbeat. A heartbeat that was already seen is ignored. */
@@ -119,9 +120,9 @@ export class TransferWindow {
     }
     if (store.reportedAtMs === history.reportedAtMs) return
     this.#stores.set(store.id, history)
-    const movedCount = this.#finishedCount - history.finishedCount
-    const isIdle = movedCount === 0
-    const isBusy = movedCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyTransfersPerSecond
+    const transferCount = this.#finishedCount - history.finishedCount
+    const isIdle = transferCount === 0
+    const isBusy = transferCount >= ((store.reportedAtMs - history.reportedAtMs) / 1000) * busyTransfersPerSecond
     // Blame the transfers only from the second consecutive busy heartbeat on. The first one also covers time before
     // the transfers began, when the store was typically slow for another reason: it had just restarted.
     const isCausedByTransfers = isBusy && history.wasBusy
@@ -133,15 +134,15 @@ export class TransferWindow {
       .find((found) => found !== undefined)
     // If transfers are not the cause of the slowness, throttling them does not help.
     if (slow !== undefined && isCausedByTransfers) {
-      this.#slow.set(store.id, slow)
-      this.#latencyLimit = Math.max(minWindow, this.count / 2)
+      this.#slowStores.set(store.id, slow)
+      this.#latencyLimit = Math.max(minWindow, this.size / 2)
       return
     }
-    this.#slow.delete(store.id)
-    for (const id of this.#slow.keys()) {
-      if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > slowStoreExpiryMs) this.#slow.delete(id)
+    this.#slowStores.delete(store.id)
+    for (const id of this.#slowStores.keys()) {
+      if (store.reportedAtMs - this.#stores.get(id)!.reportedAtMs > slowStoreExpiryMs) this.#slowStores.delete(id)
     }
-    if (this.#slow.size === 0) this.#latencyLimit = Math.min(maxWindow, this.#latencyLimit + windowIncrement)
+    if (this.#slowStores.size === 0) this.#latencyLimit = Math.min(maxWindow, this.#latencyLimit + windowIncrement)
   }
 }
 
@@ -158,5 +159,5 @@ function detectSlowness(
   // baseline.
   const smoothingFactor = isIdle || ms < baselineMs ? 0.5 : 0.05
   baselines.set(metric, baselineMs + (ms - baselineMs) * smoothingFactor)
-  return ms > baselineMs * 1.5 + clientSlackMs ? { storeId: store.id, metric, ms, baselineMs } : undefined
+  return ms > baselineMs * 1.5 + latencySlackMs ? { storeId: store.id, metric, ms, baselineMs } : undefined
 }

@@ -26,7 +26,7 @@ export interface EvictionPolicy {
  * Flap damping. A store that fails a second time within minutes must stay healthy for `waitMs` before it gets leaders
  * again. The wait doubles with each further failure.
  */
-const stability = { toleratedFlaps: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
+const stabilityOptions = { toleratedFlaps: 1, waitMs: 300_000, maxWaitMs: 3_600_000 }
 
 /** Interval between runs. Stores report their stats every 10 s. */
 const pollIntervalMs = 1000
@@ -55,7 +55,7 @@ class UnhealthyStoreEvictor implements ClusterScheduler {
   readonly kind = 'leader'
   readonly maxRunning = maxConcurrentEvictions
   readonly #policy: EvictionPolicy
-  readonly #stability = new StoreStability(stability)
+  readonly #stability = new StoreStability(stabilityOptions)
   #evicted: readonly StoreId[]
 
   constructor(name: string, evicted: readonly StoreId[], policy: EvictionPolicy) {
@@ -91,14 +91,14 @@ class UnhealthyStoreEvictor implements ClusterScheduler {
 
   /** Returns the stores that are to be evicted or to remain evicted. */
   #selectStores({ stores }: ClusterView, { now }: ScheduleContext): readonly StoreId[] {
-    const selectUnhealthy = new Set(this.#policy.selectUnhealthy(stores).map(({ id }) => id))
+    const unhealthyIds = new Set(this.#policy.selectUnhealthy(stores).map(({ id }) => id))
     const evicted = stores.filter((store) => {
       const wasEvicted = this.#evicted.includes(store.id)
       // After PD starts, keep the store's previous state until its first heartbeat.
       if (!store.hasReported) return wasEvicted
-      const isHealthy = wasEvicted ? this.#policy.isHealthy(store) : !selectUnhealthy.has(store.id)
+      const isHealthy = wasEvicted ? this.#policy.isHealthy(store) : !unhealthyIds.has(store.id)
       this.#stability.observe(store.id, isHealthy, now)
-      return wasEvicted ? !this.#stability.isStable(store.id, now) : selectUnhealthy.has(store.id)
+      return wasEvicted ? !this.#stability.isStable(store.id, now) : unhealthyIds.has(store.id)
     })
     this.#stability.retain(new Set(stores.map(({ id }) => id)))
     return evicted.map(({ id }) => id)

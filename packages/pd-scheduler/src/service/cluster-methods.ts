@@ -70,7 +70,7 @@ export function clusterBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindCall(pd, pdMethods.getStore, GetStoreResponse, 'bootstrapped', ({ storeId }) => {
       const record = pd.storeRecord(storeId)
       if (record === undefined) throw new StoreNotFoundError(storeId)
-      return { store: storeMessage(record), stats: record.report && storeStatsToMessage(record.report) }
+      return { store: storeMessage(record), stats: record.stats && storeStatsToMessage(record.stats) }
     }),
     bindCall(pd, pdMethods.getAllStores, GetAllStoresResponse, 'bootstrapped', ({ excludeTombstoneStores }) => ({
       stores: pd.storeRecords({ includeTombstones: !excludeTombstoneStores }).map(storeMessage),

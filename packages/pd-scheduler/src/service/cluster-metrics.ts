@@ -3,7 +3,7 @@ import { isDriver } from '../argument-checks.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { regionScore } from '../region-score.ts'
 import type { StoreRecord, StoreStateName } from '../stores.ts'
-import { hotRegions, hotRegionsOn } from './hot-spot-routes.ts'
+import { hotRegions, hotRegionsOnStore } from './hot-spot-routes.ts'
 import { regionChecks } from './region-routes.ts'
 
 /** Minimum slow score at which a store counts as slow, as in PD. */
@@ -48,7 +48,7 @@ export async function updateClusterMetrics(pd: EmbeddedPlacementDriver, telemetr
     const { id, address } = record.meta
     for (const [type, value] of Object.entries(storeStatus(pd, record))) stores.set(value, address, String(id), type)
     for (const [kind, regions] of hot) {
-      const hotOnStore = hotRegionsOn(pd, regions, 'leader', id)
+      const hotOnStore = hotRegionsOnStore(pd, regions, 'leader', id)
       hotSpots.set(hotOnStore.length, address, String(id), `hot_${kind}_region_as_leader`)
     }
   }
@@ -61,12 +61,12 @@ async function regionsStatus(pd: EmbeddedPlacementDriver): Promise<Record<string
   const checks = Object.entries(regionChecks(pd)).map(([name, isCounted]) => {
     return { type: `${name.replace(/-region$/, '')}-region-count`, isCounted, count: 0 }
   })
-  let from = emptyBytes
+  let startKey = emptyBytes
   for (;;) {
-    const states = pd.regions.scan(from, emptyBytes, scanBatchSize)
+    const states = pd.regions.scan(startKey, emptyBytes, scanBatchSize)
     for (const check of checks) check.count += states.filter(check.isCounted).length
-    from = states.at(-1)?.region.endKey ?? emptyBytes
-    if (from.length === 0) return Object.fromEntries(checks.map(({ type, count }) => [type, count]))
+    startKey = states.at(-1)?.region.endKey ?? emptyBytes
+    if (startKey.length === 0) return Object.fromEntries(checks.map(({ type, count }) => [type, count]))
     await sleep(pd.clock, 0)
   }
 }
@@ -76,23 +76,23 @@ function clusterStatus(pd: EmbeddedPlacementDriver, records: readonly StoreRecor
   const live = records.filter(({ meta }) => meta.state !== 'tombstone')
   for (const record of records) status[metricTypeByState[pd.storeStateName(record)]]! += 1
   const sum = (getValue: (record: StoreRecord) => number) => live.reduce((total, record) => total + getValue(record), 0)
-  const isLowOnSpace = ({ report }: StoreRecord) =>
-    report !== undefined && report.availableBytes < report.capacityBytes * (1 - pd.placement.lowSpaceRatio)
+  const isLowOnSpace = ({ stats }: StoreRecord) =>
+    stats !== undefined && stats.availableBytes < stats.capacityBytes * (1 - pd.placement.lowSpaceRatio)
   return {
     ...status,
     store_low_space_count: live.filter(isLowOnSpace).length,
-    store_slow_count: live.filter(({ report }) => (report?.slowScore ?? 0) >= minSlowScore).length,
-    region_count: sum(({ meta }) => pd.regions.load(meta.id).regionCount),
-    leader_count: sum(({ meta }) => pd.regions.load(meta.id).leaderCount),
-    storage_size: sum(({ report }) => report?.usedBytes ?? 0),
-    storage_capacity: sum(({ report }) => report?.capacityBytes ?? 0),
+    store_slow_count: live.filter(({ stats }) => (stats?.slowScore ?? 0) >= minSlowScore).length,
+    region_count: sum(({ meta }) => pd.regions.storeLoad(meta.id).regionCount),
+    leader_count: sum(({ meta }) => pd.regions.storeLoad(meta.id).leaderCount),
+    storage_size: sum(({ stats }) => stats?.usedBytes ?? 0),
+    storage_capacity: sum(({ stats }) => stats?.capacityBytes ?? 0),
   }
 }
 
-function storeStatus(pd: EmbeddedPlacementDriver, { meta, report }: StoreRecord): Record<string, number> {
-  const load = pd.regions.load(meta.id)
-  const [capacityBytes, availableBytes] = [report?.capacityBytes ?? 0, report?.availableBytes ?? 0]
-  const seconds = report === undefined ? 0 : report.intervalEnd - report.intervalStart
+function storeStatus(pd: EmbeddedPlacementDriver, { meta, stats }: StoreRecord): Record<string, number> {
+  const load = pd.regions.storeLoad(meta.id)
+  const [capacityBytes, availableBytes] = [stats?.capacityBytes ?? 0, stats?.availableBytes ?? 0]
+  const seconds = stats === undefined ? 0 : stats.intervalEnd - stats.intervalStart
   const rate = (count = 0) => (seconds > 0 ? count / seconds : 0)
   return {
     region_count: load.regionCount,
@@ -102,10 +102,10 @@ function storeStatus(pd: EmbeddedPlacementDriver, { meta, report }: StoreRecord)
     leader_size: load.leaderSizeMiB,
     store_capacity: capacityBytes,
     store_available: availableBytes,
-    store_used: report?.usedBytes ?? 0,
-    store_write_rate_bytes: rate(report?.bytesWritten),
-    store_write_rate_keys: rate(report?.keysWritten),
-    store_read_rate_bytes: rate(report?.bytesRead),
-    store_read_rate_keys: rate(report?.keysRead),
+    store_used: stats?.usedBytes ?? 0,
+    store_write_rate_bytes: rate(stats?.bytesWritten),
+    store_write_rate_keys: rate(stats?.keysWritten),
+    store_read_rate_bytes: rate(stats?.bytesRead),
+    store_read_rate_keys: rate(stats?.keysRead),
   }
 }

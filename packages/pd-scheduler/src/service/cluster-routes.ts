@@ -5,7 +5,7 @@ import { keyParameter, withHttpErrors } from './http-parameters.ts'
 import { percentDecode, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
-const noKey = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 /** Routes for the bootstrap status and GC safe points. They also work before the cluster is bootstrapped. */
 export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
@@ -15,7 +15,7 @@ export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'GET',
       path: '/gc/safepoint',
       handle: () => ({
-        service_gc_safe_points: pd.gc.services().map(({ serviceId, expiresAt, safePoint }) => ({
+        service_gc_safe_points: pd.gc.serviceSafePoints().map(({ serviceId, expiresAt, safePoint }) => ({
           service_id: serviceId,
           expired_at: expiresAt,
           safe_point: safePoint,
@@ -36,7 +36,7 @@ export function clusterStatusRoutes(pd: EmbeddedPlacementDriver): Route[] {
       path: '/gc/safepoint/{service}',
       handle: async (request) => {
         const service = new TextDecoder().decode(percentDecode(request.parameter('service')))
-        await withHttpErrors(pd.gc.updateService(service, 0n, 0n))
+        await withHttpErrors(pd.gc.updateServiceSafePoint(service, 0n, 0n))
         return 'Delete service GC safepoint successfully.'
       },
     },
@@ -75,7 +75,7 @@ export function clusterRoutes(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 function clusterStatusJson(pd: EmbeddedPlacementDriver): Json {
-  const soleRegion = pd.regions.count === 1 ? pd.regions.byKey(noKey) : undefined
+  const soleRegion = pd.regions.count === 1 ? pd.regions.byKey(emptyKey) : undefined
   const voterCount = soleRegion?.region.peers.filter(isVoter).length ?? 0
   return {
     raft_bootstrap_time: pd.bootstrapTimeMs === undefined ? undefined : formatRfc3339(pd.bootstrapTimeMs),

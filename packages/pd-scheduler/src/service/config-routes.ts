@@ -10,7 +10,7 @@ import {
   placementOptions,
 } from '../schedule/placement-config.ts'
 import type { PlacementOption } from '../schedule/placement-option.ts'
-import { integerQuery, withHttpErrors } from './http-parameters.ts'
+import { integerQueryParameter, withHttpErrors } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
 import type { Json } from './json-format.ts'
@@ -158,7 +158,7 @@ function sectionRoutes(pd: EmbeddedPlacementDriver, path: string, section: Secti
  */
 async function changeConfig(pd: EmbeddedPlacementDriver, { body, query }: RouteRequest): Promise<Json> {
   const { 'cluster-version': version, ...values } = parseJsonObjectBody(body)
-  const seconds = integerQuery(query, 'ttlSecond')
+  const seconds = integerQueryParameter(query, 'ttlSecond')
   if (seconds !== undefined) {
     const changes = parseChanges(Object.fromEntries(Object.entries(values).map(normalizeTtlEntry)))
     await withHttpErrors(pd.settings.changeWithTtl(changes, Math.max(0, seconds) * 1000))
@@ -205,9 +205,9 @@ function parseChanges(values: JsonObject): Partial<PlacementConfig> {
  * set.
  */
 function withoutUnchanged(pd: EmbeddedPlacementDriver, changes: Partial<PlacementConfig>): Partial<PlacementConfig> {
-  const isNew = ([name, value]: [string, unknown]) =>
+  const isChanged = ([name, value]: [string, unknown]) =>
     JSON.stringify(value) !== JSON.stringify(pd.placement[name as PlacementOptionName])
-  return Object.fromEntries(Object.entries(changes).filter(isNew))
+  return Object.fromEntries(Object.entries(changes).filter(isChanged))
 }
 
 function findOption(key: string): PlacementOptionName | undefined {

@@ -56,8 +56,8 @@ export function etcdBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
     bindEtcd(etcdKvMethods.txn, async (request) => {
       const outcome = await pd.etcd.transact({
         comparisons: request.compare.map(toComparison),
-        success: request.success.map(operation),
-        failure: request.failure.map(operation),
+        success: request.success.map(toOperation),
+        failure: request.failure.map(toOperation),
       })
       const requested = outcome.succeeded ? request.success : request.failure
       return {
@@ -111,7 +111,7 @@ function putOperation(request: PutRequest): EtcdOperation {
   return { kind: 'put', key: request.key, value: request.value }
 }
 
-function operation({ request }: RequestOp): EtcdOperation {
+function toOperation({ request }: RequestOp): EtcdOperation {
   switch (request?.case) {
     case 'requestRange':
       return rangeOperation(request.value)
@@ -224,6 +224,6 @@ function keyValueMessage(entry: EtcdKeyValue, keyOnly: boolean): KeyValue {
   })
 }
 
-function rejectIf(requested: boolean, feature: string): void {
-  if (requested) throw new InvalidEtcdRequestError(`not supported: ${feature}`)
+function rejectIf(isUsed: boolean, feature: string): void {
+  if (isUsed) throw new InvalidEtcdRequestError(`not supported: ${feature}`)
 }

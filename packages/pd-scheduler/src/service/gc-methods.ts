@@ -37,7 +37,11 @@ export function gcBindings(pd: EmbeddedPlacementDriver): MethodBinding[] {
       UpdateServiceGCSafePointResponse,
       'bootstrapped',
       async ({ serviceId, safePoint, ttl }) => {
-        const { lowest, ttlSeconds } = await gc.updateService(new TextDecoder().decode(serviceId), safePoint, ttl)
+        const { lowest, ttlSeconds } = await gc.updateServiceSafePoint(
+          new TextDecoder().decode(serviceId),
+          safePoint,
+          ttl,
+        )
         return {
           serviceId: new TextEncoder().encode(lowest.serviceId),
           ttl: ttlSeconds,

@@ -1,7 +1,7 @@
 import type { StoreId } from '@stratakv/core'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { FlowKind, FlowRole, HotRegion } from '../schedule/flow/region-flows.ts'
-import type { StoreRecord, StoreReport } from '../stores.ts'
+import type { StoreHeartbeatStats, StoreRecord } from '../stores.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
@@ -17,7 +17,10 @@ export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
         path: `/hotspot/regions/${kind}`,
         handle: ({ query }) => {
           const stores = findStores(pd, query.getAll('store_id'))
-          return { as_peer: hotByStore(pd, kind, 'peer', stores), as_leader: hotByStore(pd, kind, 'leader', stores) }
+          return {
+            as_peer: hotStatsByStore(pd, kind, 'peer', stores),
+            as_leader: hotStatsByStore(pd, kind, 'leader', stores),
+          }
         },
       }
     }),
@@ -39,12 +42,17 @@ function findStores(pd: EmbeddedPlacementDriver, ids: readonly string[]): readon
 }
 
 /** The traffic and the hot regions of each store. */
-function hotByStore(pd: EmbeddedPlacementDriver, kind: FlowKind, role: FlowRole, stores: readonly StoreRecord[]): Json {
+function hotStatsByStore(
+  pd: EmbeddedPlacementDriver,
+  kind: FlowKind,
+  role: FlowRole,
+  stores: readonly StoreRecord[],
+): Json {
   const hot = hotRegions(pd, kind)
   return Object.fromEntries(
     stores.map(({ meta: { id } }) => {
       const load = pd.coordinator.flows.load(kind, role, id)
-      const hotOnStore = hotRegionsOn(pd, hot, role, id)
+      const hotOnStore = hotRegionsOnStore(pd, hot, role, id)
       const stats = {
         store_bytes: load.bytes,
         store_keys: load.keys,
@@ -68,7 +76,7 @@ function hotByStore(pd: EmbeddedPlacementDriver, kind: FlowKind, role: FlowRole,
 }
 
 /** The regions in `hot` that are on the given store, hottest first. */
-export function hotRegionsOn(
+export function hotRegionsOnStore(
   pd: EmbeddedPlacementDriver,
   hot: readonly HotRegion[],
   role: FlowRole,
@@ -90,8 +98,8 @@ function isOnStore(pd: EmbeddedPlacementDriver, { regionId }: HotRegion, role: F
 
 /** Per-second read and write rates of each store, from its latest heartbeat. */
 function storeRates(pd: EmbeddedPlacementDriver): Json {
-  const reports = pd.storeRecords({ includeTombstones: false }).flatMap(({ report }) => report ?? [])
-  const rates = (countOf: (report: StoreReport) => number): Json =>
+  const reports = pd.storeRecords({ includeTombstones: false }).flatMap(({ stats }) => stats ?? [])
+  const rates = (countOf: (report: StoreHeartbeatStats) => number): Json =>
     Object.fromEntries(
       reports.map((report) => {
         const seconds = report.intervalEnd - report.intervalStart

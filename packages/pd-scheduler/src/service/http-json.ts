@@ -29,11 +29,11 @@ const stateNumbers = { up: undefined, offline: 1, tombstone: 2 } as const
 const nodeStateNumbers = { up: 1, offline: 2, tombstone: 3 } as const
 
 export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
-  const { meta, report, lastHeartbeatMs } = record
-  const load = pd.regions.load(meta.id)
-  const capacityBytes = report?.capacityBytes ?? 0
-  const availableBytes = report?.availableBytes ?? 0
-  const startSeconds = report?.startTimestamp || meta.startTimestamp
+  const { meta, stats, lastHeartbeatMs } = record
+  const load = pd.regions.storeLoad(meta.id)
+  const capacityBytes = stats?.capacityBytes ?? 0
+  const availableBytes = stats?.availableBytes ?? 0
+  const startSeconds = stats?.startTimestamp || meta.startTimestamp
   const uptimeMs = lastHeartbeatMs - startSeconds * 1000
   const leaderLoad = pd.placement.leaderSchedulePolicy === 'size' ? load.leaderSizeMiB : load.leaderCount
   return {
@@ -55,7 +55,7 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
     status: {
       capacity: formatByteSize(capacityBytes),
       available: formatByteSize(availableBytes),
-      used_size: formatByteSize(report?.usedBytes ?? 0),
+      used_size: formatByteSize(stats?.usedBytes ?? 0),
       leader_count: load.leaderCount,
       leader_weight: record.weights.leader,
       leader_score: leaderLoad / clampWeight(record.weights.leader),
@@ -67,11 +67,11 @@ export function storeJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Jso
         clampWeight(record.weights.region),
       region_size: load.regionSizeMiB,
       pending_peer_count: load.pendingPeerCount || undefined,
-      slow_score: report?.slowScore ?? 0,
-      sending_snap_count: report?.sendingSnapshotCount || undefined,
-      receiving_snap_count: report?.receivingSnapshotCount || undefined,
-      is_busy: report?.isBusy || undefined,
-      start_ts: report === undefined ? undefined : formatRfc3339(startSeconds * 1000),
+      slow_score: stats?.slowScore ?? 0,
+      sending_snap_count: stats?.sendingSnapshotCount || undefined,
+      receiving_snap_count: stats?.receivingSnapshotCount || undefined,
+      is_busy: stats?.isBusy || undefined,
+      start_ts: stats === undefined ? undefined : formatRfc3339(startSeconds * 1000),
       last_heartbeat_ts: lastHeartbeatMs === 0 ? undefined : formatRfc3339(lastHeartbeatMs),
       uptime: lastHeartbeatMs > 0 && uptimeMs > 0 ? formatGoDuration(uptimeMs) : undefined,
     },
@@ -118,7 +118,7 @@ export function regionStatsJson(states: readonly RegionState[]): Json {
     number,
     { leaders: number; leaderSize: number; leaderKeys: number; peers: number; peerSize: number; peerKeys: number }
   >()
-  const storeOf = (id: number) => {
+  const statsOfStore = (id: number) => {
     let store = stores.get(id)
     if (store === undefined) {
       store = { leaders: 0, leaderSize: 0, leaderKeys: 0, peers: 0, peerSize: 0, peerKeys: 0 }
@@ -131,19 +131,19 @@ export function regionStatsJson(states: readonly RegionState[]): Json {
     totals.size += size
     totals.keys += keys
     if (leader !== undefined) {
-      const store = storeOf(leader.storeId)
+      const store = statsOfStore(leader.storeId)
       store.leaders++
       store.leaderSize += size
       store.leaderKeys += keys
     }
     for (const { storeId } of region.peers) {
-      const store = storeOf(storeId)
+      const store = statsOfStore(storeId)
       store.peers++
       store.peerSize += size
       store.peerKeys += keys
     }
   }
-  const byStore = (pick: (store: ReturnType<typeof storeOf>) => number): Json =>
+  const byStore = (pick: (store: ReturnType<typeof statsOfStore>) => number): Json =>
     Object.fromEntries([...stores].map(([id, store]) => [id.toString(), pick(store)]))
   return {
     count: states.length,

@@ -33,12 +33,12 @@ export function nameParameter(request: RouteRequest, name: string): string {
 
 /** The `limit` query parameter, capped at 10,240. @throws HttpError */
 export function limitParameter(query: URLSearchParams, defaultLimit = defaultRegionLimit): number {
-  const limit = integerQuery(query, 'limit') ?? defaultLimit
+  const limit = integerQueryParameter(query, 'limit') ?? defaultLimit
   return limit < 1 ? defaultLimit : Math.min(limit, maxRegionLimit)
 }
 
 /** An integer query parameter; `undefined` if it is missing. @throws HttpError */
-export function integerQuery(query: URLSearchParams, name: string): number | undefined {
+export function integerQueryParameter(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name)
   if (text === null || text === '') return undefined
   const value = Number(text)
@@ -61,9 +61,9 @@ export function parseHexKey(text: unknown): Uint8Array {
 }
 
 /** Awaits `operation` and converts its expected errors to HTTP errors with the status codes that PD uses. */
-export async function withHttpErrors<T>(change: Promise<T>): Promise<T> {
+export async function withHttpErrors<T>(operation: Promise<T>): Promise<T> {
   try {
-    return await change
+    return await operation
   } catch (error) {
     if (error instanceof StoreNotFoundError) throw new HttpError(404, error.message)
     if (error instanceof StoreTombstoneError) throw new HttpError(410, error.message)

@@ -85,17 +85,17 @@ function json(status: number, value: Json | RawJson): HttpResponse {
 /** Decodes a percent-encoded segment to raw bytes, without UTF-8 decoding. @throws HttpError */
 export function percentDecode(segment: string): Uint8Array {
   const bytes: number[] = []
-  for (let at = 0; at < segment.length; at++) {
-    const unit = segment.charCodeAt(at)
-    if (unit !== 0x25) {
+  for (let index = 0; index < segment.length; index++) {
+    const charCode = segment.charCodeAt(index)
+    if (charCode !== 0x25) {
       // '+' decodes to a space, as in Go's QueryUnescape.
-      bytes.push(unit === 0x2b ? 0x20 : unit)
+      bytes.push(charCode === 0x2b ? 0x20 : charCode)
       continue
     }
-    const digits = segment.slice(at + 1, at + 3)
+    const digits = segment.slice(index + 1, index + 3)
     if (!/^[0-9a-fA-F]{2}$/.test(digits)) throw new HttpError(400, `invalid URL escape "%${digits}"`)
     bytes.push(Number.parseInt(digits, 16))
-    at += 2
+    index += 2
   }
   return Uint8Array.from(bytes)
 }

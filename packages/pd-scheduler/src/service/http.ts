@@ -34,7 +34,7 @@ export function pdRoutes(pd: EmbeddedPlacementDriver): Route[] {
       ...memberRoutes(pd),
       ...configRoutes(pd),
       ...clusterStatusRoutes(pd),
-      ...bootstrappedRoutes(pd).map((route) => requireBootstrapped(pd, route)),
+      ...routesRequiringBootstrap(pd).map((route) => requireBootstrapped(pd, route)),
     ]),
     ...withPathPrefix(
       '/pd/api/v2',
@@ -43,7 +43,7 @@ export function pdRoutes(pd: EmbeddedPlacementDriver): Route[] {
   ]
 }
 
-function bootstrappedRoutes(pd: EmbeddedPlacementDriver): Route[] {
+function routesRequiringBootstrap(pd: EmbeddedPlacementDriver): Route[] {
   return [
     ...clusterRoutes(pd),
     ...storeRoutes(pd),

@@ -26,13 +26,13 @@ export class RawJson {
 export function formatJson(value: Json, indent = ''): string {
   if (typeof value === 'bigint') return value.toString()
   if (value === null || typeof value !== 'object') return JSON.stringify(value)
-  const inner = `${indent}  `
+  const innerIndent = `${indent}  `
   if (Array.isArray(value)) {
-    const items = (value as readonly Json[]).map((item) => inner + formatJson(item, inner))
+    const items = (value as readonly Json[]).map((item) => innerIndent + formatJson(item, innerIndent))
     return items.length === 0 ? '[]' : `[\n${items.join(',\n')}\n${indent}]`
   }
   const members = Object.entries(value as Record<string, Json | undefined>)
     .filter((member): member is [string, Json] => member[1] !== undefined)
-    .map(([key, member]) => `${inner}${JSON.stringify(key)}: ${formatJson(member, inner)}`)
+    .map(([key, member]) => `${innerIndent}${JSON.stringify(key)}: ${formatJson(member, innerIndent)}`)
   return members.length === 0 ? '{}' : `{\n${members.join(',\n')}\n${indent}}`
 }

@@ -2,7 +2,7 @@ import { type Clock, compareBytes, type MaybePromise, sleep, toHex } from '@stra
 import type { Heatmap } from '../key-visualizer/heatmap.ts'
 import type { Traffic } from '../key-visualizer/traffic.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { integerQuery, parseHexKey } from './http-parameters.ts'
+import { integerQueryParameter, parseHexKey } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { RawJson } from './json-format.ts'
 
@@ -21,7 +21,7 @@ const heatmapTypes: Readonly<Record<string, readonly (keyof Traffic)[]>> = {
 const maxRowCount = 1536
 const defaultRangeSeconds = 6 * 3600
 /** Maximum time that building a heatmap may run before it yields to the event loop. */
-const maxBusyMs = 5
+const timeSliceMs = 5
 
 /**
  * The Key Visualizer heatmap, with the parameters and response format of TiDB Dashboard's
@@ -37,8 +37,8 @@ export function keyVisualizerRoutes(pd: EmbeddedPlacementDriver): Route[] {
         const type = query.get('type') || 'integration'
         const kinds = heatmapTypes[type]
         if (kinds === undefined) throw new HttpError(400, `type must be one of ${Object.keys(heatmapTypes).join(', ')}`)
-        const to = integerQuery(query, 'endtime') ?? Math.ceil(pd.clock.unixMs() / 1000)
-        const from = integerQuery(query, 'starttime') ?? to - defaultRangeSeconds
+        const to = integerQueryParameter(query, 'endtime') ?? Math.ceil(pd.clock.unixMs() / 1000)
+        const from = integerQueryParameter(query, 'starttime') ?? to - defaultRangeSeconds
         const startKey = parseHexKey(query.get('startkey') ?? '')
         const endKey = parseHexKey(query.get('endkey') ?? '')
         if (from >= to) throw new HttpError(400, 'starttime must be before endtime')
@@ -60,9 +60,9 @@ async function serializeHeatmap(
   type: string,
   yieldIfDue: () => MaybePromise<void>,
 ): Promise<string> {
-  const lists: string[] = []
+  const serializedColumns: string[] = []
   for (const column of columns) {
-    lists.push(`[${(column ?? new Float64Array(keys.length - 1)).map(Math.round).join(',')}]`)
+    serializedColumns.push(`[${(column ?? new Float64Array(keys.length - 1)).map(Math.round).join(',')}]`)
     await yieldIfDue()
   }
   const timeAxis = timesMs.map((ms) => Math.round(ms / 1000))
@@ -70,17 +70,17 @@ async function serializeHeatmap(
   // always the key.
   const keyAxis = keys.map((key) => toHex(key).toLowerCase()).map((key) => ({ key, labels: [key] }))
   const gaps = columns.flatMap((column, index) => (column === undefined ? [index] : []))
-  const [times, axis] = [JSON.stringify(timeAxis), JSON.stringify(keyAxis)]
-  return `{"timeAxis":${times},"keyAxis":${axis},"data":{"${type}":[${lists.join(',')}]},"gaps":${JSON.stringify(gaps)}}`
+  const [timeAxisJson, keyAxisJson] = [JSON.stringify(timeAxis), JSON.stringify(keyAxis)]
+  return `{"timeAxis":${timeAxisJson},"keyAxis":${keyAxisJson},"data":{"${type}":[${serializedColumns.join(',')}]},"gaps":${JSON.stringify(gaps)}}`
 }
 
 /** Returns a function that yields to the event loop if `timeSliceMs` has passed since the last yield. */
 function createYielder(clock: Clock): () => MaybePromise<void> {
-  let since = clock.now()
+  let lastYieldAt = clock.now()
   return () => {
-    if (clock.now() - since < maxBusyMs) return undefined
+    if (clock.now() - lastYieldAt < timeSliceMs) return undefined
     return sleep(clock, 0).then(() => {
-      since = clock.now()
+      lastYieldAt = clock.now()
     })
   }
 }

@@ -1,7 +1,7 @@
 import { KeyspaceConfigConflictError, KeyspaceNotFoundError } from '../keyspace-errors.ts'
 import { type Keyspace, type KeyspaceConfig, parseKeyspaceState } from '../keyspace-record.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { integerQuery, nameParameter } from './http-parameters.ts'
+import { integerQueryParameter, nameParameter } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { parseJsonObjectBody } from './json-body.ts'
 import type { Json } from './json-format.ts'
@@ -35,8 +35,8 @@ export function keyspaceRoutes({ keyspaces }: EmbeddedPlacementDriver): Route[] 
       )
     }),
     route('GET', '', ({ query }) => {
-      const from = integerQuery(query, 'page_token') ?? 0
-      const limit = integerQuery(query, 'limit') ?? 0
+      const from = integerQueryParameter(query, 'page_token') ?? 0
+      const limit = integerQueryParameter(query, 'limit') ?? 0
       const found = keyspaces.all().filter(({ id }) => id >= from)
       const next = limit > 0 ? found[limit] : undefined
       const page = limit > 0 ? found.slice(0, limit) : found

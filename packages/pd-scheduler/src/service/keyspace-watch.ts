@@ -16,15 +16,15 @@ export function watchKeyspacesBinding(
 ): MethodBinding {
   return streaming(keyspaceMethods.watchKeyspaces, (stream) => {
     const pending = new Map<number, Keyspace>()
-    let isFull = false
+    let isWriteBufferFull = false
     let unsubscribe: (() => void) | undefined
     const send = () => {
-      if (isFull || pending.size === 0) return
+      if (isWriteBufferFull || pending.size === 0) return
       const keyspaces = [...pending.values()].map(toMessage)
       pending.clear()
-      isFull = !stream.write({ header: responseHeader(pd), keyspaces })
+      isWriteBufferFull = !stream.write({ header: responseHeader(pd), keyspaces })
     }
-    const add = (keyspace: Keyspace) => {
+    const enqueue = (keyspace: Keyspace) => {
       pending.set(keyspace.id, keyspace)
       send()
     }
@@ -39,12 +39,12 @@ export function watchKeyspacesBinding(
       }
       if (stream.signal.aborted) return
       for (const keyspace of pd.keyspaces.all()) pending.set(keyspace.id, keyspace)
-      unsubscribe = pd.keyspaces.subscribe(add)
+      unsubscribe = pd.keyspaces.subscribe(enqueue)
       send()
     }
     stream.onMessage(start)
     stream.onDrain(() => {
-      isFull = false
+      isWriteBufferFull = false
       send()
     })
     stream.signal.addEventListener('abort', () => {

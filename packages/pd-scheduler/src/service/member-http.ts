@@ -35,7 +35,7 @@ const healthCheckTimeoutMs = 1000
 /**
  * Matches the membership and health paths. Every member serves GET requests for them, even while there is no leader.
  */
-const memberPath = /^\/pd(\/api\/v1)?\/(members|leader|health|ping)(\/|$)/
+const memberPathPattern = /^\/pd(\/api\/v1)?\/(members|leader|health|ping)(\/|$)/
 
 /**
  * PD's HTTP API for one member of a multi-member PD. As in PD 6.1, followers forward requests to the leader. A request
@@ -49,7 +49,7 @@ export function memberHttp(member: PlacementDriverMember, deps: MemberHttpDeps):
   return (request) => {
     const { method, path } = request
     if (path !== '/pd' && !path.startsWith('/pd/')) return undefined
-    const isMemberRequest = memberPath.test(path)
+    const isMemberRequest = memberPathPattern.test(path)
     if (isMemberRequest && method === 'GET') return handleMemberRequest(request)
     const { current } = member
     if (current === undefined) return forwardToLeader(member, deps, request)
@@ -128,10 +128,10 @@ function memberIdParameter(request: RouteRequest): MemberId {
   return id
 }
 
-async function applyChange(change: Promise<void>, text: string): Promise<Json> {
+async function applyChange(change: Promise<void>, successMessage: string): Promise<Json> {
   try {
     await change
-    return text
+    return successMessage
   } catch (error) {
     if (error instanceof MemberNotFoundError) throw new HttpError(404, error.message)
     if (error instanceof StrataError) throw new HttpError(500, error.message)

@@ -36,11 +36,11 @@ export function memberServices(member: PlacementDriverMember, deps: MemberServic
   checkArgument('member', member, isMember)
   checkArgument('deps', deps, is.having({ clock: is.clock, telemetry: is.telemetry, rpc: is.rpc }))
   const dispatcher = new LeaderDispatcher(member, deps)
-  const onEveryMember = [getMembers(member), getClusterInfo(member), memberList(member)]
-  const paths = new Set(onEveryMember.map(({ method }) => method.path))
+  const localBindings = [getMembers(member), getClusterInfo(member), memberList(member)]
+  const localPaths = new Set(localBindings.map(({ method }) => method.path))
   // The list of methods does not depend on the PD instance, so a placeholder is enough.
-  const leaderOnly = pdBindings(placeholderDriver, deps).filter(({ method }) => !paths.has(method.path))
-  return [...member.methods, ...onEveryMember, ...leaderOnly.map((binding) => dispatcher.bind(binding))]
+  const leaderOnly = pdBindings(placeholderDriver, deps).filter(({ method }) => !localPaths.has(method.path))
+  return [...member.methods, ...localBindings, ...leaderOnly.map((binding) => dispatcher.bind(binding))]
 }
 
 /** Placeholder used only to enumerate the methods. The handlers created with it are never called. */
@@ -75,13 +75,13 @@ class LeaderDispatcher {
         if (this.#member.current === undefined && isForwarded(method)) {
           return forwardToLeader(this.#member, this.#deps.rpc, method, request, call)
         }
-        const { binding } = this.#find(method.path)
+        const { binding } = this.#findBinding(method.path)
         return (binding as MethodBinding & { style: 'unary' }).handle(request, call)
       })
     }
     return streaming(method, (stream) => {
       try {
-        const { binding, driver } = this.#find(method.path)
+        const { binding, driver } = this.#findBinding(method.path)
         const leaderStream = new LeaderStream(stream, driver, () => this.#streams.delete(leaderStream))
         this.#streams.add(leaderStream)
         ;(binding.handle as StreamHandler<unknown, unknown>)(leaderStream)
@@ -93,7 +93,7 @@ class LeaderDispatcher {
   }
 
   /** @throws RpcStatusError */
-  #find(path: string): { readonly binding: MethodBinding; readonly driver: EmbeddedPlacementDriver } {
+  #findBinding(path: string): { readonly binding: MethodBinding; readonly driver: EmbeddedPlacementDriver } {
     const { current } = this.#member
     if (current === undefined) throw notLeaderError()
     if (current !== this.#driver) {
@@ -116,7 +116,7 @@ class LeaderStream implements RpcStream<unknown, unknown> {
     this.driver = driver
     this.#inner = inner
     this.#unregister = unregister
-    inner.signal.addEventListener('abort', () => this.#end())
+    inner.signal.addEventListener('abort', () => this.#cancelHandler())
   }
 
   get signal(): AbortSignal {
@@ -177,11 +177,11 @@ class LeaderStream implements RpcStream<unknown, unknown> {
 
   failNotLeader(): void {
     if (this.#isClosed) return
-    this.#end()
+    this.#cancelHandler()
     this.#inner.fail(notLeaderError())
   }
 
-  #end(): void {
+  #cancelHandler(): void {
     this.#isClosed = true
     this.#unregister()
     this.#abort.abort()

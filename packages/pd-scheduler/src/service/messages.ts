@@ -26,7 +26,7 @@ export function regionHeartbeatFromMessage(message: RegionHeartbeatRequest): Reg
   return {
     region:
       message.region === undefined
-        ? { id: 0, startKey: noBytes, endKey: noBytes, epoch: { confVer: 0, version: 0 }, peers: [] }
+        ? { id: 0, startKey: emptyKey, endKey: emptyKey, epoch: { confVer: 0, version: 0 }, peers: [] }
         : regionFromMessage(message.region),
     leader: message.leader === undefined ? { id: 0, storeId: 0, role: 'voter' } : peerFromMessage(message.leader),
     term: message.term,
@@ -45,7 +45,7 @@ export function regionHeartbeatFromMessage(message: RegionHeartbeatRequest): Reg
   }
 }
 
-const noBytes = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 /** The fields that the responses of GetRegion, ScanRegions and QueryRegion have in common. */
 export function regionFields(state: RegionState, needBuckets: boolean): RegionResponse {

@@ -10,7 +10,7 @@ import {
 } from '@stratakv/proto/pdpb'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { bindCall, HeaderError } from './pd-call.ts'
-import { percentage, splitAt } from './region-splits.ts'
+import { percentage, splitRegionsAt } from './region-splits.ts'
 
 const defaultScatterGroup = ''
 
@@ -37,12 +37,12 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
     }),
     bindCall(pd, pdMethods.scatterRegion, ScatterRegionResponse, 'bootstrapped', (request) => {
       const ids = request.regionsId.length > 0 ? request.regionsId : [request.regionId]
-      for (const id of ids) checkRegion(pd, id)
-      const failed = pd.coordinator.scatterer(ids, request.group || defaultScatterGroup)
+      for (const id of ids) checkRegionExists(pd, id)
+      const failed = pd.coordinator.scatter(ids, request.group || defaultScatterGroup)
       return { finishedPercentage: percentage(ids.length - failed.length, ids.length), failedRegionsId: failed }
     }),
     bindCall(pd, pdMethods.splitRegions, SplitRegionsResponse, 'bootstrapped', async ({ splitKeys }) => {
-      const { ids, finishedPercentage } = await splitAt(pd, clock, splitKeys)
+      const { ids, finishedPercentage } = await splitRegionsAt(pd, clock, splitKeys)
       return { regionsId: ids, finishedPercentage }
     }),
     bindCall(
@@ -51,8 +51,8 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
       SplitAndScatterRegionsResponse,
       'bootstrapped',
       async ({ splitKeys, group }) => {
-        const { ids, finishedPercentage } = await splitAt(pd, clock, splitKeys)
-        const failed = pd.coordinator.scatterer(ids, group || defaultScatterGroup)
+        const { ids, finishedPercentage } = await splitRegionsAt(pd, clock, splitKeys)
+        const failed = pd.coordinator.scatter(ids, group || defaultScatterGroup)
         return {
           regionsId: ids,
           splitFinishedPercentage: finishedPercentage,
@@ -64,7 +64,7 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
 }
 
 /** @throws HeaderError */
-function checkRegion(pd: EmbeddedPlacementDriver, id: RegionId): void {
+function checkRegionExists(pd: EmbeddedPlacementDriver, id: RegionId): void {
   if (pd.regions.byId(id) !== undefined) return
   throw new HeaderError(ErrorType.REGION_NOT_FOUND, `region ${id} not found`)
 }

@@ -5,7 +5,7 @@ import type { RegionState } from '../region-state.ts'
 import type { OperatorRecord } from '../schedule/operator.ts'
 import { isVoter } from '../schedule/operator-step.ts'
 import { storeIds } from '../schedule/region-health.ts'
-import { integerQuery } from './http-parameters.ts'
+import { integerQueryParameter } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
 import { scatterRegions } from './region-change-routes.ts'
@@ -30,11 +30,11 @@ export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'GET',
       path: '/operators/records',
       handle: ({ query }) => {
-        const fromMs = (integerQuery(query, 'from') ?? 0) * 1000
+        const fromMs = (integerQueryParameter(query, 'from') ?? 0) * 1000
         return coordinator
           .records()
           .filter((record) => (finishedUnixMs(record) ?? 0) >= Math.max(1, fromMs))
-          .map(formatFinished)
+          .map(formatFinishedOperator)
       },
     },
     {
@@ -62,7 +62,7 @@ export function operatorRoutes(pd: EmbeddedPlacementDriver): Route[] {
         if (request.name === 'scatter-regions') {
           return { 'processed-percentage': scatterRegions(pd, request, 'region_ids').percentage, error: '' }
         }
-        if (!startOperator(pd, request)) throw new HttpError(500, describeBlocker(pd, request))
+        if (!startOperator(pd, request)) throw new HttpError(500, describeStartFailure(pd, request))
         return 'The operator is created.'
       },
     },
@@ -82,7 +82,7 @@ export function finishedUnixMs({ startedUnixMs, startedAt, finishedAt }: Operato
   return finishedAt === undefined ? undefined : startedUnixMs + finishedAt - startedAt
 }
 
-function formatFinished(record: OperatorRecord): string {
+function formatFinishedOperator(record: OperatorRecord): string {
   const finishedMs = finishedUnixMs(record) ?? record.startedUnixMs
   const duration = formatGoDuration(finishedMs - record.startedUnixMs)
   return `${formatOperator(record)} (finishAt:${new Date(finishedMs).toISOString()}, duration:${duration})`
@@ -92,8 +92,8 @@ function formatFinished(record: OperatorRecord): string {
 function formatOperator(record: OperatorRecord): string {
   const { reason, brief, kind, regionId, epoch, startedUnixMs, stepIndex, steps, status, failureReason } = record
   const started = new Date(startedUnixMs).toISOString()
-  const list = steps.map((step) => `{${step}}`).join(', ')
-  const end =
+  const stepsText = steps.map((step) => `{${step}}`).join(', ')
+  const statusSuffix =
     status === 'running'
       ? ''
       : status === 'success'
@@ -101,12 +101,12 @@ function formatOperator(record: OperatorRecord): string {
         : ` ${status}${failureReason && `: ${failureReason}`}`
   return (
     `${reason} {${brief}} (kind:${kind}, region:${regionId}(${epoch.version}, ${epoch.confVer}), createAt:${started}, ` +
-    `startAt:${started}, currentStep:${stepIndex}, size:${record.sizeMiB}, steps:[${list}])${end}`
+    `startAt:${started}, currentStep:${stepIndex}, size:${record.sizeMiB}, steps:[${stepsText}])${statusSuffix}`
   )
 }
 
 /** Explains why a valid operator could not be started. */
-function describeBlocker({ coordinator }: EmbeddedPlacementDriver, request: JsonObject): string {
+function describeStartFailure({ coordinator }: EmbeddedPlacementDriver, request: JsonObject): string {
   const id = integerField(request, request.name === 'merge-region' ? 'source_region_id' : 'region_id')
   if (coordinator.operators.running(id) !== undefined) return `region ${id} already has an operator`
   if (!coordinator.canDispatch(id)) return `the leader of region ${id} has no heartbeat stream to PD`
@@ -128,7 +128,7 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
   }
   const state = findRegion(pd, request, 'region_id')
   const { id } = state.region
-  const all = storeIds(state.region.peers)
+  const peerStores = storeIds(state.region.peers)
   const voterStores = storeIds(state.region.peers.filter(isVoter))
   const relocate = (voters: readonly StoreId[], leader?: StoreId, learners?: readonly StoreId[]) =>
     coordinator.relocate(id, `admin-${name}`, voters, leader, learners)
@@ -138,14 +138,14 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
     case 'add-peer':
       return relocate([...voterStores, requireNoPeerOn(pd, voterStores, integerField(request, 'store_id'))])
     case 'add-learner': {
-      const learners = all.filter((store) => !voterStores.includes(store))
+      const learners = peerStores.filter((store) => !voterStores.includes(store))
       return relocate(voterStores, undefined, [
         ...learners,
-        requireNoPeerOn(pd, all, integerField(request, 'store_id')),
+        requireNoPeerOn(pd, peerStores, integerField(request, 'store_id')),
       ])
     }
     case 'remove-peer': {
-      const remaining = without(all, integerField(request, 'store_id'))
+      const remaining = withoutStore(peerStores, integerField(request, 'store_id'))
       const voters = remaining.filter((store) => voterStores.includes(store))
       return relocate(
         voters,
@@ -155,12 +155,12 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
     }
     case 'transfer-peer':
       return relocate([
-        ...without(voterStores, integerField(request, 'from_store_id')),
+        ...withoutStore(voterStores, integerField(request, 'from_store_id')),
         requireNoPeerOn(pd, voterStores, integerField(request, 'to_store_id')),
       ])
     case 'transfer-region': {
       const stores = integerListField(request, 'to_store_ids')
-      for (const store of stores) if (!all.includes(store)) requireNoPeerOn(pd, all, store)
+      for (const store of stores) if (!peerStores.includes(store)) requireNoPeerOn(pd, peerStores, store)
       const roles = parsePeerRoles(request, stores.length)
       if (roles === undefined) return relocate(stores)
       const learners = stores.filter((_, index) => roles[index] === 'learner')
@@ -172,7 +172,7 @@ function startOperator(pd: EmbeddedPlacementDriver, request: JsonObject): boolea
     case 'split-region':
       return coordinator.split(id, parseSplitPolicy(request), parseSplitKeys(request))
     case 'scatter-region':
-      return coordinator.scatterer([id], String(request.group ?? '')).length === 0
+      return coordinator.scatter([id], String(request.group ?? '')).length === 0
     default:
       throw new HttpError(400, `unknown operator ${name}`)
   }
@@ -198,21 +198,21 @@ function findRegion(pd: EmbeddedPlacementDriver, request: JsonObject, name: stri
   return state
 }
 
-function requirePeerOn(voterStores: readonly StoreId[], id: StoreId): StoreId {
-  if (!voterStores.includes(id)) throw new HttpError(400, `region has no such peer in store ${id}`)
+function requirePeerOn(peerStores: readonly StoreId[], id: StoreId): StoreId {
+  if (!peerStores.includes(id)) throw new HttpError(400, `region has no such peer in store ${id}`)
   return id
 }
 
-function requireNoPeerOn(pd: EmbeddedPlacementDriver, voterStores: readonly StoreId[], id: StoreId): StoreId {
+function requireNoPeerOn(pd: EmbeddedPlacementDriver, peerStores: readonly StoreId[], id: StoreId): StoreId {
   const record = pd.storeRecord(id)
   if (record === undefined || record.meta.state === 'tombstone') throw new HttpError(400, `store ${id} not found`)
-  if (voterStores.includes(id)) throw new HttpError(400, `region already has a peer in store ${id}`)
+  if (peerStores.includes(id)) throw new HttpError(400, `region already has a peer in store ${id}`)
   return id
 }
 
-function without(voterStores: readonly StoreId[], id: StoreId): StoreId[] {
-  requirePeerOn(voterStores, id)
-  return voterStores.filter((other) => other !== id)
+function withoutStore(peerStores: readonly StoreId[], id: StoreId): StoreId[] {
+  requirePeerOn(peerStores, id)
+  return peerStores.filter((other) => other !== id)
 }
 
 const peerRoles = ['leader', 'voter', 'follower', 'learner'] as const
@@ -243,8 +243,9 @@ function parseSplitKeys({ keys = [] }: JsonObject): Uint8Array[] {
 }
 
 function areAdjacent({ region: left }: RegionState, { region: right }: RegionState): boolean {
-  const follows = (before: Uint8Array, after: Uint8Array) => before.length > 0 && equalBytes(before, after)
-  return follows(left.endKey, right.startKey) || follows(right.endKey, left.startKey)
+  const isSharedBoundary = (endKey: Uint8Array, startKey: Uint8Array) =>
+    endKey.length > 0 && equalBytes(endKey, startKey)
+  return isSharedBoundary(left.endKey, right.startKey) || isSharedBoundary(right.endKey, left.startKey)
 }
 
 function regionIdParameter(request: RouteRequest): RegionId {

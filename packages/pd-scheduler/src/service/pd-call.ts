@@ -118,13 +118,13 @@ function isUnexpectedError(error: unknown): boolean {
 
 export function toStatusError(error: unknown): RpcStatusError {
   if (error instanceof RpcStatusError) return error
-  const cause = { cause: error }
+  const errorOptions = { cause: error }
   // This message makes clients rediscover the leader, which is also what they should do during shutdown.
   if (error instanceof ClosedError || error instanceof PdNotLeaderError)
-    return new RpcStatusError(rpcStatus.unavailable, 'not leader', cause)
-  if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, cause)
+    return new RpcStatusError(rpcStatus.unavailable, 'not leader', errorOptions)
+  if (error instanceof PdBusyError) return new RpcStatusError(rpcStatus.resourceExhausted, error.message, errorOptions)
   const status = isUnexpectedError(error) ? rpcStatus.internal : rpcStatus.unknown
-  return new RpcStatusError(status, error instanceof Error ? error.message : String(error), cause)
+  return new RpcStatusError(status, error instanceof Error ? error.message : String(error), errorOptions)
 }
 
 function withoutScheme(url: string): string {

@@ -3,7 +3,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import { limitParameter, parseHexKey } from './http-parameters.ts'
 import { HttpError, type Route } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
-import { percentage, splitAt } from './region-splits.ts'
+import { percentage, splitRegionsAt } from './region-splits.ts'
 
 /** Number of regions that accelerate-schedule checks if the request has no limit. */
 const defaultAccelerateLimit = 256
@@ -29,7 +29,7 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
         const { split_keys: keys } = parseJsonObjectBody(body)
         if (!Array.isArray(keys) || keys.length === 0)
           throw new HttpError(400, 'split_keys must be a list of hex-encoded keys')
-        const { ids, finishedPercentage } = await splitAt(pd, pd.clock, keys.map(parseHexKey))
+        const { ids, finishedPercentage } = await splitRegionsAt(pd, pd.clock, keys.map(parseHexKey))
         return { 'processed-percentage': finishedPercentage, 'regions-id': ids }
       },
     },
@@ -67,15 +67,15 @@ export function regionChangeRoutes(pd: EmbeddedPlacementDriver): Route[] {
 export function scatterRegions(
   pd: EmbeddedPlacementDriver,
   request: JsonObject,
-  idsName: 'regions_id' | 'region_ids',
+  idsField: 'regions_id' | 'region_ids',
 ): { readonly percentage: number } {
   const hasRange = typeof request.start_key === 'string' && typeof request.end_key === 'string'
   const ids = hasRange
     ? pd.regions
         .scan(parseKeyField(request, 'start_key'), parseKeyField(request, 'end_key'), 0)
         .map(({ region }) => region.id)
-    : parseIdsField(request, idsName)
-  const failed = pd.coordinator.scatterer(ids, typeof request.group === 'string' ? request.group : '')
+    : parseIdsField(request, idsField)
+  const failed = pd.coordinator.scatter(ids, typeof request.group === 'string' ? request.group : '')
   return { percentage: percentage(ids.length - failed.length, ids.length) }
 }
 

@@ -34,8 +34,8 @@ export function regionLabelRoutes({ regionLabels, regions }: EmbeddedPlacementDr
       handle: ({ body }) =>
         withRuleHttpErrors(async () => {
           const { sets, deletes } = parseJsonObjectBody(body)
-          const put = requireList(sets ?? [], 'sets').map((rule) => regionLabels.parse(rule))
-          await regionLabels.change(put, requireList(deletes ?? [], 'deletes').map(String))
+          const rulesToSet = requireList(sets ?? [], 'sets').map((rule) => regionLabels.parse(rule))
+          await regionLabels.change(rulesToSet, requireList(deletes ?? [], 'deletes').map(String))
           return 'Update region label rules successfully.'
         }),
     },

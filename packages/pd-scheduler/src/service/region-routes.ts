@@ -3,22 +3,22 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { RegionState } from '../region-state.ts'
 import { isVoter } from '../schedule/operator-step.ts'
 import { regionJson, regionsJson } from './http-json.ts'
-import { idParameter, integerQuery, keyParameter, limitParameter, parseHexKey } from './http-parameters.ts'
+import { idParameter, integerQueryParameter, keyParameter, limitParameter, parseHexKey } from './http-parameters.ts'
 import { HttpError, percentDecode, type Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 
-const noKey = new Uint8Array(0)
+const emptyKey = new Uint8Array(0)
 
 /** Routes for `pd-ctl region` (pd v6.1.0, server/api/region.go). The list routes scan every region. */
 export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
   const { regions } = pd
-  const all = () => regions.scan(noKey, noKey, 0)
+  const allRegions = () => regions.scan(emptyKey, emptyKey, 0)
   const checks = regionChecks(pd)
   return [
     {
       method: 'GET',
       path: '/region/id/{id}',
-      handle: (request) => orNull(regions.byId(idParameter(request))),
+      handle: (request) => regionJsonOrNull(regions.byId(idParameter(request))),
     },
     {
       method: 'GET',
@@ -26,10 +26,10 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
       handle: (request) => {
         const bytes = percentDecode(request.parameter('key'))
         const isHex = request.query.get('format') === 'hex'
-        return orNull(regions.byKey(isHex ? parseHexKey(new TextDecoder().decode(bytes)) : bytes))
+        return regionJsonOrNull(regions.byKey(isHex ? parseHexKey(new TextDecoder().decode(bytes)) : bytes))
       },
     },
-    { method: 'GET', path: '/regions', handle: () => regionsJson(all()) },
+    { method: 'GET', path: '/regions', handle: () => regionsJson(allRegions()) },
     { method: 'GET', path: '/regions/count', handle: () => ({ count: regions.count, regions: null }) },
     {
       method: 'GET',
@@ -46,7 +46,7 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/regions/store/{id}',
-      handle: (request) => regionsJson(regions.onStore(idParameter(request))),
+      handle: (request) => regionsJson(regions.regionsOnStore(idParameter(request))),
     },
     {
       method: 'GET',
@@ -63,28 +63,34 @@ export function regionRoutes(pd: EmbeddedPlacementDriver): Route[] {
     {
       method: 'GET',
       path: '/regions/check/hist-size',
-      handle: ({ query }) => histogram(all(), (state) => state.approximateSizeMiB, integerQuery(query, 'bound'), 1),
+      handle: ({ query }) =>
+        histogram(allRegions(), (state) => state.approximateSizeMiB, integerQueryParameter(query, 'bound'), 1),
     },
     {
       method: 'GET',
       path: '/regions/check/hist-keys',
-      handle: ({ query }) => histogram(all(), (state) => state.approximateKeyCount, integerQuery(query, 'bound'), 1000),
+      handle: ({ query }) =>
+        histogram(allRegions(), (state) => state.approximateKeyCount, integerQueryParameter(query, 'bound'), 1000),
     },
-    ...Object.entries(checks).map(([name, isListed]): Route => {
-      return { method: 'GET', path: `/regions/check/${name}`, handle: () => regionsJson(all().filter(isListed)) }
+    ...Object.entries(checks).map(([name, predicate]): Route => {
+      return {
+        method: 'GET',
+        path: `/regions/check/${name}`,
+        handle: () => regionsJson(allRegions().filter(predicate)),
+      }
     }),
     ...Object.entries(sortKeys).map(([name, metricOf]): Route => {
       return {
         method: 'GET',
         path: `/regions/${name}`,
-        handle: ({ query }) => regionsJson(topRegions(all(), metricOf, limitParameter(query))),
+        handle: ({ query }) => regionsJson(topRegions(allRegions(), metricOf, limitParameter(query))),
       }
     }),
-    { method: 'GET', path: '/regions/range-holes', handle: () => findRangeHoles(all()) },
+    { method: 'GET', path: '/regions/range-holes', handle: () => findRangeHoles(allRegions()) },
   ]
 }
 
-function orNull(state: RegionState | undefined): Json {
+function regionJsonOrNull(state: RegionState | undefined): Json {
   return state === undefined ? null : regionJson(state)
 }
 
@@ -149,15 +155,15 @@ function histogram(
 
 /** Key ranges that no known region covers, each as a pair of hex keys. */
 function findRangeHoles(states: readonly RegionState[]): Json {
-  const found: [string, string][] = []
-  let from = ''
+  const holes: [string, string][] = []
+  let previousEnd = ''
   let hasTrailingHole = states.length === 0
   for (const { region } of states) {
     const start = toHex(region.startKey)
-    if (start !== from) found.push([from, start])
-    from = toHex(region.endKey)
-    hasTrailingHole = from !== ''
+    if (start !== previousEnd) holes.push([previousEnd, start])
+    previousEnd = toHex(region.endKey)
+    hasTrailingHole = previousEnd !== ''
   }
-  if (hasTrailingHole) found.push([from, ''])
-  return found
+  if (hasTrailingHole) holes.push([previousEnd, ''])
+  return holes
 }

@@ -9,24 +9,24 @@ const splitTimeoutMs = 60_000
  * Splits regions at `keys` and waits until the splits complete or time out. The returned `ids` are those of the regions
  * that start at the keys.
  */
-export async function splitAt(
+export async function splitRegionsAt(
   pd: EmbeddedPlacementDriver,
   clock: Clock,
   keys: readonly Uint8Array[],
 ): Promise<{ ids: RegionId[]; finishedPercentage: number }> {
   const deadline = clock.now() + splitTimeoutMs
   for (;;) {
-    const missing = keys.filter((key) => regionStartingAt(pd, key) === undefined)
-    const keysByRegion = groupKeysByRegion(pd, missing)
+    const pendingKeys = keys.filter((key) => regionStartingAt(pd, key) === undefined)
+    const keysByRegion = groupKeysByRegion(pd, pendingKeys)
     // After a split, the two regions send their heartbeats separately. Until both have arrived, some keys have no
     // known region.
-    const isAwaitingHeartbeat = missing.some((key) => pd.regions.byKey(key) === undefined)
+    const isAwaitingHeartbeat = pendingKeys.some((key) => pd.regions.byKey(key) === undefined)
     // Stop waiting if none of the regions to split has a leader with a heartbeat stream, because PD sends operators
     // over that stream.
     const isStuck = !isAwaitingHeartbeat && ![...keysByRegion.keys()].some((id) => pd.coordinator.canDispatch(id))
     if (clock.now() >= deadline || isStuck) {
       const ids = keys.map((key) => regionStartingAt(pd, key)).filter((id) => id !== undefined)
-      return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - missing.length, keys.length) }
+      return { ids: [...new Set(ids)], finishedPercentage: percentage(keys.length - pendingKeys.length, keys.length) }
     }
     // Request the splits again on each poll: a region that was just split may contain more split keys, and a region's
     // previous operator may have finished.
@@ -41,18 +41,18 @@ function regionStartingAt(pd: EmbeddedPlacementDriver, key: Uint8Array): RegionI
 }
 
 function groupKeysByRegion(pd: EmbeddedPlacementDriver, keys: readonly Uint8Array[]): Map<RegionId, Uint8Array[]> {
-  const found = new Map<RegionId, Uint8Array[]>()
+  const keysByRegion = new Map<RegionId, Uint8Array[]>()
   for (const key of keys) {
     const id = pd.regions.byKey(key)?.region.id
     if (id === undefined) continue
-    const regionKeys = found.get(id) ?? []
+    const regionKeys = keysByRegion.get(id) ?? []
     regionKeys.push(key)
-    found.set(id, regionKeys)
+    keysByRegion.set(id, regionKeys)
   }
-  for (const regionKeys of found.values()) regionKeys.sort(compareBytes)
-  return found
+  for (const regionKeys of keysByRegion.values()) regionKeys.sort(compareBytes)
+  return keysByRegion
 }
 
-export function percentage(done: number, all: number): number {
-  return all === 0 ? 100 : Math.floor((100 * done) / all)
+export function percentage(done: number, total: number): number {
+  return total === 0 ? 100 : Math.floor((100 * done) / total)
 }

@@ -18,12 +18,12 @@ const pdErrors: ReadonlyMap<unknown, readonly [status: number, name: string]> = 
 ])
 
 /** Runs a rule, label or checker request, and converts its errors to PD's status codes and messages. */
-export async function withRuleHttpErrors<T>(request: () => T | Promise<T>): Promise<T> {
+export async function withRuleHttpErrors<T>(handle: () => T | Promise<T>): Promise<T> {
   try {
-    return await request()
+    return await handle()
   } catch (error) {
     if (!(error instanceof StrataError) || isInvalidRequest(error)) throw error
-    const [status, name] = pdErrors.get(error.constructor) ?? [500, '']
-    throw new HttpError(status, `${name}${error.message}`)
+    const [status, prefix] = pdErrors.get(error.constructor) ?? [500, '']
+    throw new HttpError(status, `${prefix}${error.message}`)
   }
 }

@@ -43,7 +43,7 @@ export function ruleRoutes(pd: EmbeddedPlacementDriver): Route[] {
   return [
     get('/config/rules', () => sortedRules(rules.set).map(ruleJson)),
     change('POST', '/config/rules', putRules, 'Update rules successfully.'),
-    change('POST', '/config/rules/batch', changeRules, 'Batch operations successfully.'),
+    change('POST', '/config/rules/batch', batchRules, 'Batch operations successfully.'),
     get('/config/rules/group/{group}', (request) => groupRulesJson(rules.set, nameParameter(request, 'group'))),
     get('/config/rules/region/{id}', (request) => {
       const id = idParameter(request)
@@ -117,7 +117,7 @@ function deleteRule(request: RouteRequest) {
 }
 
 /** Adds and deletes rules in one change. `delete_by_id_prefix` deletes all rules of the group whose ids begin with `id`. */
-function changeRules({ body }: RouteRequest) {
+function batchRules({ body }: RouteRequest) {
   const edits = parseJsonArrayBody(body).map((each): ((set: RuleSet) => RuleSet) => {
     const fields = new JsonFieldReader(each)
     const action = fields.string('action')
@@ -132,7 +132,7 @@ function changeRules({ body }: RouteRequest) {
       : (rule: PlacementRule) => rule.id === id
     return (set) => withoutRules(set, (rule) => rule.groupId === group && matches(rule))
   })
-  return (set: RuleSet) => edits.reduce((before, edit) => edit(before), set)
+  return (set: RuleSet) => edits.reduce((current, edit) => edit(current), set)
 }
 
 function putGroup({ body }: RouteRequest) {

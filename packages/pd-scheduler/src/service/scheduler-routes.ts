@@ -137,23 +137,26 @@ function diagnosticJson(schedulers: SchedulerSet, name: string): Json {
 }
 
 /** PD's error codes, which prefix its error messages. Tools match on them. */
-const errorNames: ReadonlyMap<unknown, string> = new Map<unknown, string>([
+const pdErrorCodes: ReadonlyMap<unknown, string> = new Map<unknown, string>([
   [SchedulerNotFoundError, 'ErrSchedulerNotFound'],
   [SchedulerExistsError, 'ErrSchedulerExisted'],
   [SchedulerStoreNotFoundError, 'ErrScheduleConfigNotExist'],
 ])
 
 /** Converts user errors to HTTP errors with PD's status codes and messages. */
-async function withSchedulerHttpErrors<T>(change: Promise<T> | (() => Promise<T>), notFoundStatus = 404): Promise<T> {
+async function withSchedulerHttpErrors<T>(
+  operation: Promise<T> | (() => Promise<T>),
+  notFoundStatus = 404,
+): Promise<T> {
   try {
-    return await (typeof change === 'function' ? change() : change)
+    return await (typeof operation === 'function' ? operation() : operation)
   } catch (error) {
     if (error instanceof InvalidSchedulerError) throw new HttpError(400, error.reason)
     if (error instanceof UnknownSchedulerTypeError) throw new HttpError(400, error.message)
     if (!(error instanceof StrataError)) throw error
-    const name = errorNames.get(error.constructor)
+    const name = pdErrorCodes.get(error.constructor)
     const text = name === undefined ? error.message : `[PD:scheduler:${name}]${error.message}`
-    const isMissing = error instanceof SchedulerNotFoundError || error instanceof SchedulerStoreNotFoundError
-    throw new HttpError(isMissing ? notFoundStatus : 500, text)
+    const isNotFound = error instanceof SchedulerNotFoundError || error instanceof SchedulerStoreNotFoundError
+    throw new HttpError(isNotFound ? notFoundStatus : 500, text)
   }
 }

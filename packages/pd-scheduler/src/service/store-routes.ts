@@ -4,7 +4,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { StoreLimitType } from '../schedule/store-limit.ts'
 import type { StoreRecord } from '../stores.ts'
 import { storeJson } from './http-json.ts'
-import { idParameter, integerQuery, withHttpErrors } from './http-parameters.ts'
+import { idParameter, integerQueryParameter, withHttpErrors } from './http-parameters.ts'
 import { HttpError, type Route, type RouteRequest } from './http-routes.ts'
 import { type JsonObject, parseJsonObjectBody } from './json-body.ts'
 import type { Json } from './json-format.ts'
@@ -119,8 +119,9 @@ export async function changeStoreLimits(pd: EmbeddedPlacementDriver, limits: unk
     }),
   )
   for (const { id, limitType, rate } of changes) {
-    const isKnown = pd.storeRecord(id) !== undefined && pd.storeRecord(id)?.meta.state !== 'tombstone'
-    if (isKnown && pd.storeLimit(id, limitType) !== rate) await withHttpErrors(pd.setStoreLimit([id], limitType, rate))
+    const isLiveStore = pd.storeRecord(id) !== undefined && pd.storeRecord(id)?.meta.state !== 'tombstone'
+    if (isLiveStore && pd.storeLimit(id, limitType) !== rate)
+      await withHttpErrors(pd.setStoreLimit([id], limitType, rate))
   }
 }
 
@@ -175,14 +176,14 @@ async function setLimits(
   const limitTypes = type === undefined ? allLimitTypes : allLimitTypes.filter((limitType) => limitType === type)
   if (limitTypes.length === 0)
     throw new HttpError(400, `type must be add-peer or remove-peer, got ${JSON.stringify(type)}`)
-  const seconds = integerQuery(query, 'ttlSecond') ?? 0
+  const seconds = integerQueryParameter(query, 'ttlSecond') ?? 0
   if (seconds <= 0) {
     for (const limitType of limitTypes) await withHttpErrors(pd.setStoreLimit(stores, limitType, rate))
     return
   }
   if (stores !== 'all') throw new HttpError(400, 'ttlSecond is only supported when setting the limit of all stores')
-  const option = { 'add-peer': 'addPeerPerMinute', 'remove-peer': 'removePeerPerMinute' } as const
-  const changes = Object.fromEntries(limitTypes.map((limitType) => [option[limitType], rate]))
+  const settingNames = { 'add-peer': 'addPeerPerMinute', 'remove-peer': 'removePeerPerMinute' } as const
+  const changes = Object.fromEntries(limitTypes.map((limitType) => [settingNames[limitType], rate]))
   await withHttpErrors(pd.settings.changeWithTtl(changes, seconds * 1000))
 }
 
@@ -197,7 +198,7 @@ function findStoresByLabels(pd: EmbeddedPlacementDriver, labels: readonly { key:
   return pd
     .storeRecords({ includeTombstones: false })
     .filter(({ meta }) =>
-      labels.every(({ key, value }) => meta.labels.some((own) => own.key === key && own.value === value)),
+      labels.every(({ key, value }) => meta.labels.some((label) => label.key === key && label.value === value)),
     )
     .map(({ meta }) => meta.id)
 }

@@ -2,7 +2,7 @@ import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
 import type { FlowKind } from '../schedule/flow/region-flows.ts'
 import type { OperatorMove } from '../schedule/operator-brief.ts'
 import type { StoreRecord } from '../stores.ts'
-import { integerQuery } from './http-parameters.ts'
+import { integerQueryParameter } from './http-parameters.ts'
 import type { Route } from './http-routes.ts'
 import type { Json } from './json-format.ts'
 import { finishedUnixMs } from './operator-routes.ts'
@@ -14,7 +14,7 @@ export function trendRoutes(pd: EmbeddedPlacementDriver): Route[] {
       method: 'GET',
       path: '/trend',
       handle: ({ query }) => {
-        const from = integerQuery(query, 'from') ?? 0
+        const from = integerQueryParameter(query, 'from') ?? 0
         const stores = pd.storeRecords({ includeTombstones: false })
         return {
           stores: stores.map((record) => storeTrendJson(pd, record)),
@@ -26,8 +26,8 @@ export function trendRoutes(pd: EmbeddedPlacementDriver): Route[] {
 }
 
 function storeTrendJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Json {
-  const { meta, report } = record
-  const { regionCount, leaderCount } = pd.regions.load(meta.id)
+  const { meta, stats } = record
+  const { regionCount, leaderCount } = pd.regions.storeLoad(meta.id)
   const flows = (kind: FlowKind) =>
     pd.coordinator.flows
       .hot(kind, pd.placement.hotRegionCacheHitsThreshold)
@@ -39,8 +39,8 @@ function storeTrendJson(pd: EmbeddedPlacementDriver, record: StoreRecord): Json 
     id: meta.id,
     address: meta.address,
     state_name: pd.storeStateName(record),
-    capacity: report?.capacityBytes ?? 0,
-    available: report?.availableBytes ?? 0,
+    capacity: stats?.capacityBytes ?? 0,
+    available: stats?.availableBytes ?? 0,
     region_count: regionCount,
     leader_count: leaderCount,
     hot_write_flow: sum(written),
@@ -58,10 +58,10 @@ function historyEntriesSince(pd: EmbeddedPlacementDriver, fromSeconds: number): 
   const counts = new Map<string, OperatorMove & { count: number }>()
   for (const record of pd.coordinator.records()) {
     if (record.status !== 'success' || (finishedUnixMs(record) ?? 0) < fromSeconds * 1000) continue
-    for (const move of record.pendingPeerChanges) {
+    for (const move of record.moves) {
       const key = `${move.kind} ${move.from} ${move.to}`
-      const known = counts.get(key) ?? { ...move, count: 0 }
-      counts.set(key, { ...known, count: known.count + 1 })
+      const entry = counts.get(key) ?? { ...move, count: 0 }
+      counts.set(key, { ...entry, count: entry.count + 1 })
     }
   }
   return [...counts.values()].map(({ kind, from, to, count }) => ({ from, to, kind, count }))

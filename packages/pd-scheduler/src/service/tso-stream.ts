@@ -106,7 +106,7 @@ class TsoStream {
       while (!this.#isHeadBlocked && !this.#isWriteBufferFull && !this.#ended) {
         const next = this.#queue[0]
         if (next === undefined) break
-        this.#check(next.request)
+        this.#checkRequest(next.request)
         const timestamp = this.#pd.tryTimestamps(next.request.count)
         if (timestamp === undefined) {
           this.#allocateAsync(next)
@@ -145,16 +145,16 @@ class TsoStream {
   }
 
   #respond({ request, receivedAt }: QueuedRequest, timestamp: Timestamp): void {
-    const drained = this.#stream.write({
+    const canWriteMore = this.#stream.write({
       header: responseHeader(this.#pd),
       count: request.count,
       timestamp: { physical: physicalMs(timestamp), logical: logicalPart(timestamp), suffixBits: 0 },
     })
     this.#duration.observe((this.#clock.now() - receivedAt) / 1000)
-    if (!drained) this.#isWriteBufferFull = true
+    if (!canWriteMore) this.#isWriteBufferFull = true
   }
 
-  #check(request: TsoRequest): void {
+  #checkRequest(request: TsoRequest): void {
     checkClusterId(this.#pd, request.header)
     if (request.dcLocation !== '' && request.dcLocation !== 'global') {
       throw new RpcStatusError(rpcStatus.unknown, `there is no timestamp allocator for ${request.dcLocation}`)

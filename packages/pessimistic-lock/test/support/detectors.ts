@@ -1,17 +1,17 @@
 import type { Clock, WaitForEdge } from '@stratakv/core'
 import {
   createDeadlockDetector,
+  type DeadlockClient,
   type DeadlockDetector,
-  type DeadlockLink,
-  inProcessDeadlockLink,
+  inProcessDeadlockClient,
 } from '@stratakv/pessimistic-lock'
 import { wholeRegion } from './locked-regions.ts'
 import { recordedTelemetry } from './recorded-telemetry.ts'
 
 /** The detector of a store without regions. */
-export function openDetector(clock: Clock, link: DeadlockLink = inProcessDeadlockLink([])) {
+export function openDetector(clock: Clock, client: DeadlockClient = inProcessDeadlockClient([])) {
   const { telemetry, values } = recordedTelemetry()
-  return { detector: createDeadlockDetector({ clock, link, telemetry }), values }
+  return { detector: createDeadlockDetector({ clock, client, telemetry }), values }
 }
 
 /** The detector of a store that leads the only region. */

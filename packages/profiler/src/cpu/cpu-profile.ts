@@ -18,7 +18,7 @@ export const cpuSampleTypes: readonly SampleType[] = [
   { type: 'cpu', unit: 'nanoseconds' },
 ]
 
-const nsInUs = 1000
+const nanosPerMicro = 1000
 
 /**
  * Adds a V8 profile to a builder with {@link cpuSampleTypes}. Each sample accounts for the time until the next sample.
@@ -30,31 +30,31 @@ const nsInUs = 1000
 export function addCpuProfile(builder: ProfileBuilder, profile: Profiler.Profile): void {
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile
   const stacks = buildStacks(builder, nodes)
-  const idle = new Set(nodes.filter(isIdle).map(({ id }) => id))
-  const injected = new Set(nodes.filter(isInjected).map(({ id }) => id))
+  const idleNodeIds = new Set(nodes.filter(isIdle).map(({ id }) => id))
+  const injectedNodeIds = new Set(nodes.filter(isInjected).map(({ id }) => id))
   const sums = new Map<number, { count: number; us: number }>()
   let timeUs = startTime
   const times = timeDeltas.map((delta) => (timeUs += delta))
   const realSamples = samples
     .map((node, index) => ({ node, at: times[index]! }))
-    .filter(({ node }) => !injected.has(node))
+    .filter(({ node }) => !injectedNodeIds.has(node))
   for (const [index, { node, at }] of realSamples.entries()) {
-    const from = index === 0 ? startTime : at
+    const startUs = index === 0 ? startTime : at
     // V8 can report samples out of order by a few microseconds.
-    const us = Math.max(0, (realSamples[index + 1]?.at ?? endTime) - from)
+    const durationUs = Math.max(0, (realSamples[index + 1]?.at ?? endTime) - startUs)
     const sum = sums.get(node)
-    if (sum === undefined) sums.set(node, { count: 1, us })
+    if (sum === undefined) sums.set(node, { count: 1, us: durationUs })
     else {
       sum.count++
-      sum.us += us
+      sum.us += durationUs
     }
   }
   for (const [node, { count, us }] of sums) {
     const stack = stacks.get(node)!
     // Samples of the root itself have no stack.
     if (stack === 0) continue
-    const ns = us * nsInUs
-    builder.add(stack, [count, ns, idle.has(node) ? 0 : ns])
+    const ns = us * nanosPerMicro
+    builder.add(stack, [count, ns, idleNodeIds.has(node) ? 0 : ns])
   }
 }
 

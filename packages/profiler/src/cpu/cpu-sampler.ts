@@ -42,27 +42,27 @@ export async function openCpuSampler(random: Random, frequencyHz: number): Promi
   const session = new inspector.Session()
   session.connect()
   const namePrefix = `stratakv ${random.uint32()}`
-  const running = new Set<string>()
-  const ended = new Map<string, Profiler.Profile>()
+  const activeNames = new Set<string>()
+  const finishedProfiles = new Map<string, Profiler.Profile>()
   let startedCount = 0
   session.on('Profiler.consoleProfileFinished', ({ params }) => {
     // Ignore profiles that other code started with console.profile.
-    if (running.has(params.title ?? '')) ended.set(params.title!, params.profile)
+    if (activeNames.has(params.title ?? '')) finishedProfiles.set(params.title!, params.profile)
   })
   session.post('Profiler.enable')
   session.post('Profiler.setSamplingInterval', { interval: Math.round(1e6 / frequencyHz) })
   const end = (name: string): Profiler.Profile => {
     inspector.console.profileEnd(name)
-    running.delete(name)
-    const profile = ended.get(name)
-    ended.delete(name)
+    activeNames.delete(name)
+    const profile = finishedProfiles.get(name)
+    finishedProfiles.delete(name)
     if (profile === undefined) throw new CpuSamplerUnavailableError('the inspector returned no profile')
     return profile
   }
   return {
     begin() {
       const name = `${namePrefix} ${startedCount++}`
-      running.add(name)
+      activeNames.add(name)
       beginRecording(inspector.console, name)
       return { end: () => end(name) }
     },

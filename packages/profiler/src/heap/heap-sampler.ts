@@ -57,14 +57,17 @@ async function openPprofSampler(locate: LocateFrame): Promise<HeapSampler | unde
     isLowOverhead: true,
     capture(unixMs) {
       const builder = new ProfileBuilder([objectsType, spaceType], locate)
-      const add = ({ name, scriptName, lineNumber = 0, allocations, children }: AllocationNode, caller: StackId) => {
+      const addNode = (
+        { name, scriptName, lineNumber = 0, allocations, children }: AllocationNode,
+        caller: StackId,
+      ) => {
         const frame = toFrame({ functionName: name ?? '', url: scriptName, lineNumber: lineNumber - 1 })
         const stack = builder.stack(caller, builder.frame(frame))
         for (const { sizeBytes, count } of allocations) builder.add(stack, [count, sizeBytes * count])
-        for (const child of children) add(child, stack)
+        for (const child of children) addNode(child, stack)
       }
       // `@datadog/pprof` can build a pprof profile itself, but that blocks the thread several times longer.
-      for (const child of (heap.v8Profile() as AllocationNode).children) add(child, 0)
+      for (const child of (heap.v8Profile() as AllocationNode).children) addNode(child, 0)
       const external = builder.stack(0, builder.frame({ name: '(external)', file: '', line: 0 }))
       builder.add(external, [1, getHeapStatistics().external_memory])
       return builder.parts({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
@@ -83,13 +86,13 @@ async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
     capture(unixMs) {
       // The inspector does not report object counts.
       const builder = new ProfileBuilder([spaceType], locate)
-      const add = ({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode, caller: StackId) => {
+      const addNode = ({ callFrame, selfSize, children }: HeapProfiler.SamplingHeapProfileNode, caller: StackId) => {
         const stack = builder.stack(caller, builder.frame(toFrame(callFrame)))
         if (selfSize > 0) builder.add(stack, [selfSize])
-        for (const child of children) add(child, stack)
+        for (const child of children) addNode(child, stack)
       }
       // The head is `(root)`, which is on every stack and carries no information.
-      for (const child of samplingProfile(session).head.children) add(child, 0)
+      for (const child of readSamplingProfile(session).head.children) addNode(child, 0)
       return builder.parts({ unixMs, durationMs: 0 }, { sampleType: spaceType, amount: samplingIntervalBytes })
     },
     close: () => session.disconnect(),
@@ -97,7 +100,7 @@ async function openInspectorSampler(locate: LocateFrame): Promise<HeapSampler> {
 }
 
 /** Reads the heap sampling profile. Relies on the same-thread inspector responding synchronously. */
-function samplingProfile(session: Session): HeapProfiler.SamplingHeapProfile {
+function readSamplingProfile(session: Session): HeapProfiler.SamplingHeapProfile {
   let profile: HeapProfiler.SamplingHeapProfile | undefined
   let failure: Error | null = null
   session.post('HeapProfiler.getSamplingProfile', (error, result) => {

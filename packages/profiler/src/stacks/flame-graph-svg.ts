@@ -3,12 +3,12 @@ import type { FrameKind } from './frame-kind.ts'
 import { type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
 /** Sizes in pixels. */
-const width = 1200
+const graphWidth = 1200
 const rowHeight = 18
 const titleHeight = 36
 const characterWidth = 7
 /** Minimum box width. Narrower boxes are omitted. */
-const minWidth = 0.5
+const minBoxWidth = 0.5
 
 const colors: Readonly<Record<FrameKind, string>> = {
   source: '#f0a35e',
@@ -31,24 +31,24 @@ export function renderFlameGraphSvg(tree: StackTree, title: string): string {
   const boxes: string[] = []
   let maxDepth = 0
   const draw = (node: StackNode, left: number, depth: number) => {
-    const callWidth = root.total === 0 ? width : (node.total / root.total) * width
-    if (callWidth < minWidth) return
+    const boxWidth = root.total === 0 ? graphWidth : (node.total / root.total) * graphWidth
+    if (boxWidth < minBoxWidth) return
     maxDepth = Math.max(maxDepth, depth)
     boxes.push(
-      renderBox(node, formatShare(node, root), { left, top: titleHeight + depth * rowHeight, width: callWidth }),
+      renderBox(node, formatShare(node, root), { left, top: titleHeight + depth * rowHeight, width: boxWidth }),
     )
     let calleeLeft = left
     for (const callee of [...node.callees.values()].sort((left, right) => right.total - left.total)) {
       draw(callee, calleeLeft, depth + 1)
-      calleeLeft += (callee.total / root.total) * width
+      calleeLeft += (callee.total / root.total) * graphWidth
     }
   }
   draw({ ...root, name: root.total === 0 ? 'nothing was recorded' : 'all' }, 0, 0)
   const height = titleHeight + (maxDepth + 1) * rowHeight
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}"`,
+    `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${graphWidth} ${height}" width="${graphWidth}" height="${height}"`,
     ` font-family="monospace" font-size="12">\n<rect width="100%" height="100%" fill="#fff"/>\n`,
-    `<text x="${width / 2}" y="22" text-anchor="middle" font-size="15">${escapeXml(title)}</text>\n`,
+    `<text x="${graphWidth / 2}" y="22" text-anchor="middle" font-size="15">${escapeXml(title)}</text>\n`,
     ...boxes,
     '</svg>\n',
   ].join('')

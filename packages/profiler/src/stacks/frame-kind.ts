@@ -13,7 +13,7 @@ import type { Frame } from './profile-builder.ts'
 export type FrameKind = 'source' | 'package' | 'node' | 'wasm' | 'native'
 
 /** A function as displayed. Two frames are the same function if their name and file match. */
-export interface CodeFunction {
+export interface FunctionInfo {
   readonly name: string
   /** Empty for native code. */
   readonly file: string
@@ -36,7 +36,7 @@ const packagesDirectory = 'node_modules/'
  * `js-to-wasm:i:i`. This function maps all of them to one name. The wrappers' samples often include time spent in small
  * WebAssembly functions that V8 has inlined.
  */
-export function toCodeFunction(frame: Pick<Frame, 'name' | 'file'>): CodeFunction {
+export function toFunctionInfo(frame: Pick<Frame, 'name' | 'file'>): FunctionInfo {
   checkArgument('frame', frame, is.anyObject)
   const { name: rawName, file } = frame
   // `@datadog/pprof` heap profiles put the line number in the names of anonymous functions. Strip it, because it

@@ -1,9 +1,9 @@
 import { checkArgument } from '@stratakv/core'
-import type { CodeFunction } from './frame-kind.ts'
+import type { FunctionInfo } from './frame-kind.ts'
 import { functionKey, type StackNode, type StackTree, stackTreeCheck } from './stack-tree.ts'
 
 /** A function's cost, aggregated over all its callers. */
-export interface FunctionTotal extends CodeFunction {
+export interface FunctionTotal extends FunctionInfo {
   /** Value of the samples in which the function itself was running. These sum to the whole profile. */
   readonly self: number
   /** Value of the samples that have the function on their stack. Recursive calls count once. */
@@ -14,12 +14,12 @@ export interface FunctionTotal extends CodeFunction {
 export function functionTotals(tree: StackTree): FunctionTotal[] {
   checkArgument('tree', tree, stackTreeCheck)
   const { root } = tree
-  const sums = new Map<string, { codeFunction: CodeFunction; self: number; total: number; depth: number }>()
+  const sums = new Map<string, { functionInfo: FunctionInfo; self: number; total: number; depth: number }>()
   const visit = (caller: StackNode) => {
     for (const [key, { name, file, kind, self, total, callees }] of caller.callees) {
       let sum = sums.get(key)
       if (sum === undefined) {
-        sum = { codeFunction: { name, file, kind }, self: 0, total: 0, depth: 0 }
+        sum = { functionInfo: { name, file, kind }, self: 0, total: 0, depth: 0 }
         sums.set(key, sum)
       }
       sum.self += self
@@ -31,7 +31,7 @@ export function functionTotals(tree: StackTree): FunctionTotal[] {
     }
   }
   visit(root)
-  return Array.from(sums.values(), ({ codeFunction, self, total }) => ({ ...codeFunction, self, total })).sort(
+  return Array.from(sums.values(), ({ functionInfo, self, total }) => ({ ...functionInfo, self, total })).sort(
     (left, right) => right.self - left.self || (functionKey(left) < functionKey(right) ? -1 : 1),
   )
 }

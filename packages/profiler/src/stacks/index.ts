@@ -7,7 +7,7 @@
  */
 export type { Profile } from 'pprof-format'
 export { renderFlameGraphSvg } from './flame-graph-svg.ts'
-export { type CodeFunction, type FrameKind, toCodeFunction } from './frame-kind.ts'
+export { type FrameKind, type FunctionInfo, toFunctionInfo } from './frame-kind.ts'
 export { type FunctionTotal, functionTotals } from './function-totals.ts'
 export {
   type Frame,

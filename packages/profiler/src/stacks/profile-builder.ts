@@ -146,23 +146,23 @@ export class ProfileBuilder {
       yield createProfilePart({ sample })
     }
     let id = 1
-    for (const lines of chunked(this.#locations)) {
-      yield createProfilePart({ location: lines.map((line) => ({ id: id++, line: [line] })) })
+    for (const locations of chunked(this.#locations)) {
+      yield createProfilePart({ location: locations.map((line) => ({ id: id++, line: [line] })) })
     }
     for (const functions of chunked(this.#functions)) {
-      const numbered = functions.map(([key, functionId]) => {
+      const functionMessages = functions.map(([key, functionId]) => {
         const [name, filename] = key.split(' ').map(Number) as [number, number]
         return { id: functionId, name, systemName: name, filename }
       })
-      yield createProfilePart({ function: numbered })
+      yield createProfilePart({ function: functionMessages })
     }
-    const typeOf = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
+    const toValueType = ({ type, unit }: SampleType) => ({ type: strings.dedup(type), unit: strings.dedup(unit) })
     // The part with the string table comes last, because the other parts add strings to it.
     yield new Profile({
-      sampleType: this.#sampleTypes.map(typeOf),
-      timeNanos: BigInt(Math.round(unixMs)) * nanosInMs,
+      sampleType: this.#sampleTypes.map(toValueType),
+      timeNanos: BigInt(Math.round(unixMs)) * nanosPerMs,
       durationNanos: Math.round(durationMs * 1e6),
-      periodType: typeOf(sampleType),
+      periodType: toValueType(sampleType),
       period: Math.round(amount),
       stringTable: strings,
     })
@@ -176,7 +176,7 @@ export class ProfileBuilder {
   }
 }
 
-export const nanosInMs = 1_000_000n
+export const nanosPerMs = 1_000_000n
 
 /** Creates a profile part without a string table. The table is in the final part. */
 export function createProfilePart(part: ConstructorParameters<typeof Profile>[0]): Profile {
@@ -184,16 +184,16 @@ export function createProfilePart(part: ConstructorParameters<typeof Profile>[0]
 }
 
 /** Number of samples or functions per part. Building and encoding one part takes about a millisecond. */
-const partLength = 200
+const itemsPerPart = 200
 
 export function* chunked<T>(values: Iterable<T>): Generator<T[]> {
-  let slice: T[] = []
+  let chunk: T[] = []
   for (const value of values) {
-    if (slice.push(value) < partLength) continue
-    yield slice
-    slice = []
+    if (chunk.push(value) < itemsPerPart) continue
+    yield chunk
+    chunk = []
   }
-  if (slice.length > 0) yield slice
+  if (chunk.length > 0) yield chunk
 }
 
 /** The amount that one sample represents. */

@@ -42,11 +42,11 @@ function* splitIntoParts({ sample, location, function: functions, ...rest }: Pro
  */
 async function pipeThrough(
   { readable, writable }: CompressionStream | DecompressionStream,
-  pieces: Iterable<Uint8Array>,
+  inputChunks: Iterable<Uint8Array>,
 ): Promise<Uint8Array> {
   const writer = writable.getWriter()
   const write = async () => {
-    for (const piece of pieces) await writer.write(piece as Uint8Array<ArrayBuffer>)
+    for (const piece of inputChunks) await writer.write(piece as Uint8Array<ArrayBuffer>)
     await writer.close()
   }
   const reader = readable.getReader()

@@ -34,51 +34,65 @@ const noiseStandardDeviations = 3
  * @param baseline the value in the baseline profile
  * @param baselineSampleValue the value of one sample in the baseline profile
  */
-export function isNoise(now: number, sampleNow: number, before: number, sampleBefore: number): boolean {
-  checkArgument('current', now, is.anyNumber)
-  checkArgument('currentSampleValue', sampleNow, is.anyNumber)
-  checkArgument('baseline', before, is.anyNumber)
-  checkArgument('baselineSampleValue', sampleBefore, is.anyNumber)
-  return Math.abs(now - before) <= noiseStandardDeviations * Math.sqrt(now * sampleNow + before * sampleBefore)
+export function isNoise(
+  current: number,
+  currentSampleValue: number,
+  baseline: number,
+  baselineSampleValue: number,
+): boolean {
+  checkArgument('current', current, is.anyNumber)
+  checkArgument('currentSampleValue', currentSampleValue, is.anyNumber)
+  checkArgument('baseline', baseline, is.anyNumber)
+  checkArgument('baselineSampleValue', baselineSampleValue, is.anyNumber)
+  return (
+    Math.abs(current - baseline) <=
+    noiseStandardDeviations * Math.sqrt(current * currentSampleValue + baseline * baselineSampleValue)
+  )
 }
 
 /**
  * Annotates each node of `current` with its difference from `baseline`. Both trees must have the same unit, such as CPU
  * cores. Nodes that exist only in `baseline` are omitted; see {@link diffFunctions}.
  */
-export function diffStacks(now: StackTree, before: StackTree): DiffNode {
-  checkArgument('current', now, stackTreeCheck)
-  checkArgument('baseline', before, stackTreeCheck)
-  const change = (node: StackNode, earlier: StackNode | undefined): DiffNode => {
-    const totalBefore = earlier?.total ?? 0
+export function diffStacks(current: StackTree, baseline: StackTree): DiffNode {
+  checkArgument('current', current, stackTreeCheck)
+  checkArgument('baseline', baseline, stackTreeCheck)
+  const diffNode = (node: StackNode, baselineNode: StackNode | undefined): DiffNode => {
+    const totalBefore = baselineNode?.total ?? 0
     return {
       ...node,
       totalBefore,
-      isNoise: isNoise(node.total, now.sampleValue, totalBefore, before.sampleValue),
-      callees: new Map(Array.from(node.callees, ([key, callee]) => [key, change(callee, earlier?.callees.get(key))])),
+      isNoise: isNoise(node.total, current.sampleValue, totalBefore, baseline.sampleValue),
+      callees: new Map(
+        Array.from(node.callees, ([key, callee]) => [key, diffNode(callee, baselineNode?.callees.get(key))]),
+      ),
     }
   }
-  return change(now.root, before.root)
+  return diffNode(current.root, baseline.root)
 }
 
 /** Returns all functions of two profiles, largest increase in `self` first. */
-export function diffFunctions(now: StackTree, before: StackTree): DiffFunction[] {
-  checkArgument('current', now, stackTreeCheck)
-  checkArgument('baseline', before, stackTreeCheck)
-  const earlier = new Map(functionTotals(before).map((sum) => [functionKey(sum), sum]))
-  const change = (sum: FunctionTotal, selfBefore: number, totalBefore: number): DiffFunction => ({
+export function diffFunctions(current: StackTree, baseline: StackTree): DiffFunction[] {
+  checkArgument('current', current, stackTreeCheck)
+  checkArgument('baseline', baseline, stackTreeCheck)
+  const baselineTotals = new Map(functionTotals(baseline).map((sum) => [functionKey(sum), sum]))
+  const toDiff = (sum: FunctionTotal, selfBefore: number, totalBefore: number): DiffFunction => ({
     ...sum,
     selfBefore,
     totalBefore,
-    isNoise: isNoise(sum.total, now.sampleValue, totalBefore, before.sampleValue),
-    isSelfNoise: isNoise(sum.self, now.sampleValue, selfBefore, before.sampleValue),
+    isNoise: isNoise(sum.total, current.sampleValue, totalBefore, baseline.sampleValue),
+    isSelfNoise: isNoise(sum.self, current.sampleValue, selfBefore, baseline.sampleValue),
   })
-  const changed = functionTotals(now).map((sum) => {
+  const currentFunctions = functionTotals(current).map((sum) => {
     const key = functionKey(sum)
-    const { self = 0, total = 0 } = earlier.get(key) ?? {}
-    earlier.delete(key)
-    return change(sum, self, total)
+    const { self = 0, total = 0 } = baselineTotals.get(key) ?? {}
+    baselineTotals.delete(key)
+    return toDiff(sum, self, total)
   })
-  const removed = Array.from(earlier.values(), (sum) => change({ ...sum, self: 0, total: 0 }, sum.self, sum.total))
-  return [...changed, ...removed].sort((left, right) => right.self - right.selfBefore - (left.self - left.selfBefore))
+  const removed = Array.from(baselineTotals.values(), (sum) =>
+    toDiff({ ...sum, self: 0, total: 0 }, sum.self, sum.total),
+  )
+  return [...currentFunctions, ...removed].sort(
+    (left, right) => right.self - right.selfBefore - (left.self - left.selfBefore),
+  )
 }

@@ -4,7 +4,7 @@ import {
   type Frame,
   type Labels,
   type LocateFrame,
-  nanosInMs,
+  nanosPerMs,
   ProfileBuilder,
   type ProfileTimes,
   type SampleType,
@@ -24,9 +24,9 @@ type Numeric = number | bigint
  */
 export function mergeProfiles(profiles: Iterable<Profile>): Profile {
   checkArgument('profiles', profiles, is.iterable)
-  const merge = new ProfileMerger()
-  for (const profile of profiles) merge.add(profile)
-  return merge.result()
+  const merger = new ProfileMerger()
+  for (const profile of profiles) merger.add(profile)
+  return merger.result()
 }
 
 /** An incremental {@link mergeProfiles}, so that the profiles need not all be in memory at once. */
@@ -117,7 +117,7 @@ function labelsOf(labels: readonly Label[], strings: readonly string[]): Labels 
 export function timesOf(profile: Profile): ProfileTimes {
   checkArgument('profile', profile, is.anyObject)
   const { timeNanos, durationNanos } = profile
-  return { unixMs: Number(BigInt(timeNanos) / nanosInMs), durationMs: Number(durationNanos) / 1e6 }
+  return { unixMs: Number(BigInt(timeNanos) / nanosPerMs), durationMs: Number(durationNanos) / 1e6 }
 }
 
 /** Returns the earliest start and the total covered time, excluding gaps. */

@@ -43,18 +43,18 @@ export function coveringProfiles<Entry extends SelectableProfile>(
   checkArgument('entries', entries, entriesCheck)
   checkArgument('range', range, profileRangeCheck)
   const { fromMs, toMs } = range
-  const found = entries.filter(({ state }) => state === 'finished')
-  const overlapping = found.filter(({ unixMs, durationMs }) => unixMs < toMs && unixMs + durationMs > fromMs)
+  const finished = entries.filter(({ state }) => state === 'finished')
+  const overlapping = finished.filter(({ unixMs, durationMs }) => unixMs < toMs && unixMs + durationMs > fromMs)
   const isHourlyAggregate = ({ durationMs }: Entry) => durationMs === hourMs
-  const hours = overlapping.filter((hour) => {
+  const aggregates = overlapping.filter((hour) => {
     if (!isHourlyAggregate(hour)) return false
     const isContained = hour.unixMs >= fromMs && hour.unixMs + hourMs <= toMs
     return isContained || !overlapping.some((entry) => !isHourlyAggregate(entry) && isWithin(entry, hour))
   })
   const individual = overlapping.filter(
-    (entry) => !isHourlyAggregate(entry) && !hours.some((hour) => isWithin(entry, hour)),
+    (entry) => !isHourlyAggregate(entry) && !aggregates.some((hour) => isWithin(entry, hour)),
   )
-  return downsample([...hours, ...individual])
+  return downsample([...aggregates, ...individual])
 }
 
 /**

@@ -1,10 +1,10 @@
 import { checkArgument, is } from '@stratakv/core'
 import type { Profile } from 'pprof-format'
-import { type CodeFunction, toCodeFunction } from './frame-kind.ts'
+import { type FunctionInfo, toFunctionInfo } from './frame-kind.ts'
 import { framesOf } from './profile-merge.ts'
 
 /** A function on one call path from the root. */
-export interface StackNode extends CodeFunction {
+export interface StackNode extends FunctionInfo {
   /** Value of the samples in which this function itself was running. */
   readonly self: number
   /** Value including all callees. */
@@ -21,7 +21,7 @@ export interface StackTree {
   readonly sampleValue: number
 }
 
-interface MutableNode extends CodeFunction {
+interface MutableNode extends FunctionInfo {
   self: number
   total: number
   readonly callees: Map<string, MutableNode>
@@ -33,9 +33,9 @@ export const stackTreeCheck = is.having<StackTree>({ root: is.anyObject, sampleV
  * Identifies a function by name and file but not line, so that the key stays the same when lines are added above the
  * function.
  */
-export function functionKey(codeFunction: Pick<CodeFunction, 'name' | 'file'>): string {
-  checkArgument('functionInfo', codeFunction, is.anyObject)
-  const { name, file } = codeFunction
+export function functionKey(functionInfo: Pick<FunctionInfo, 'name' | 'file'>): string {
+  checkArgument('functionInfo', functionInfo, is.anyObject)
+  const { name, file } = functionInfo
   return `${name}\n${file}`
 }
 
@@ -53,19 +53,19 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
   const { strings } = profile.stringTable
   const root: MutableNode = { name: '', file: '', kind: 'native', self: 0, total: 0, callees: new Map() }
   const tree = { root, sampleValue: Number(profile.period) / divisor }
-  const position = profile.sampleType.findIndex((sampleType) => strings[Number(sampleType.type)] === type)
-  if (position < 0) return tree
+  const typeIndex = profile.sampleType.findIndex((sampleType) => strings[Number(sampleType.type)] === type)
+  if (typeIndex < 0) return tree
   const functions = new Map(
     Array.from(framesOf(profile), ([id, frames]) => [
       id,
       frames.map((frame) => {
-        const codeFunction = toCodeFunction(frame)
-        return { codeFunction, key: functionKey(codeFunction) }
+        const functionInfo = toFunctionInfo(frame)
+        return { codeFunction: functionInfo, key: functionKey(functionInfo) }
       }),
     ]),
   )
   for (const { locationId, value: values } of profile.sample) {
-    const value = Number(values[position] ?? 0) / divisor
+    const value = Number(values[typeIndex] ?? 0) / divisor
     if (value === 0) continue
     let node = root
     node.total += value
@@ -95,8 +95,8 @@ export function collapsedStacks(tree: StackTree): string {
   const lines: string[] = []
   const visit = (node: StackNode, callers: string) => {
     for (const callee of node.callees.values()) {
-      const position = callee.file === '' ? '' : ` (${callee.file})`
-      const stack = `${callers}${callers === '' ? '' : ';'}${`${callee.name}${position}`.replaceAll(/[;\n]/g, ' ')}`
+      const fileSuffix = callee.file === '' ? '' : ` (${callee.file})`
+      const stack = `${callers}${callers === '' ? '' : ';'}${`${callee.name}${fileSuffix}`.replaceAll(/[;\n]/g, ' ')}`
       if (Math.round(callee.self) > 0) lines.push(`${stack} ${Math.round(callee.self)}\n`)
       visit(callee, stack)
     }

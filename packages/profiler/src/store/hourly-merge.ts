@@ -9,7 +9,7 @@ export const hourMs = 3_600_000
 const gracePeriodMs = 5 * 60_000
 
 /** A thread and an hour whose profiles can be merged. */
-export interface MergeableHour {
+export interface ThreadHour {
   readonly thread: string
   /** Unix milliseconds. */
   readonly beginMs: number
@@ -25,12 +25,12 @@ export interface MergeableHour {
 export function oldestMergeableHour(
   entries: readonly ProfileEntry[],
   now: number,
-  last?: MergeableHour,
-): MergeableHour | undefined {
+  last?: ThreadHour,
+): ThreadHour | undefined {
   const hourOf = ({ thread, unixMs }: ProfileEntry) => ({ thread, beginMs: Math.floor(unixMs / hourMs) * hourMs })
-  const isAfter = (left: MergeableHour, right: MergeableHour) =>
+  const isAfter = (left: ThreadHour, right: ThreadHour) =>
     left.beginMs > right.beginMs || (left.beginMs === right.beginMs && left.thread > right.thread)
-  const keyOf = ({ thread, beginMs }: MergeableHour) => `${beginMs} ${thread}`
+  const keyOf = ({ thread, beginMs }: ThreadHour) => `${beginMs} ${thread}`
   const profiles = entries.filter(({ kind }) => kind === 'cpu')
   const merged = new Set(
     profiles.filter(({ durationMs }) => durationMs === hourMs).map((entry) => keyOf(hourOf(entry))),
@@ -40,7 +40,7 @@ export function oldestMergeableHour(
     .map(hourOf)
     .filter((hour) => hour.beginMs + hourMs + gracePeriodMs <= now && !merged.has(keyOf(hour)))
     .filter((hour) => last === undefined || isAfter(hour, last))
-    .reduce<MergeableHour | undefined>(
+    .reduce<ThreadHour | undefined>(
       (first, hour) => (first === undefined || isAfter(first, hour) ? hour : first),
       undefined,
     )
@@ -57,13 +57,13 @@ export function oldestMergeableHour(
 export async function mergeOldestHour(
   store: ProfileStore,
   now: number,
-  last?: MergeableHour,
-): Promise<MergeableHour | undefined> {
+  last?: ThreadHour,
+): Promise<ThreadHour | undefined> {
   const entries = store.list({ kind: 'cpu', ...(last && { from: last.beginMs }) })
   const hour = oldestMergeableHour(entries, now, last)
   if (hour === undefined) return last
   const { thread, beginMs } = hour
-  const { merge, count } = await mergeStoredProfiles(
+  const { merger, count } = await mergeStoredProfiles(
     store,
     store.list({ kind: 'cpu', thread, from: beginMs, to: beginMs + hourMs }),
   )
@@ -76,7 +76,7 @@ export async function mergeOldestHour(
       'merged',
     )
   } else {
-    await store.put({ ...entry, state: 'finished' }, await encodeParts(merge.parts()), 'merged')
+    await store.put({ ...entry, state: 'finished' }, await encodeParts(merger.parts()), 'merged')
   }
   return hour
 }

@@ -1,6 +1,6 @@
 import { type Clock, type FileSystem, type Instant, StrataError } from '@stratakv/core'
 import type { MergeQuery, ProfileEntry, ProfileQuery, Profiles } from '../profile.ts'
-import { expiredSegments, type RetentionLimits, type SegmentInfo } from './retention.ts'
+import { type RetentionLimits, type SegmentInfo, segmentsToDelete } from './retention.ts'
 import { parseSegmentName, Segment, segmentLocation } from './segment.ts'
 import { coveringEntries, mergeTimeRange } from './stored-merge.ts'
 
@@ -66,14 +66,14 @@ export class ProfileStore implements Profiles {
   }
 
   list({ from = 0, to = Number.POSITIVE_INFINITY, kind, thread }: ProfileQuery = {}): readonly ProfileEntry[] {
-    const found: ProfileEntry[] = []
+    const matches: ProfileEntry[] = []
     for (const { entries } of this.#segments) {
       for (const { entry } of entries) {
         if (entry.unixMs < from || entry.unixMs >= to) continue
-        if ((kind ?? entry.kind) === entry.kind && (thread ?? entry.thread) === entry.thread) found.push(entry)
+        if ((kind ?? entry.kind) === entry.kind && (thread ?? entry.thread) === entry.thread) matches.push(entry)
       }
     }
-    return found.sort((left, right) => right.unixMs - left.unixMs)
+    return matches.sort((left, right) => right.unixMs - left.unixMs)
   }
 
   async read(target: Pick<ProfileEntry, 'kind' | 'thread' | 'unixMs' | 'durationMs'>): Promise<Uint8Array | undefined> {
@@ -152,7 +152,7 @@ export class ProfileStore implements Profiles {
     const { fileSystem: fs, clock } = this.#deps
     const { directory, minFreeBytes } = this.#options
     const { availableBytes } = await fs.diskSpace(directory)
-    const expired = new Set(expiredSegments(this.#segments, this.#options, clock.unixMs(), availableBytes))
+    const expired = new Set(segmentsToDelete(this.#segments, this.#options, clock.unixMs(), availableBytes))
     this.#segments = this.#segments.filter((segment) => !expired.has(segment))
     for (const { path } of expired) await fs.removeDirectory(path)
     if (availableBytes >= minFreeBytes) return undefined

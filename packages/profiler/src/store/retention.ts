@@ -31,7 +31,7 @@ const maxMergedShare = 1 / 3
  * @param now Unix milliseconds
  * @param availableBytes free disk space
  */
-export function expiredSegments<S extends SegmentInfo>(
+export function segmentsToDelete<S extends SegmentInfo>(
   segments: readonly S[],
   limits: RetentionLimits,
   now: number,
@@ -44,9 +44,9 @@ export function expiredSegments<S extends SegmentInfo>(
     oldestFirst.filter((segment) => segment.tier === tier && !expired.has(segment))
   const totalBytes = (list: readonly S[]) => list.reduce((sum, { byteCount }) => sum + byteCount, 0)
 
-  const expireUntil = (list: readonly S[], isEnough: () => boolean) => {
+  const expireUntil = (list: readonly S[], isLimitMet: () => boolean) => {
     for (const segment of list) {
-      if (isEnough()) return
+      if (isLimitMet()) return
       expired.add(segment)
     }
   }

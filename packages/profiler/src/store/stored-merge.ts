@@ -11,16 +11,16 @@ import { coveringProfiles, snapshotProfiles } from '../stacks/profile-selection.
 export async function mergeStoredProfiles(
   profiles: Pick<Profiles, 'read'>,
   entries: readonly ProfileEntry[],
-): Promise<{ readonly merge: ProfileMerger; readonly count: number }> {
-  const merge = new ProfileMerger()
+): Promise<{ readonly merger: ProfileMerger; readonly count: number }> {
+  const merger = new ProfileMerger()
   let count = 0
   for (const entry of entries) {
     const data = entry.state === 'finished' ? await profiles.read(entry) : undefined
     if (data === undefined) continue
-    merge.add(await decodeProfile(data))
+    merger.add(await decodeProfile(data))
     count++
   }
-  return { merge, count }
+  return { merger, count }
 }
 
 /**
@@ -44,7 +44,7 @@ export async function mergeTimeRange(
   profiles: Pick<Profiles, 'list' | 'read'>,
   query: MergeQuery,
 ): Promise<Uint8Array | undefined> {
-  const { merge, count } = await mergeStoredProfiles(profiles, coveringEntries(profiles, query))
+  const { merger, count } = await mergeStoredProfiles(profiles, coveringEntries(profiles, query))
   // Heap snapshots are averaged rather than summed.
-  return count === 0 ? undefined : encodeParts(merge.parts(query.kind === 'cpu' ? 1 : count))
+  return count === 0 ? undefined : encodeParts(merger.parts(query.kind === 'cpu' ? 1 : count))
 }

@@ -10,7 +10,7 @@ import {
   ProfileBuilder,
   type StackNode,
   stackTree,
-  toCodeFunction,
+  toFunctionInfo,
 } from '@stratakv/profiler/stacks'
 import { describe, expect, it } from 'vitest'
 
@@ -149,7 +149,7 @@ it('merging commutes with building a tree', () => {
 })
 
 it('WebAssembly and native functions get readable names', () => {
-  const named = (name: string, file = '') => Object.values(toCodeFunction({ name, file }))
+  const named = (name: string, file = '') => Object.values(toFunctionInfo({ name, file }))
   expect(named('(garbage collector)')).toEqual(['garbage collector', '', 'native'])
   expect(named('js-to-wasm:i:i')).toEqual(named('js-to-wasm:ii:'))
   expect(named('crc32', 'wasm://wasm/0a1b')).toEqual(['crc32', 'WebAssembly', 'wasm'])

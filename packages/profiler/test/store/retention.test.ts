@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { expiredSegments, type RetentionLimits, type SegmentInfo } from '../../src/store/retention.ts'
+import { type RetentionLimits, type SegmentInfo, segmentsToDelete } from '../../src/store/retention.ts'
 
 const hour = 3_600_000
 const limits: RetentionLimits = {
@@ -20,11 +20,11 @@ const expiredAt = (
   changed: Partial<RetentionLimits> = {},
   free = 100,
 ) =>
-  expiredSegments(segments, { ...limits, ...changed }, nowHour * hour, free).map(
+  segmentsToDelete(segments, { ...limits, ...changed }, nowHour * hour, free).map(
     ({ tier, endMs }) => `${tier} ${endMs / hour}`,
   )
 
-describe('expiredSegments', () => {
+describe('segmentsToDelete', () => {
   it('deletes nothing that is within the limits', () => {
     expect(expiredAt(4, [segment('recent', 2), segment('recent', 4), segment('merged', 2)])).toEqual([])
   })

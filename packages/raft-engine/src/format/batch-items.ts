@@ -1,7 +1,7 @@
 import { type LogIndex, maxVarintBytes, putVarint, type RegionId } from '@stratakv/core'
 import { commandTypes, itemTypes, keyOperations } from './log-items.ts'
 
-const minBytes = 4096
+const initialCapacityBytes = 4096
 /** Buffers up to this size are reused for the next batch. */
 const maxRetainedBytes = 1024 * 1024
 /** Maximum size of an item's header: region id, type and two varints. */
@@ -9,7 +9,7 @@ const maxItemHeaderBytes = 3 * maxVarintBytes + 2
 
 /** The encoded items of a batch that is being assembled. In the batch they follow the entries. */
 export class BatchItems {
-  #bytes = new Uint8Array(minBytes)
+  #bytes = new Uint8Array(initialCapacityBytes)
   #length = 0
   #count = 0
 
@@ -22,7 +22,7 @@ export class BatchItems {
   }
 
   clear(): void {
-    if (this.#bytes.length > maxRetainedBytes) this.#bytes = new Uint8Array(minBytes)
+    if (this.#bytes.length > maxRetainedBytes) this.#bytes = new Uint8Array(initialCapacityBytes)
     this.#length = 0
     this.#count = 0
   }
@@ -34,14 +34,14 @@ export class BatchItems {
   /**
    * Upper bound on the size of an item with `count` entries. End offsets are below 2^31, so each needs at most 5 bytes.
    */
-  static maxEntriesBytes(count: number): number {
+  static maxEntriesItemBytes(count: number): number {
     return maxItemHeaderBytes + 5 * count
   }
 
   /** `begin` is the offset of the first payload in the batch's uncompressed entries. */
   addEntries(regionId: RegionId, firstIndex: LogIndex, payloads: readonly Uint8Array[], begin: number): void {
-    const bytes = this.#reserve(BatchItems.maxEntriesBytes(payloads.length))
-    let at = this.#start(bytes, regionId, itemTypes.entries)
+    const bytes = this.#reserve(BatchItems.maxEntriesItemBytes(payloads.length))
+    let at = this.#beginItem(bytes, regionId, itemTypes.entries)
     at = putVarint(bytes, at, payloads.length)
     at = putVarint(bytes, at, firstIndex)
     let end = begin
@@ -49,21 +49,21 @@ export class BatchItems {
       end += payload.length
       at = putVarint(bytes, at, end)
     }
-    this.#finish(at)
+    this.#endItem(at)
   }
 
   addClean(regionId: RegionId): void {
     const bytes = this.#reserve(maxItemHeaderBytes)
-    const at = this.#start(bytes, regionId, itemTypes.command)
+    const at = this.#beginItem(bytes, regionId, itemTypes.command)
     bytes[at] = commandTypes.clean
-    this.#finish(at + 1)
+    this.#endItem(at + 1)
   }
 
   addCompact(regionId: RegionId, index: LogIndex): void {
     const bytes = this.#reserve(maxItemHeaderBytes)
-    const at = this.#start(bytes, regionId, itemTypes.command)
+    const at = this.#beginItem(bytes, regionId, itemTypes.command)
     bytes[at] = commandTypes.compact
-    this.#finish(putVarint(bytes, at + 1, index))
+    this.#endItem(putVarint(bytes, at + 1, index))
   }
 
   static maxKeyValueBytes(key: Uint8Array, value: Uint8Array | undefined): number {
@@ -73,7 +73,7 @@ export class BatchItems {
   /** Adds a put, or a delete if `value` is undefined. */
   addKeyValue(regionId: RegionId, key: Uint8Array, value: Uint8Array | undefined): void {
     const bytes = this.#reserve(BatchItems.maxKeyValueBytes(key, value))
-    let at = this.#start(bytes, regionId, itemTypes.keyValue)
+    let at = this.#beginItem(bytes, regionId, itemTypes.keyValue)
     bytes[at++] = value === undefined ? keyOperations.delete : keyOperations.put
     at = putVarint(bytes, at, key.length)
     bytes.set(key, at)
@@ -83,16 +83,16 @@ export class BatchItems {
       bytes.set(value, at)
       at += value.length
     }
-    this.#finish(at)
+    this.#endItem(at)
   }
 
-  #start(bytes: Uint8Array, regionId: RegionId, type: number): number {
+  #beginItem(bytes: Uint8Array, regionId: RegionId, type: number): number {
     const at = putVarint(bytes, this.#length, regionId)
     bytes[at] = type
     return at + 1
   }
 
-  #finish(at: number): void {
+  #endItem(at: number): void {
     this.#length = at
     this.#count++
   }

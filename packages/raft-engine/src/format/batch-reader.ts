@@ -13,18 +13,18 @@ import { commandTypes, itemTypes, keyOperations, type LogItemVisitor } from './l
 
 /** Size of the uncompressed-length prefix of an LZ4 block. */
 const rawLengthBytes = 4
-const minEndsCount = 64
+const initialEndOffsetCapacity = 64
 /** Maximum length of the end-offset array that is kept for reuse by the next batch. */
-const maxRetainedEnds = 1 << 16
+const maxRetainedEndOffsets = 1 << 16
 
 /** Reads the items of one batch at a time. */
 export class BatchReader {
   readonly #checksum: Checksum
   readonly #cursor = new VarintCursor()
-  #ends = new Uint32Array(minEndsCount)
+  #endOffsets = new Uint32Array(initialEndOffsetCapacity)
   /** End offset of the last decoded entry within the batch's uncompressed entries. */
   #entriesEnd = 0
-  #spanBegin = 0
+  #byteStringStart = 0
 
   constructor(checksum: Checksum) {
     this.#checksum = checksum
@@ -52,7 +52,7 @@ export class BatchReader {
     if (stored !== computed) return checksumMismatch('items', itemsEnd, stored, computed)
     const error = this.#decodeItems(footer, itemsEnd, maxEntriesBytes, undefined)
     if (error === undefined) this.#decodeItems(footer, itemsEnd, maxEntriesBytes, visitor)
-    if (this.#ends.length > maxRetainedEnds) this.#ends = new Uint32Array(minEndsCount)
+    if (this.#endOffsets.length > maxRetainedEndOffsets) this.#endOffsets = new Uint32Array(initialEndOffsetCapacity)
     // Do not keep a reference to the footer.
     this.#cursor.reset(emptyBytes, 0, 0)
     return error
@@ -116,8 +116,9 @@ export class BatchReader {
     }
     // Each end offset occupies at least one byte, which bounds the allocation that a corrupt count can cause.
     if (count > cursor.end - cursor.at) return this.#truncatedError(`the end offsets of ${count} entries`)
-    if (count > this.#ends.length) this.#ends = new Uint32Array(Math.max(count, this.#ends.length * 2))
-    const ends = this.#ends
+    if (count > this.#endOffsets.length)
+      this.#endOffsets = new Uint32Array(Math.max(count, this.#endOffsets.length * 2))
+    const ends = this.#endOffsets
     const begin = this.#entriesEnd
     let previous = begin
     for (let entry = 0; entry < count; entry++) {
@@ -164,7 +165,7 @@ export class BatchReader {
     const cursor = this.#cursor
     const keyError = this.#skipBytes('a key')
     if (keyError !== undefined) return keyError
-    const keyBegin = this.#spanBegin
+    const keyBegin = this.#byteStringStart
     const keyEnd = cursor.at
     if (operation === keyOperations.delete) {
       visitor?.delete(regionId, cursor.bytes.subarray(keyBegin, keyEnd))
@@ -172,7 +173,11 @@ export class BatchReader {
     }
     const valueError = this.#skipBytes('a value')
     if (valueError !== undefined) return valueError
-    visitor?.put(regionId, cursor.bytes.subarray(keyBegin, keyEnd), cursor.bytes.subarray(this.#spanBegin, cursor.at))
+    visitor?.put(
+      regionId,
+      cursor.bytes.subarray(keyBegin, keyEnd),
+      cursor.bytes.subarray(this.#byteStringStart, cursor.at),
+    )
     return undefined
   }
 
@@ -182,7 +187,7 @@ export class BatchReader {
     const length = cursor.next()
     if (length < 0) return this.#varintError(length, 'length', `the length of ${what}`)
     if (length > cursor.end - cursor.at) return this.#truncatedError(`${what} of ${length} bytes`)
-    this.#spanBegin = cursor.at
+    this.#byteStringStart = cursor.at
     cursor.at += length
     return undefined
   }
@@ -193,9 +198,9 @@ export class BatchReader {
     return cursor.at < cursor.end ? cursor.bytes[cursor.at++]! : -1
   }
 
-  #varintError(result: number, whenUnsafe: BatchDecodeErrorKind, what: string): BatchDecodeError {
+  #varintError(result: number, unsafeIntegerKind: BatchDecodeErrorKind, what: string): BatchDecodeError {
     if (result === varintOverflow) return this.#createError('varint', `${what} exceeds 64 bits`)
-    if (result === varintUnsafe) return this.#createError(whenUnsafe, `${what} exceeds 2^53 - 1`)
+    if (result === varintUnsafe) return this.#createError(unsafeIntegerKind, `${what} exceeds 2^53 - 1`)
     return this.#truncatedError(what)
   }
 

@@ -79,7 +79,7 @@ export class LogBatchWriter {
   readonly #items = new BatchItems()
   #kernels: Kernels
   /** Start of the batch that is being assembled. */
-  #begin: number
+  #batchStart: number
   #entriesBytes = 0
   #isOpen = false
 
@@ -87,7 +87,7 @@ export class LogBatchWriter {
     this.#deps = deps
     this.#options = options
     this.#kernels = deps.createKernels()
-    this.#begin = this.#kernels.arenaStart
+    this.#batchStart = this.#kernels.arenaStart
   }
 
   /** Size of the uncompressed entries in the batch that is being assembled. */
@@ -101,7 +101,7 @@ export class LogBatchWriter {
 
   /** Total size of the sealed batches. */
   get sealedBytes(): number {
-    return this.#begin - this.#kernels.arenaStart
+    return this.#batchStart - this.#kernels.arenaStart
   }
 
   /** Size of the writer's memory. */
@@ -131,9 +131,9 @@ export class LogBatchWriter {
     if (entriesBytes > maxBatchEntriesBytes) {
       throw new RaftLogBatchTooLargeError(entriesBytes, maxBatchEntriesBytes)
     }
-    const memory = this.#reserve(entriesBytes, BatchItems.maxEntriesBytes(payloads.length))
+    const memory = this.#reserve(entriesBytes, BatchItems.maxEntriesItemBytes(payloads.length))
     this.#items.addEntries(regionId, firstIndex, payloads, this.#entriesBytes)
-    let at = this.#begin + batchHeaderBytes + this.#entriesBytes
+    let at = this.#batchStart + batchHeaderBytes + this.#entriesBytes
     for (const payload of payloads) {
       memory.set(payload, at)
       at += payload.length
@@ -155,14 +155,14 @@ export class LogBatchWriter {
   addCompact(regionId: RegionId, index: LogIndex): void {
     this.#assertOpen(regionId)
     assert(isIndex(index), 'indexes are safe integers')
-    this.#reserve(this.#entriesBytes, BatchItems.maxEntriesBytes(0))
+    this.#reserve(this.#entriesBytes, BatchItems.maxEntriesItemBytes(0))
     this.#items.addCompact(regionId, index)
   }
 
   /** Adds a command that drops a region with its entries and values. @throws RaftLogBatchTooLargeError */
   addClean(regionId: RegionId): void {
     this.#assertOpen(regionId)
-    this.#reserve(this.#entriesBytes, BatchItems.maxEntriesBytes(0))
+    this.#reserve(this.#entriesBytes, BatchItems.maxEntriesItemBytes(0))
     this.#items.addClean(regionId)
   }
 
@@ -175,7 +175,7 @@ export class LogBatchWriter {
     assert(this.#isOpen, 'begin() must be called before seal()')
     assert(this.#items.count > 0, 'a batch must have at least one item')
     this.#isOpen = false
-    const offset = this.#begin
+    const offset = this.#batchStart
     const itemCount = this.#items.count
     const entriesBytes = this.#entriesBytes
     const compressedBytes = this.#compress(offset + batchHeaderBytes, entriesBytes)
@@ -197,7 +197,7 @@ export class LogBatchWriter {
     at += batchChecksumBytes
     const totalBytes = at - offset
     putHeader(memory, offset, totalBytes, compressionTypes[compression], footerOffset)
-    this.#begin = at
+    this.#batchStart = at
     this.#items.clear()
     this.#entriesBytes = 0
     return {
@@ -228,7 +228,7 @@ export class LogBatchWriter {
   /** Returns a view of sealed batches for writing to a file. It is detached if a later `add` grows the memory. */
   bytes(offset: number, lengthBytes: number): Uint8Array {
     assert(
-      offset >= this.#kernels.arenaStart && offset + lengthBytes <= this.#begin,
+      offset >= this.#kernels.arenaStart && offset + lengthBytes <= this.#batchStart,
       'range must be within the sealed batches',
     )
     return this.#kernels.view().subarray(offset, offset + lengthBytes)
@@ -238,7 +238,7 @@ export class LogBatchWriter {
   reset(): void {
     // WASM memory cannot shrink, so the instance is replaced.
     if (this.memoryBytes > maxRetainedMemoryBytes) this.#kernels = this.#deps.createKernels()
-    this.#begin = this.#kernels.arenaStart
+    this.#batchStart = this.#kernels.arenaStart
     this.#items.clear()
     this.#entriesBytes = 0
     this.#isOpen = false
@@ -260,8 +260,8 @@ export class LogBatchWriter {
    * `seal` need not allocate.
    */
   #reserve(entriesBytes: number, itemBytes: number): Uint8Array {
-    const items = maxVarintBytes + this.#items.lengthBytes + itemBytes
-    const end = this.#begin + batchHeaderBytes + entriesBytes + items + 2 * batchChecksumBytes
+    const footerBytes = maxVarintBytes + this.#items.lengthBytes + itemBytes
+    const end = this.#batchStart + batchHeaderBytes + entriesBytes + footerBytes + 2 * batchChecksumBytes
     const memory = this.#kernels.view()
     if (end <= memory.length) return memory
     try {

@@ -31,20 +31,20 @@ export interface HeaderDecodeError {
 }
 
 const magic = new TextEncoder().encode('RAFT-LOG-FILE-HEADER-9986AB3E47F320B394C8E84916EB0ED5')
-const lengthBytes = { 1: magic.length + 8, 2: magic.length + 16 } as const
+const headerBytesByVersion = { 1: magic.length + 8, 2: magic.length + 16 } as const
 
 /** Size of the longest header. Reading this many bytes from the start of a file is always enough. */
-export const maxFileHeaderBytes = lengthBytes[2]
+export const maxFileHeaderBytes = headerBytesByVersion[2]
 
 export function fileHeaderBytes(version: FormatVersion): number {
-  return lengthBytes[version]
+  return headerBytesByVersion[version]
 }
 
 export const formatVersionCheck = is.oneOf(2, 1)
 
 export function encodeFileHeader(version: FormatVersion): Uint8Array {
   checkArgument('version', version, formatVersionCheck)
-  const header = new Uint8Array(lengthBytes[version])
+  const header = new Uint8Array(headerBytesByVersion[version])
   header.set(magic)
   // The version is big-endian, unlike the checksums. In version 2 an alignment of 0 follows.
   header[magic.length + 7] = version
@@ -57,15 +57,15 @@ export function decodeFileHeader(bytes: Uint8Array): FileHeader | HeaderDecodeEr
   for (let at = 0; at < Math.min(bytes.length, magic.length); at++) {
     if (bytes[at] !== magic[at]) return { errorKind: 'magic', detail: `magic number mismatch at byte ${at}` }
   }
-  if (bytes.length < lengthBytes[1]) return truncatedHeader(bytes, lengthBytes[1])
+  if (bytes.length < headerBytesByVersion[1]) return truncatedHeader(bytes, headerBytesByVersion[1])
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   const version = view.getBigUint64(magic.length)
   if (version !== 1n && version !== 2n) return { errorKind: 'version', detail: `unknown format version ${version}` }
-  if (version === 1n) return { version: 1, lengthBytes: lengthBytes[1], alignmentBytes: 0 }
-  if (bytes.length < lengthBytes[2]) return truncatedHeader(bytes, lengthBytes[2])
+  if (version === 1n) return { version: 1, lengthBytes: headerBytesByVersion[1], alignmentBytes: 0 }
+  if (bytes.length < headerBytesByVersion[2]) return truncatedHeader(bytes, headerBytesByVersion[2])
   const alignment = view.getBigUint64(magic.length + 8)
   if (alignment > Number.MAX_SAFE_INTEGER) return { errorKind: 'alignment', detail: `invalid alignment ${alignment}` }
-  return { version: 2, lengthBytes: lengthBytes[2], alignmentBytes: Number(alignment) }
+  return { version: 2, lengthBytes: headerBytesByVersion[2], alignmentBytes: Number(alignment) }
 }
 
 function truncatedHeader(bytes: Uint8Array, needed: number): HeaderDecodeError {

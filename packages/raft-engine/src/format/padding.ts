@@ -9,9 +9,9 @@
  */
 export function paddingEnd(offset: number, alignmentBytes: number): number | undefined {
   if (alignmentBytes === 0) return undefined
-  const rest = offset % alignmentBytes
-  if (rest === 0) return undefined
-  const end = offset - rest + alignmentBytes
+  const remainder = offset % alignmentBytes
+  if (remainder === 0) return undefined
+  const end = offset - remainder + alignmentBytes
   return Number.isSafeInteger(end) ? end : undefined
 }
 

@@ -43,7 +43,7 @@ const maxGroupBytes = MiB(4)
  * up to this maximum.
  */
 const maxReadCount = 1024
-const limitedReadCount = 16
+const initialReadCount = 16
 
 export interface KvRaftLogDeps {
   /**
@@ -105,13 +105,13 @@ class KvRaftLog implements RaftLogEngine {
    * its own write.
    */
   readonly #pendingWrites: PendingWrite[] = []
-  #running: Promise<void> | undefined
+  #writeLoop: Promise<void> | undefined
   /** Readers use this snapshot while a write that overwrites data is in flight. */
   #readSnapshot: SharedSnapshot | undefined
   /** The size that the engine last reported, plus what was written since. */
   #usedBytes: number
   #purging = false
-  #poison: unknown
+  #fatalError: unknown
   #closing: Promise<void> | undefined
 
   constructor(
@@ -135,12 +135,12 @@ class KvRaftLog implements RaftLogEngine {
       return Promise.reject(error)
     }
     if (this.#closing !== undefined) return Promise.reject(new ClosedError('Raft log'))
-    const settled = new Promise<number>((resolve, reject) => {
+    const promise = new Promise<number>((resolve, reject) => {
       this.#pendingWrites.push({ changes, sync: options.sync, resolve, reject })
     })
     // Starting in a microtask lets all writes of the current tick share a batch.
-    this.#running ??= Promise.resolve().then(() => this.#run())
-    return settled
+    this.#writeLoop ??= Promise.resolve().then(() => this.#runWriteLoop())
+    return promise
   }
 
   async sync(): Promise<void> {
@@ -194,7 +194,7 @@ class KvRaftLog implements RaftLogEngine {
     if (log === undefined || countEntries(log) === 0) throw new RaftLogUnavailableError(regionId, from, undefined)
     if (from < log.firstIndex) throw new RaftLogCompactedError(regionId, from, log.firstIndex)
     if (to > log.endIndex) throw new RaftLogUnavailableError(regionId, log.endIndex, log.endIndex - 1)
-    const readCount = maxBytes === undefined ? maxReadCount : limitedReadCount
+    const readCount = maxBytes === undefined ? maxReadCount : initialReadCount
     if (to - from > readCount) return this.#readInChunks(regionId, from, to, readCount, maxBytes)
     const payloads = this.#read(this.#readSnapshot?.reader ?? this.#engine, regionId, from, to - from)
     return maxBytes === undefined ? payloads : chain(payloads, (all) => all.slice(0, countWithinLimit(all, maxBytes)))
@@ -265,18 +265,18 @@ class KvRaftLog implements RaftLogEngine {
   }
 
   async #close(): Promise<void> {
-    while (this.#running !== undefined) await this.#running
+    while (this.#writeLoop !== undefined) await this.#writeLoop
     try {
-      if (this.#poison === undefined && this.supports.durable) await this.#engine.syncWal()
+      if (this.#fatalError === undefined && this.supports.durable) await this.#engine.syncWal()
     } finally {
       this.#readSnapshot?.release()
       await this.#engine.close()
     }
   }
 
-  async #run(): Promise<void> {
+  async #runWriteLoop(): Promise<void> {
     while (this.#pendingWrites.length > 0) await this.#writeGroup()
-    this.#running = undefined
+    this.#writeLoop = undefined
   }
 
   async #writeGroup(): Promise<void> {
@@ -285,7 +285,7 @@ class KvRaftLog implements RaftLogEngine {
     while (this.#pendingWrites.length > 0 && plan.byteCount < maxGroupBytes) {
       const write = this.#pendingWrites.shift()!
       try {
-        if (this.#poison !== undefined) throw new RaftLogPoisonedError({ cause: this.#poison })
+        if (this.#fatalError !== undefined) throw new RaftLogPoisonedError({ cause: this.#fatalError })
         group.push({ ...write, writtenBytes: plan.add(write.changes) })
       } catch (error) {
         write.reject(error)
@@ -297,7 +297,7 @@ class KvRaftLog implements RaftLogEngine {
       await this.#engine.write(plan.changes, { sync: group.some(({ sync }) => sync) })
     } catch (error) {
       // Keep `#readSnapshot` so that readers see the old state: it is unknown how much of the batch was applied.
-      this.#poison = error
+      this.#fatalError = error
       for (const { reject } of group) reject(this.#translateError(error))
       return
     }
@@ -310,11 +310,12 @@ class KvRaftLog implements RaftLogEngine {
     this.#readSnapshot = undefined
     for (const { resolve, writtenBytes } of group) resolve(writtenBytes)
     try {
-      for (const [regionId, { from, to }] of plan.drops()) await finishCompaction(this.#engine, regionId, from, to)
+      for (const [regionId, { from, to }] of plan.rangeDeletes())
+        await finishCompaction(this.#engine, regionId, from, to)
     } catch (error) {
       // The stored floor (the region's first valid index) still hides the entries that were not deleted, so the log
       // stays correct and only wastes space. Later writes fail, because the engine rejects writes after an error.
-      this.#poison = error
+      this.#fatalError = error
     }
   }
 
@@ -332,14 +333,14 @@ class KvRaftLog implements RaftLogEngine {
       const payloads: Uint8Array[] = []
       let remainingBytes = maxBytes
       for (let at = from, count = firstCount; at < to; count = Math.min(count * 4, maxReadCount)) {
-        const part = await this.#read(shared.reader, regionId, at, Math.min(count, to - at))
-        const fitting = countWithinLimit(part, remainingBytes, { includeFirst: at === from })
-        for (let index = 0; index < fitting; index++) {
-          payloads.push(part[index]!)
-          remainingBytes -= part[index]!.length
+        const chunk = await this.#read(shared.reader, regionId, at, Math.min(count, to - at))
+        const countInLimit = countWithinLimit(chunk, remainingBytes, { includeFirst: at === from })
+        for (let index = 0; index < countInLimit; index++) {
+          payloads.push(chunk[index]!)
+          remainingBytes -= chunk[index]!.length
         }
-        if (fitting < part.length) break
-        at += part.length
+        if (countInLimit < chunk.length) break
+        at += chunk.length
       }
       return payloads
     } finally {
@@ -412,10 +413,10 @@ function countWithinLimit(
   maxBytes: number,
   { includeFirst }: { readonly includeFirst: boolean } = { includeFirst: true },
 ): number {
-  let takenBytes = 0
-  const stop = payloads.findIndex((payload, at) => {
-    takenBytes += payload.length
-    return takenBytes > maxBytes && !(includeFirst && at === 0)
+  let totalBytes = 0
+  const firstOverLimit = payloads.findIndex((payload, at) => {
+    totalBytes += payload.length
+    return totalBytes > maxBytes && !(includeFirst && at === 0)
   })
-  return stop < 0 ? payloads.length : stop
+  return firstOverLimit < 0 ? payloads.length : firstOverLimit
 }

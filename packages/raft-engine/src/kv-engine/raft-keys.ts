@@ -78,8 +78,8 @@ export function decodeKey(encoded: Uint8Array): RaftKey {
     case valueSuffix: {
       const key = encoded.slice(regionKeyBytes)
       // "R" is always stored under the Raft state key, never under a value key.
-      const isOurs = key.length > 0 && !equalBytes(key, stateKey)
-      return isOurs ? { kind: 'value', regionId, key } : { kind: 'foreign' }
+      const isValid = key.length > 0 && !equalBytes(key, stateKey)
+      return isValid ? { kind: 'value', regionId, key } : { kind: 'foreign' }
     }
     case floorSuffix:
       return encoded.length === regionKeyBytes ? { kind: 'floor', regionId } : { kind: 'foreign' }

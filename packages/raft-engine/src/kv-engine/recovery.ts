@@ -44,7 +44,7 @@ interface RecoveredRegion {
  */
 export async function recoverRegions(engine: KvEngine, name: string): Promise<Map<RegionId, RegionLog>> {
   const logs = new Map<RegionId, RegionLog>()
-  const dropped: { readonly regionId: RegionId; readonly from: LogIndex; readonly floor: LogIndex }[] = []
+  const unfinishedCompactions: { readonly regionId: RegionId; readonly from: LogIndex; readonly floor: LogIndex }[] = []
   const iterator = engine.iterate('raft', {
     lowerBound: raftKeysStart,
     upperBound: raftKeysEnd,
@@ -59,7 +59,8 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
         continue
       }
       const { firstIndex, endIndex, floor, values } = await readRegion(iterator, key, name)
-      if (floor !== undefined) dropped.push({ regionId: key.regionId, from: Math.min(firstIndex, floor), floor })
+      if (floor !== undefined)
+        unfinishedCompactions.push({ regionId: key.regionId, from: Math.min(firstIndex, floor), floor })
       const start = Math.min(Math.max(firstIndex, floor ?? 0), endIndex)
       if (start < endIndex || values.size > 0) logs.set(key.regionId, { firstIndex: start, endIndex, values })
       found = iterator.valid
@@ -67,7 +68,7 @@ export async function recoverRegions(engine: KvEngine, name: string): Promise<Ma
   } finally {
     iterator.close()
   }
-  for (const { regionId, from, floor } of dropped) await finishCompaction(engine, regionId, from, floor)
+  for (const { regionId, from, floor } of unfinishedCompactions) await finishCompaction(engine, regionId, from, floor)
   return logs
 }
 

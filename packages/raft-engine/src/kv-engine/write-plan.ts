@@ -25,7 +25,7 @@ export interface PendingRangeDelete {
 /** A region's state after the planned writes, and the entries to delete after the batch. */
 interface PlannedRegion {
   readonly log: RegionLog | undefined
-  readonly drop: PendingRangeDelete | undefined
+  readonly rangeDelete: PendingRangeDelete | undefined
 }
 
 /** Merges many writes into one engine batch and tracks the resulting region state. Does no I/O. */
@@ -53,8 +53,9 @@ export class WritePlan {
   }
 
   /** Entries to delete after the engine has written the batch. */
-  *drops(): IterableIterator<readonly [RegionId, PendingRangeDelete]> {
-    for (const [regionId, { drop }] of this.#planned) if (drop !== undefined) yield [regionId, drop]
+  *rangeDeletes(): IterableIterator<readonly [RegionId, PendingRangeDelete]> {
+    for (const [regionId, { rangeDelete }] of this.#planned)
+      if (rangeDelete !== undefined) yield [regionId, rangeDelete]
   }
 
   /**
@@ -74,7 +75,7 @@ export class WritePlan {
   }
 
   #lookup(regionId: RegionId): PlannedRegion {
-    return this.#planned.get(regionId) ?? { log: this.#current.get(regionId), drop: undefined }
+    return this.#planned.get(regionId) ?? { log: this.#current.get(regionId), rangeDelete: undefined }
   }
 }
 
@@ -132,16 +133,16 @@ class PlannedWrite {
     const isEmpty = countEntries(log) === 0
     if (!isEmpty && firstIndex < log.firstIndex) throw new RaftLogCompactedError(regionId, firstIndex, log.firstIndex)
     if (!isEmpty && firstIndex > log.endIndex) throw new RaftLogGapError(regionId, firstIndex, log.endIndex)
-    let { drop } = region
-    if (drop !== undefined && firstIndex < drop.to) {
+    let { rangeDelete } = region
+    if (rangeDelete !== undefined && firstIndex < rangeDelete.to) {
       // The new entries overlap compacted entries that are still in the engine. The floor record (the first valid
       // index) would hide the new entries too, so delete the compacted entries and the floor record in this batch.
-      for (let index = drop.from; index < drop.to; index++) this.#delete(entryKey(regionId, index))
+      for (let index = rangeDelete.from; index < rangeDelete.to; index++) this.#delete(entryKey(regionId, index))
       this.#delete(floorKey(regionId))
-      drop = undefined
-    } else if (drop !== undefined && isEmpty) {
+      rangeDelete = undefined
+    } else if (rangeDelete !== undefined && isEmpty) {
       // Keep the floor equal to the first index, so that recovery does not have to search for the first valid entry.
-      drop = this.#putFloor(regionId, drop.from, firstIndex)
+      rangeDelete = this.#putFloor(regionId, rangeDelete.from, firstIndex)
     }
     entries.forEach((entry, at) => void this.#put(entryKey(regionId, firstIndex + at), entry))
     const endIndex = firstIndex + entries.length
@@ -150,7 +151,7 @@ class PlannedWrite {
       this.needsReadSnapshot ||= firstIndex < log.endIndex
     }
     const appended = { ...log, firstIndex: isEmpty ? firstIndex : log.firstIndex, endIndex }
-    this.planned.set(regionId, { log: appended, drop })
+    this.planned.set(regionId, { log: appended, rangeDelete })
   }
 
   /** Drops the entries below `index`, which must not be beyond the end of the log. */
@@ -158,15 +159,15 @@ class PlannedWrite {
     const { log } = region
     if (log === undefined || index <= log.firstIndex) return region
     this.needsReadSnapshot = true
-    let { drop } = region
-    if (drop !== undefined || index - log.firstIndex > this.#maxPointDeletes) {
-      drop = this.#putFloor(regionId, drop?.from ?? log.firstIndex, index)
+    let { rangeDelete } = region
+    if (rangeDelete !== undefined || index - log.firstIndex > this.#maxPointDeletes) {
+      rangeDelete = this.#putFloor(regionId, rangeDelete?.from ?? log.firstIndex, index)
     } else {
       for (let at = log.firstIndex; at < index; at++) this.#delete(entryKey(regionId, at))
     }
-    const dropped = { log: { ...log, firstIndex: index }, drop }
-    this.planned.set(regionId, dropped)
-    return dropped
+    const compacted = { log: { ...log, firstIndex: index }, rangeDelete }
+    this.planned.set(regionId, compacted)
+    return compacted
   }
 
   #putFloor(regionId: RegionId, from: LogIndex, to: LogIndex): PendingRangeDelete {

@@ -26,7 +26,7 @@ export async function findIncompleteGroupBatches(
   files: readonly LogFile[],
 ): Promise<ReadonlySet<string>> {
   const incomplete = new Set<string>()
-  const open = new Map<number, string[]>()
+  const openGroups = new Map<number, string[]>()
   const list = new ItemList()
   for (const file of files.filter(({ queue }) => queue === 'rewrite')) {
     const scan = await LogFileScan.open(deps, file)
@@ -37,22 +37,22 @@ export async function findIncompleteGroupBatches(
         if (batch === undefined) break
         if (marker === undefined) continue
         const id = batchId(file, batch.offset)
-        const parts = open.get(marker.groupId)
+        const parts = openGroups.get(marker.groupId)
         if (marker.part === 'begin') {
           for (const part of parts ?? []) incomplete.add(part)
-          open.set(marker.groupId, [id])
+          openGroups.set(marker.groupId, [id])
         } else if (parts === undefined) {
           incomplete.add(id)
         } else if (marker.part === 'middle') {
           parts.push(id)
         } else {
-          open.delete(marker.groupId)
+          openGroups.delete(marker.groupId)
         }
       }
     } finally {
       await scan.close()
     }
   }
-  for (const parts of open.values()) for (const part of parts) incomplete.add(part)
+  for (const parts of openGroups.values()) for (const part of parts) incomplete.add(part)
   return incomplete
 }

@@ -7,14 +7,14 @@ import type { LogToolContext } from './tool-deps.ts'
 
 /** Creates modified copies of batches: signed for another file, or with different items. */
 export class BatchRewriter {
-  readonly #raw: LogBatchWriter
-  readonly #compressed: LogBatchWriter
+  readonly #uncompressedWriter: LogBatchWriter
+  readonly #lz4Writer: LogBatchWriter
 
   constructor(deps: LogToolContext) {
-    const writer = (compressionThresholdBytes: number) =>
+    const createWriter = (compressionThresholdBytes: number) =>
       new LogBatchWriter(deps, { compressionThresholdBytes, compressionAcceleration: 1 })
-    this.#raw = writer(0)
-    this.#compressed = writer(1)
+    this.#uncompressedWriter = createWriter(0)
+    this.#lz4Writer = createWriter(1)
   }
 
   /**
@@ -34,15 +34,15 @@ export class BatchRewriter {
    */
   assemble(
     items: readonly LogItem[],
-    raw: Uint8Array,
+    entryData: Uint8Array,
     compression: ScannedBatch['header']['compression'],
     version: FormatVersion,
     seq: number,
   ): Uint8Array | undefined {
     if (items.length === 0) return undefined
-    const writer = compression === 'lz4' ? this.#compressed : this.#raw
+    const writer = compression === 'lz4' ? this.#lz4Writer : this.#uncompressedWriter
     writer.begin()
-    for (const item of items) addItem(writer, item, raw)
+    for (const item of items) addItem(writer, item, entryData)
     const sealed = writer.seal()
     writer.sign(sealed, version, seq)
     const bytes = writer.bytes(sealed.offset, sealed.totalBytes).slice()
@@ -51,10 +51,10 @@ export class BatchRewriter {
   }
 }
 
-function addItem(writer: LogBatchWriter, item: LogItem, raw: Uint8Array): void {
+function addItem(writer: LogBatchWriter, item: LogItem, entryData: Uint8Array): void {
   switch (item.type) {
     case 'entries':
-      writer.addEntries(item.regionId, item.firstIndex, slicePayloads(item, raw))
+      writer.addEntries(item.regionId, item.firstIndex, slicePayloads(item, entryData))
       break
     case 'put':
       writer.addPut(item.regionId, item.key, item.value)

@@ -87,18 +87,18 @@ export async function checkLog(deps: LogToolDeps, options: LogToolOptions): Prom
   checkArgument('options', options, logToolOptionsCheck)
   const context = createToolContext(deps)
   const directory = await listLog(context.fs, options.paths)
-  const check = new LogChecker(context, new ToolProgress(options, directory.totalBytes))
-  for (const file of directory.skipped) check.reportSkipped(file)
+  const checker = new LogChecker(context, new ToolProgress(options, directory.totalBytes))
+  for (const file of directory.skipped) checker.reportSkipped(file)
   for (const [position, file] of directory.files.entries()) {
-    await check.file(file, directory.files[position + 1]?.queue !== file.queue)
+    await checker.checkFile(file, directory.files[position + 1]?.queue !== file.queue)
   }
-  return check.report(directory.files.length, directory.totalBytes)
+  return checker.report(directory.files.length, directory.totalBytes)
 }
 
 class LogChecker {
   readonly #deps: LogToolContext
   readonly #progress: ToolProgress
-  readonly #list = new ItemList()
+  readonly #itemList = new ItemList()
   readonly #findings: LogFinding[] = []
   readonly #holes = new Map<RegionId, LogHole>()
   readonly #spans: Record<LogQueue, RegionSpans> = { append: new RegionSpans(), rewrite: new RegionSpans() }
@@ -120,11 +120,11 @@ class LogChecker {
     )
   }
 
-  async file(file: LogFile, isLast: boolean): Promise<void> {
+  async checkFile(file: LogFile, isLast: boolean): Promise<void> {
     const scan = await LogFileScan.open(this.#deps, file)
     try {
       for (;;) {
-        const batch = await scan.next(this.#list)
+        const batch = await scan.next(this.#itemList)
         if (batch === undefined) {
           const resumesAt = await this.#reportScanStop(scan, isLast)
           if (resumesAt === undefined) break
@@ -155,25 +155,25 @@ class LogChecker {
   #checkBatch(scan: LogFileScan, batch: ScannedBatch, isLastBatchOfQueue: boolean): void {
     const { path, queue } = scan.file
     this.#batchCount++
-    const raw = scan.decodeEntries(batch)
-    if ('errorKind' in raw) {
+    const entryData = scan.decodeEntries(batch)
+    if ('errorKind' in entryData) {
       // The last batch of a queue may be a write torn by a crash, which recovery truncates. Corruption in any other
       // batch means data loss.
       const severity = isLastBatchOfQueue ? 'warning' : 'error'
-      this.#addFinding(severity, 'entries', path, batch.offset, raw.detail)
+      this.#addFinding(severity, 'entries', path, batch.offset, entryData.detail)
     }
     const spans = this.#spans[queue]
-    for (const item of this.#list.take()) {
+    for (const item of this.#itemList.take()) {
       if (item.type === 'entries') {
         this.#entryCount += item.count
         const end = item.ends.at(-1)!
-        if (!('errorKind' in raw) && end > raw.length) {
+        if (!('errorKind' in entryData) && end > entryData.length) {
           this.#addFinding(
             'error',
             'entries',
             path,
             batch.offset,
-            `entry ends at offset ${end}, past the block size of ${raw.length}`,
+            `entry ends at offset ${end}, past the block size of ${entryData.length}`,
           )
         }
         // In the rewrite queue a hole is normal: it means that the entries before it were compacted.
@@ -211,7 +211,7 @@ class LogChecker {
       return undefined
     }
     const { offset, error } = stop
-    const restBytes = scan.sizeBytes - offset
+    const remainingBytes = scan.sizeBytes - offset
     const description = `${error.errorKind}: ${error.detail}`
     const tail = await examineTail(this.#deps, scan, offset)
     if (tail.kind === 'batches') {
@@ -224,7 +224,7 @@ class LogChecker {
         'batch',
         path,
         offset,
-        `${description}; the last ${restBytes} bytes are corrupt, and more files follow`,
+        `${description}; the last ${remainingBytes} bytes are corrupt, and more files follow`,
       )
     } else if (tail.kind === 'unreadable') {
       this.#addFinding(
@@ -232,11 +232,11 @@ class LogChecker {
         'tail',
         path,
         offset,
-        `${description}; the last ${restBytes} bytes are not valid batches: recovery truncates them`,
+        `${description}; the last ${remainingBytes} bytes are not valid batches: recovery truncates them`,
       )
     } else {
-      const what = tail.kind === 'zeros' ? 'were never written' : 'are stale data in a recycled file'
-      this.#addFinding('info', 'tail', path, offset, `${restBytes} bytes ${what}`)
+      const explanation = tail.kind === 'zeros' ? 'were never written' : 'are stale data in a recycled file'
+      this.#addFinding('info', 'tail', path, offset, `${remainingBytes} bytes ${explanation}`)
     }
     return undefined
   }

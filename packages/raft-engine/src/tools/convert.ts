@@ -89,30 +89,35 @@ async function convertLocked(context: LogToolContext, options: ConvertOptions): 
   const { target, version } = options
   if ((await fs.stat(target)) !== undefined) throw new FileExistsError(target)
   const { files, totalBytes } = await listLog(fs, options.paths)
-  const conversion = new LogConverter(
+  const converter = new LogConverter(
     context,
     version,
     await findIncompleteGroupBatches(context, version === 1 ? files : []),
   )
-  const part = `${target}.part`
-  await fs.removeDirectory(part)
-  await fs.createDirectory(part)
-  const copied = new ToolProgress(options, totalBytes)
+  const tempDirectory = `${target}.part`
+  await fs.removeDirectory(tempDirectory)
+  await fs.createDirectory(tempDirectory)
+  const copyProgress = new ToolProgress(options, totalBytes)
   let [bytes, batchCount, skippedCount] = [0, 0, 0]
   for (const [position, file] of files.entries()) {
     const isLast = files[position + 1]?.queue !== file.queue
-    const copy = await conversion.copy(file, `${part}/${logFileName(file.queue, file.seq)}`, isLast, copied)
+    const copy = await converter.copy(
+      file,
+      `${tempDirectory}/${logFileName(file.queue, file.seq)}`,
+      isLast,
+      copyProgress,
+    )
     bytes += copy.bytes
     batchCount += copy.batchCount
     skippedCount += copy.skippedCount
   }
-  await fs.syncDirectory(part)
-  const verified = new ToolProgress(options, totalBytes)
+  await fs.syncDirectory(tempDirectory)
+  const verifyProgress = new ToolProgress(options, totalBytes)
   for (const file of files) {
-    const path = `${part}/${logFileName(file.queue, file.seq)}`
-    await conversion.verify(file, { ...file, path }, verified)
+    const path = `${tempDirectory}/${logFileName(file.queue, file.seq)}`
+    await converter.verify(file, { ...file, path }, verifyProgress)
   }
-  await fs.rename(part, target)
+  await fs.rename(tempDirectory, target)
   await fs.syncDirectory(dirName(target))
   return { fileCount: files.length, batchCount, bytes, skippedCount }
 }
@@ -123,7 +128,7 @@ class LogConverter {
   /** Ids of the batches to skip; see `batchId`. */
   readonly #skipped: ReadonlySet<string>
   readonly #rewriter: BatchRewriter
-  readonly #list = new ItemList()
+  readonly #itemList = new ItemList()
 
   constructor(deps: LogToolContext, version: FormatVersion, skipped: ReadonlySet<string>) {
     this.#deps = deps
@@ -163,16 +168,16 @@ class LogConverter {
     let [batchCount, skippedCount] = [0, 0]
     await output.write(encodeFileHeader(this.#version))
     for (;;) {
-      const batch = await scan.next(this.#list)
-      const items = this.#list.take()
+      const batch = await scan.next(this.#itemList)
+      const items = this.#itemList.take()
       if (batch === undefined) return { batchCount, skippedCount }
-      const raw = unwrapEntries(scan.decodeEntries(batch), file.path, batch.offset)
+      const entryData = unwrapEntries(scan.decodeEntries(batch), file.path, batch.offset)
       let copy: Uint8Array | undefined
       if (this.#skipped.has(batchId(file, batch.offset))) {
         skippedCount++
       } else if (this.#version === 1 && findGroupMarker(items) !== undefined) {
         const itemsWithoutMarker = items.filter((item) => decodeGroupMarkerItem(item) === undefined)
-        copy = this.#rewriter.assemble(itemsWithoutMarker, raw, batch.header.compression, this.#version, file.seq)
+        copy = this.#rewriter.assemble(itemsWithoutMarker, entryData, batch.header.compression, this.#version, file.seq)
       } else {
         copy = this.#rewriter.withSignature(batch, scan.signature, signature)
       }
@@ -205,8 +210,8 @@ class LogConverter {
     const scan = await LogFileScan.open(this.#deps, file)
     try {
       for (;;) {
-        const batch = await scan.next(this.#list)
-        const items = this.#list.take()
+        const batch = await scan.next(this.#itemList)
+        const items = this.#itemList.take()
         if (batch === undefined) break
         progress?.update('verify', scan.offset)
         if (isSource && this.#skipped.has(batchId(file, batch.offset))) continue

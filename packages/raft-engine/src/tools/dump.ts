@@ -111,11 +111,18 @@ async function* dumpFile(
       const batch = await scan.next(list)
       if (batch === undefined) break
       const items = list.take().filter(({ regionId }) => regions === undefined || regions.has(regionId))
-      const raw = payloads && items.some(({ type }) => type === 'entries') ? scan.decodeEntries(batch) : undefined
-      if (raw !== undefined && 'errorKind' in raw) {
-        yield { type: 'corruption', path, offset: batch.offset, errorKind: raw.errorKind, detail: raw.detail }
+      const entryData = payloads && items.some(({ type }) => type === 'entries') ? scan.decodeEntries(batch) : undefined
+      if (entryData !== undefined && 'errorKind' in entryData) {
+        yield {
+          type: 'corruption',
+          path,
+          offset: batch.offset,
+          errorKind: entryData.errorKind,
+          detail: entryData.detail,
+        }
       }
-      for (const item of items) yield toDumpRecord(item, path, batch, raw instanceof Uint8Array ? raw : undefined)
+      for (const item of items)
+        yield toDumpRecord(item, path, batch, entryData instanceof Uint8Array ? entryData : undefined)
       progress.update('read', scan.offset)
     }
     const stop = scan.stop!
@@ -133,7 +140,7 @@ async function* dumpFile(
   }
 }
 
-function toDumpRecord(item: LogItem, path: string, batch: ScannedBatch, raw: Uint8Array | undefined): DumpRecord {
+function toDumpRecord(item: LogItem, path: string, batch: ScannedBatch, entryData: Uint8Array | undefined): DumpRecord {
   const location = { path, offset: batch.offset }
   const part = decodeGroupMarkerItem(item)
   if (part !== undefined) return { ...location, type: 'atomic-group', groupId: item.regionId, part }
@@ -149,7 +156,9 @@ function toDumpRecord(item: LogItem, path: string, batch: ScannedBatch, raw: Uin
         count,
         bytes: ends.at(-1)! - begin,
         compression,
-        ...(raw === undefined ? {} : { payloads: slicePayloads(item, raw).map((payload) => new Uint8Array(payload)) }),
+        ...(entryData === undefined
+          ? {}
+          : { payloads: slicePayloads(item, entryData).map((payload) => new Uint8Array(payload)) }),
       }
     }
     case 'put':

@@ -29,20 +29,20 @@ export type FileTail =
 /** Examines the rest of a file, starting at the `offset` where the scan found no batch. */
 export async function examineTail(deps: LogToolContext, scan: LogFileScan, offset: number): Promise<FileTail> {
   const search = new BatchSearch(deps, scan, offset)
-  let isZero = true
+  let isAllZeros = true
   for (let at = offset; at < scan.sizeBytes; at += windowBytes) {
     // Read one extra header length, because a header may straddle the end of the window.
     const window = await scan.read(at, windowBytes + batchHeaderBytes)
     const windowLength = Math.min(windowBytes, window.length)
     for (let position = 0; position < windowLength; position++) {
-      if (window[position] !== 0) isZero = false
+      if (window[position] !== 0) isAllZeros = false
       if (!isPlausibleHeader(window, position)) continue
       const header = decodeBatchHeader(window, position)
       if ('errorKind' in header) continue
       if (await search.isCurrentBatchAt(header, at + position)) return { kind: 'batches', resumesAt: at + position }
     }
   }
-  if (isZero) return { kind: 'zeros' }
+  if (isAllZeros) return { kind: 'zeros' }
   return { kind: search.hasStaleBatch ? 'recycled' : 'unreadable' }
 }
 
@@ -72,8 +72,8 @@ class BatchSearch {
     this.#budgetBytes -= costBytes
     const footer = await this.#scan.readUnbuffered(offset + footerOffset, footerBytes)
     const end = footer.length - batchChecksumBytes
-    const stored = new DataView(footer.buffer, footer.byteOffset).getUint32(end, true)
-    const signature = (stored ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
+    const storedChecksum = new DataView(footer.buffer, footer.byteOffset).getUint32(end, true)
+    const signature = (storedChecksum ^ this.#deps.checksum.crc32(footer.subarray(0, end))) >>> 0
     const isStale = header.version === 2 && signature > 0 && signature < fileSignature
     if (signature !== fileSignature && !isStale) return false
     if (this.#reader.readItems(footer, signature, maxEntriesBytes, noopVisitor) !== undefined) return false

@@ -27,14 +27,14 @@ export {
   type RepairPlan,
   type RepairPlanOptions,
 } from './repair-plan.ts'
-export { parseRepairRule, type RepairCase, type RepairRule, type RepairVerdict } from './repair-rule.ts'
+export { parseRepairRule, type RepairCondition, type RepairRule, type RepairRuleAction } from './repair-rule.ts'
 export {
   checkStressOptions,
   type StressDeps,
   type StressOptions,
   StressOptionsError,
   type StressReport,
-  type StressRoleStats,
+  type StressWorkerStats,
   stressRaftLog,
 } from './stress.ts'
 export type { StressPayloads } from './stress-payloads.ts'

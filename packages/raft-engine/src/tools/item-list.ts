@@ -66,12 +66,12 @@ export function decodeGroupMarkerItem(item: LogItem): GroupPart | undefined {
  * Returns the payloads of an item's entries as views of `entryData`, the batch's uncompressed entries. Entries that
  * extend past its end are omitted.
  */
-export function slicePayloads(item: LogItem & { readonly type: 'entries' }, raw: Uint8Array): Uint8Array[] {
+export function slicePayloads(item: LogItem & { readonly type: 'entries' }, entryData: Uint8Array): Uint8Array[] {
   const payloads: Uint8Array[] = []
   let begin = item.begin
   for (const end of item.ends) {
-    if (end > raw.length) break
-    payloads.push(raw.subarray(begin, end))
+    if (end > entryData.length) break
+    payloads.push(entryData.subarray(begin, end))
     begin = end
   }
   return payloads

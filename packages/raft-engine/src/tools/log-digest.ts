@@ -18,19 +18,19 @@ export class LogDigest {
   }
 
   /** Adds the items of a batch, except atomic group markers. `entryData` holds the batch's uncompressed entries. */
-  addBatch(items: readonly LogItem[], raw: Uint8Array): void {
+  addBatch(items: readonly LogItem[], entryData: Uint8Array): void {
     for (const item of items) {
-      if (decodeGroupMarkerItem(item) === undefined) this.#add(item, raw)
+      if (decodeGroupMarkerItem(item) === undefined) this.#add(item, entryData)
     }
   }
 
-  #add(item: LogItem, raw: Uint8Array): void {
+  #add(item: LogItem, entryData: Uint8Array): void {
     this.#itemCount++
     switch (item.type) {
       case 'entries': {
-        const lengths = [...item.ends].map((end) => end - item.begin)
-        this.#update(encoder.encode(`entries ${item.regionId} ${item.firstIndex} ${lengths};`))
-        this.#update(raw.subarray(item.begin, item.ends.at(-1)))
+        const endOffsets = [...item.ends].map((end) => end - item.begin)
+        this.#update(encoder.encode(`entries ${item.regionId} ${item.firstIndex} ${endOffsets};`))
+        this.#update(entryData.subarray(item.begin, item.ends.at(-1)))
         break
       }
       case 'put':
@@ -57,7 +57,11 @@ export class LogDigest {
 }
 
 /** Returns `entryData` if the entries of a batch were decoded successfully. Otherwise throws RaftLogCorruptionError. */
-export function unwrapEntries(raw: Uint8Array | { readonly detail: string }, path: string, offset: number): Uint8Array {
-  if (raw instanceof Uint8Array) return raw
-  throw new RaftLogCorruptionError(path, offset, raw.detail)
+export function unwrapEntries(
+  entryData: Uint8Array | { readonly detail: string },
+  path: string,
+  offset: number,
+): Uint8Array {
+  if (entryData instanceof Uint8Array) return entryData
+  throw new RaftLogCorruptionError(path, offset, entryData.detail)
 }

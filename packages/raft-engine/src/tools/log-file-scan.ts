@@ -32,7 +32,7 @@ export class LogFileScan {
   readonly #reader: BatchReader
   /** The part of the file that was read last. It begins at offset `#windowOffset`. */
   #window: Uint8Array = emptyBytes
-  #windowAt = 0
+  #windowOffset = 0
   #offset = 0
   #stop: ScanStop | undefined
   readonly file: LogFile
@@ -41,13 +41,13 @@ export class LogFileScan {
   /** The file header, or a version 1 placeholder if the header is corrupt. */
   readonly header: FileHeader
 
-  private constructor(deps: LogToolContext, file: LogFile, handle: File, sizeBytes: number, start: Uint8Array) {
+  private constructor(deps: LogToolContext, file: LogFile, handle: File, sizeBytes: number, headerBytes: Uint8Array) {
     this.#deps = deps
     this.#handle = handle
     this.#reader = new BatchReader(deps.checksum)
     this.file = file
     this.sizeBytes = sizeBytes
-    const header = decodeFileHeader(start)
+    const header = decodeFileHeader(headerBytes)
     if ('errorKind' in header) {
       this.header = { version: 1, lengthBytes: 0, alignmentBytes: 0 }
       this.#stop = { kind: 'header', offset: 0, error: header }
@@ -60,9 +60,9 @@ export class LogFileScan {
   static async open(deps: LogToolContext, file: LogFile): Promise<LogFileScan> {
     const handle = await deps.fs.open(file.path, 'read')
     try {
-      const start = new Uint8Array(maxFileHeaderBytes)
-      const length = await handle.readAt(start, 0)
-      return new LogFileScan(deps, file, handle, await handle.sizeBytes(), start.subarray(0, length))
+      const headerBytes = new Uint8Array(maxFileHeaderBytes)
+      const length = await handle.readAt(headerBytes, 0)
+      return new LogFileScan(deps, file, handle, await handle.sizeBytes(), headerBytes.subarray(0, length))
     } catch (error) {
       await handle.close()
       throw error
@@ -92,11 +92,11 @@ export class LogFileScan {
     const header = decodeBatchHeader(await this.read(this.#offset, batchHeaderBytes), 0)
     if ('errorKind' in header) return this.#stopScan(header)
     if (header.totalBytes > this.sizeBytes - this.#offset) {
-      const rest = this.sizeBytes - this.#offset
+      const remainingBytes = this.sizeBytes - this.#offset
       return this.#stopScan({
         errorKind: 'short',
-        offset: rest,
-        detail: `truncated batch: ${rest} of ${header.totalBytes} bytes`,
+        offset: remainingBytes,
+        detail: `truncated batch: ${remainingBytes} of ${header.totalBytes} bytes`,
       })
     }
     const bytes = await this.read(this.#offset, header.totalBytes)
@@ -129,18 +129,18 @@ export class LogFileScan {
    * Reads `length` bytes at `offset`, or fewer at the end of the file. Later reads do not overwrite the returned bytes.
    */
   async read(offset: number, length: number): Promise<Uint8Array> {
-    const wanted = Math.min(length, Math.max(this.sizeBytes - offset, 0))
-    if (!this.isInWindow(offset, wanted)) {
-      const window = new Uint8Array(Math.min(Math.max(wanted, windowBytes), this.sizeBytes - offset))
+    const readLength = Math.min(length, Math.max(this.sizeBytes - offset, 0))
+    if (!this.isInWindow(offset, readLength)) {
+      const window = new Uint8Array(Math.min(Math.max(readLength, windowBytes), this.sizeBytes - offset))
       this.#window = window.subarray(0, await this.#handle.readAt(window, offset))
-      this.#windowAt = offset
+      this.#windowOffset = offset
     }
-    return this.#window.subarray(offset - this.#windowAt, offset - this.#windowAt + wanted)
+    return this.#window.subarray(offset - this.#windowOffset, offset - this.#windowOffset + readLength)
   }
 
   /** Returns true if the given range is in the read buffer. */
   isInWindow(offset: number, length: number): boolean {
-    return offset >= this.#windowAt && offset + length <= this.#windowAt + this.#window.length
+    return offset >= this.#windowOffset && offset + length <= this.#windowOffset + this.#window.length
   }
 
   /** Like {@link read}, but does not replace the read buffer, so that the scan can continue without rereading. */

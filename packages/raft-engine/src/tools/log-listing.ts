@@ -10,7 +10,7 @@ export interface LogFile {
   readonly sizeBytes: number
 }
 
-export interface LogDirectory {
+export interface LogListing {
   /** The files that recovery reads: in each queue, those after the last gap. Rewrite files come first; each queue is in order. */
   readonly files: readonly LogFile[]
   /**
@@ -23,16 +23,16 @@ export interface LogDirectory {
 }
 
 /** @throws RaftLogNotFoundError, FileNotFoundError */
-export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogDirectory> {
+export async function listLog(fs: FileSystem, paths: readonly string[]): Promise<LogListing> {
   const found = (await Promise.all(paths.map((path) => findLogFiles(fs, path)))).flat()
   if (found.length === 0) throw new RaftLogNotFoundError(paths)
   const queues = (['rewrite', 'append'] as const).map((queue) =>
     splitAtLastGap(found.filter((file) => file.queue === queue).toSorted((left, right) => left.seq - right.seq)),
   )
-  const files = queues.flatMap(({ run }) => run)
+  const files = queues.flatMap(({ contiguous }) => contiguous)
   return {
     files,
-    skipped: queues.flatMap(({ before }) => before),
+    skipped: queues.flatMap(({ skipped }) => skipped),
     totalBytes: files.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
   }
 }
@@ -67,10 +67,10 @@ export function dirName(path: string): string {
  * Splits files, sorted by sequence number, at the last gap. If two files have the same number, the file from the later
  * entry of `paths` is kept in the log.
  */
-function splitAtLastGap(files: readonly LogFile[]): { run: readonly LogFile[]; before: readonly LogFile[] } {
+function splitAtLastGap(files: readonly LogFile[]): { contiguous: readonly LogFile[]; skipped: readonly LogFile[] } {
   let start = Math.max(files.length - 1, 0)
   while (start > 0 && files[start - 1]!.seq + 1 === files[start]!.seq) start--
-  return { run: files.slice(start), before: files.slice(0, start) }
+  return { contiguous: files.slice(start), skipped: files.slice(0, start) }
 }
 
 export const logFileCheck = is.having<LogFile>({

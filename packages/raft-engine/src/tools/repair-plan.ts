@@ -7,7 +7,7 @@ import { ItemList, type LogItem } from './item-list.ts'
 import { LogFileScan } from './log-file-scan.ts'
 import { type LogFile, listLog, logFileCheck } from './log-listing.ts'
 import { RegionSpans } from './region-spans.ts'
-import { assertRepairRule, findVerdict, type RepairRule, repairRuleCheck } from './repair-rule.ts'
+import { assertRepairRule, findRuleAction, type RepairRule, repairRuleCheck } from './repair-rule.ts'
 import {
   createToolContext,
   type LogToolContext,
@@ -108,7 +108,7 @@ export async function planRepair(deps: LogToolDeps, options: RepairPlanOptions):
     new ToolProgress(options, totalBytes),
   )
   for (const [position, file] of files.entries()) {
-    await planner.file(file, files[position + 1]?.queue !== file.queue)
+    await planner.planFile(file, files[position + 1]?.queue !== file.queue)
   }
   return { ...planner.plan(), quarantined: skipped }
 }
@@ -118,14 +118,14 @@ class RepairPlanner {
   readonly #rules: readonly RepairRule[]
   readonly #onCorruption: 'cut' | 'skip'
   readonly #progress: ToolProgress
-  readonly #list = new ItemList()
+  readonly #itemList = new ItemList()
   readonly #spans: Record<LogQueue, RegionSpans> = { append: new RegionSpans(), rewrite: new RegionSpans() }
   readonly #files: FileRepair[] = []
   readonly #unresolved: LogHole[] = []
-  #readableCount = 0
+  #readableFileCount = 0
   /** Format version of the last readable header. */
   #version: FormatVersion = 1
-  #unreadable: LogFile | undefined
+  #firstUnreadableFile: LogFile | undefined
 
   constructor(
     deps: LogToolContext,
@@ -139,13 +139,13 @@ class RepairPlanner {
     this.#progress = progress
   }
 
-  async file(file: LogFile, isLast: boolean): Promise<void> {
+  async planFile(file: LogFile, isLast: boolean): Promise<void> {
     const actions: RepairAction[] = []
     const scan = await LogFileScan.open(this.#deps, file)
     try {
       if (scan.stop?.kind === 'header') this.#planHeaderRepair(scan, isLast, actions)
       else {
-        this.#readableCount++
+        this.#readableFileCount++
         this.#version = scan.header.version
         await this.#planBatchRepairs(scan, isLast, actions)
       }
@@ -157,8 +157,8 @@ class RepairPlanner {
   }
 
   plan(): Omit<RepairPlan, 'quarantined'> {
-    if (this.#readableCount === 0 && this.#unreadable !== undefined) {
-      throw new RaftLogCorruptionError(this.#unreadable.path, 0, 'no log file has a readable header')
+    if (this.#readableFileCount === 0 && this.#firstUnreadableFile !== undefined) {
+      throw new RaftLogCorruptionError(this.#firstUnreadableFile.path, 0, 'no log file has a readable header')
     }
     return { files: this.#files, unresolved: this.#unresolved }
   }
@@ -170,19 +170,19 @@ class RepairPlanner {
     if (errorKind === 'version') throw new RaftLogCorruptionError(scan.file.path, 0, detail)
     // A new file whose header is not durable yet. Recovery writes the header again.
     if (isLast && errorKind === 'short') return
-    this.#unreadable ??= scan.file
+    this.#firstUnreadableFile ??= scan.file
     actions.push({ kind: 'empty', offset: 0, lengthBytes: scan.sizeBytes, detail: `${errorKind}: ${detail}` })
   }
 
   async #planBatchRepairs(scan: LogFileScan, isLast: boolean, actions: RepairAction[]): Promise<void> {
     for (;;) {
-      const batch = await scan.next(this.#list)
-      const items = this.#list.take()
+      const batch = await scan.next(this.#itemList)
+      const items = this.#itemList.take()
       if (batch !== undefined) {
-        const raw = scan.decodeEntries(batch)
+        const entryData = scan.decodeEntries(batch)
         const { offset } = batch
-        if ('errorKind' in raw) {
-          actions.push({ kind: 'drop-batch', offset, lengthBytes: batch.header.totalBytes, detail: raw.detail })
+        if ('errorKind' in entryData) {
+          actions.push({ kind: 'drop-batch', offset, lengthBytes: batch.header.totalBytes, detail: entryData.detail })
         } else {
           for (const [position, item] of items.entries())
             this.#planItemRepair(scan.file, offset, position, item, actions)
@@ -210,13 +210,13 @@ class RepairPlanner {
     const spans = this.#spans[queue]
     const { regionId } = item
     const appendPosition = item.type === 'entries' ? spans.classifyAppend(item) : undefined
-    const verdict = findVerdict(this.#rules, queue, item, appendPosition)
-    if (verdict === 'drop-incoming') {
+    const ruleAction = findRuleAction(this.#rules, queue, item, appendPosition)
+    if (ruleAction === 'drop-incoming') {
       actions.push({ kind: 'drop-item', offset, item: position, regionId, detail: describeItem(item, appendPosition) })
       return
     }
     const isHole = appendPosition === 'hole' && queue === 'append'
-    if (verdict === 'drop-existing' && spans.getSpan(regionId) !== undefined) {
+    if (ruleAction === 'drop-existing' && spans.getSpan(regionId) !== undefined) {
       actions.push({
         kind: 'drop-existing',
         offset,
@@ -225,7 +225,7 @@ class RepairPlanner {
         detail: describeItem(item, appendPosition),
       })
       spans.dropEntries(regionId)
-    } else if (isHole && verdict === undefined && item.type === 'entries') {
+    } else if (isHole && ruleAction === undefined && item.type === 'entries') {
       const lastGoodIndex = spans.getSpan(regionId)!.last
       this.#unresolved.push({ regionId, lastGoodIndex, nextIndex: item.firstIndex, path, offset })
     }

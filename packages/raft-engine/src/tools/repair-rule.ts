@@ -13,7 +13,7 @@ import { RaftLogRepairRuleError } from './tool-errors.ts'
  * - `entries`: all entries, with or without a gap.
  * - `compact`, `clean`: the commands of the same name.
  */
-export type RepairCase = 'hole' | 'overlap' | 'below-first' | 'entries' | 'compact' | 'clean'
+export type RepairCondition = 'hole' | 'overlap' | 'below-first' | 'entries' | 'compact' | 'clean'
 
 /**
  * What to do with a matching item.
@@ -22,25 +22,25 @@ export type RepairCase = 'hole' | 'overlap' | 'below-first' | 'entries' | 'compa
  * - `drop-incoming`: drop the item.
  * - `drop-existing`: drop the region's existing entries, then keep the item.
  */
-export type RepairVerdict = 'keep' | 'drop-incoming' | 'drop-existing'
+export type RepairRuleAction = 'keep' | 'drop-incoming' | 'drop-existing'
 
 /**
  * The first matching rule applies. Items that match no rule are kept. Only holes in the append queue require a rule.
  */
 export interface RepairRule {
-  readonly on: RepairCase
-  readonly verdict: RepairVerdict
+  readonly on: RepairCondition
+  readonly action: RepairRuleAction
   /** Apply the rule only to this queue. Default: both. */
   readonly queue?: LogQueue
   /** Apply the rule only to these regions. Default: all. */
   readonly regions?: readonly RegionId[]
 }
 
-const cases: readonly RepairCase[] = ['hole', 'overlap', 'below-first', 'entries', 'compact', 'clean']
-const verdicts: readonly RepairVerdict[] = ['keep', 'drop-incoming', 'drop-existing']
+const conditions: readonly RepairCondition[] = ['hole', 'overlap', 'below-first', 'entries', 'compact', 'clean']
+const actions: readonly RepairRuleAction[] = ['keep', 'drop-incoming', 'drop-existing']
 const queues: readonly LogQueue[] = ['append', 'rewrite']
 
-const repairCaseCheck = is.keyOf<RepairCase>({
+const repairConditionCheck = is.keyOf<RepairCondition>({
   entries: true,
   compact: true,
   clean: true,
@@ -48,10 +48,10 @@ const repairCaseCheck = is.keyOf<RepairCase>({
   hole: true,
   'below-first': true,
 })
-const repairVerdictCheck = is.keyOf<RepairVerdict>({ keep: true, 'drop-incoming': true, 'drop-existing': true })
+const repairRuleActionCheck = is.keyOf<RepairRuleAction>({ keep: true, 'drop-incoming': true, 'drop-existing': true })
 export const repairRuleCheck = is.having<RepairRule>({
-  on: repairCaseCheck,
-  verdict: repairVerdictCheck,
+  on: repairConditionCheck,
+  action: repairRuleActionCheck,
   queue: is.optional(logQueueCheck),
   regions: is.optional(is.arrayOf(is.anyNumber)),
 })
@@ -68,11 +68,11 @@ export function parseRepairRule(text: string): RepairRule {
     throw new RaftLogRepairRuleError(JSON.stringify(text), detail)
   }
   const [head = '', ...rest] = text.trim().split(/\s+/)
-  const [on, verdict, ...more] = head.split(':')
-  if (more.length > 0 || verdict === undefined) fail('a rule must start with CASE:VERDICT')
+  const [on, action, ...extraParts] = head.split(':')
+  if (extraParts.length > 0 || action === undefined) fail('a rule must start with CASE:ACTION')
   const rule: { -readonly [Key in keyof RepairRule]: RepairRule[Key] } = {
-    on: oneOf(cases, on!) ?? fail(`the case must be one of ${cases.join(', ')}`),
-    verdict: oneOf(verdicts, verdict!) ?? fail(`the verdict must be one of ${verdicts.join(', ')}`),
+    on: oneOf(conditions, on!) ?? fail(`the case must be one of ${conditions.join(', ')}`),
+    action: oneOf(actions, action!) ?? fail(`the action must be one of ${actions.join(', ')}`),
   }
   for (const part of rest) {
     const [name, value = ''] = part.split('=', 2)
@@ -87,8 +87,8 @@ export function parseRepairRule(text: string): RepairRule {
 
 /** @throws RaftLogRepairRuleError */
 export function assertRepairRule(rule: RepairRule): void {
-  if ((rule.on === 'compact' || rule.on === 'clean') && rule.verdict === 'drop-existing') {
-    throw new RaftLogRepairRuleError(`${rule.on}:${rule.verdict}`, 'drop-existing applies only to entries')
+  if ((rule.on === 'compact' || rule.on === 'clean') && rule.action === 'drop-existing') {
+    throw new RaftLogRepairRuleError(`${rule.on}:${rule.action}`, 'drop-existing applies only to entries')
   }
 }
 
@@ -96,19 +96,19 @@ export function assertRepairRule(rule: RepairRule): void {
  * Returns the action of the first matching rule, or undefined if none matches. `appendPosition` is set only for
  * entries.
  */
-export function findVerdict(
+export function findRuleAction(
   rules: readonly RepairRule[],
   queue: LogQueue,
   item: LogItem,
   appendPosition: AppendPosition | undefined,
-): RepairVerdict | undefined {
+): RepairRuleAction | undefined {
   if (item.type === 'put' || item.type === 'delete') return undefined
   return rules.find(
-    ({ on, queue: only, regions }) =>
+    ({ on, queue: ruleQueue, regions }) =>
       (on === item.type || on === appendPosition) &&
-      (only === undefined || only === queue) &&
+      (ruleQueue === undefined || ruleQueue === queue) &&
       (regions === undefined || regions.includes(item.regionId)),
-  )?.verdict
+  )?.action
 }
 
 function oneOf<T extends string>(known: readonly T[], text: string): T | undefined {

@@ -54,12 +54,12 @@ export async function applyRepair(
   }
   const context = createToolContext(deps)
   const { fs } = context
-  const touched = [...plan.files.map(({ file }) => file), ...plan.quarantined]
-  const directories = [...new Set(touched.map(({ path }) => dirName(path)))]
+  const affectedFiles = [...plan.files.map(({ file }) => file), ...plan.quarantined]
+  const directories = [...new Set(affectedFiles.map(({ path }) => dirName(path)))]
   const locks: FileLock[] = []
   try {
     for (const directory of directories) locks.push(await fs.lock(`${directory}/LOCK`))
-    for (const file of touched) {
+    for (const file of affectedFiles) {
       const status = await fs.stat(file.path)
       if (status?.sizeBytes !== file.sizeBytes) throw new RaftLogChangedError(file.path)
     }
@@ -136,14 +136,14 @@ async function writeBatches(
   progress: ToolProgress,
 ): Promise<void> {
   const list = new ItemList()
-  let next = 0
+  let nextActionIndex = 0
   for (;;) {
     const batch = await scan.next(list)
     const items = list.take()
-    const from = next
+    const firstActionIndex = nextActionIndex
     const offset = batch === undefined ? scan.offset : batch.offset
-    while (next < actions.length && actions[next]!.offset === offset) next++
-    const currentActions = actions.slice(from, next)
+    while (nextActionIndex < actions.length && actions[nextActionIndex]!.offset === offset) nextActionIndex++
+    const currentActions = actions.slice(firstActionIndex, nextActionIndex)
     if (batch === undefined) {
       const [action] = currentActions
       if (action?.kind !== 'skip') break
@@ -154,7 +154,7 @@ async function writeBatches(
     if (bytes !== undefined) await output.write(bytes)
     progress.update('write', scan.offset)
   }
-  if (next < actions.length) throw new RaftLogChangedError(scan.file.path)
+  if (nextActionIndex < actions.length) throw new RaftLogChangedError(scan.file.path)
 }
 
 function repairBatch(
@@ -168,11 +168,11 @@ function repairBatch(
   const kept = items.flatMap((item, position): LogItem[] => {
     const itemActions = actions.filter((action) => 'item' in action && action.item === position)
     if (itemActions.some(({ kind }) => kind === 'drop-item')) return []
-    const drop: LogItem = { type: 'compact', regionId: item.regionId, index: maxLogIndex }
-    return itemActions.length === 0 ? [item] : [drop, item]
+    const compactAll: LogItem = { type: 'compact', regionId: item.regionId, index: maxLogIndex }
+    return itemActions.length === 0 ? [item] : [compactAll, item]
   })
-  const raw = unwrapEntries(scan.decodeEntries(batch), scan.file.path, batch.offset)
-  return rewriter.assemble(kept, raw, batch.header.compression, scan.header.version, scan.file.seq)
+  const entryData = unwrapEntries(scan.decodeEntries(batch), scan.file.path, batch.offset)
+  return rewriter.assemble(kept, entryData, batch.header.compression, scan.header.version, scan.file.seq)
 }
 
 /** Replaces the old files with the new ones, and renames the quarantined files. Rolls back on failure. */

@@ -8,7 +8,7 @@ export type StressPayloads = 'unique' | 'repeated'
 const minPoolBytes = 4 * 1024 * 1024
 
 /** Returns a function that generates the entries for one region of a batch. The entries are never modified. */
-export function stressPayloads(
+export function createPayloadGenerator(
   random: Random,
   options: { readonly payloads: StressPayloads; readonly entryBytes: number; readonly entryCount: number },
 ): () => readonly Uint8Array[] {
@@ -16,13 +16,13 @@ export function stressPayloads(
   const bytes = entryBytes * entryCount
   const isRepeated = payloads === 'repeated'
   const pool = randomPayload(random, isRepeated ? bytes : Math.max(minPoolBytes, 4 * bytes))
-  let at = 0
+  let offset = 0
   return () => {
     // Take consecutive slices. At the end of the pool, restart at a random offset so that nearby batches share no
     // bytes.
-    if (at + bytes > pool.length) at = isRepeated ? 0 : randomBelow(random, bytes + 1)
-    const slice = pool.subarray(at, at + bytes)
-    at += bytes
+    if (offset + bytes > pool.length) offset = isRepeated ? 0 : randomBelow(random, bytes + 1)
+    const slice = pool.subarray(offset, offset + bytes)
+    offset += bytes
     return Array.from({ length: entryCount }, (_, entry) =>
       slice.subarray(entry * entryBytes, (entry + 1) * entryBytes),
     )

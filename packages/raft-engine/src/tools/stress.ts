@@ -13,7 +13,7 @@ import {
   withDefaults,
 } from '@stratakv/core'
 import { LatencyHistogram, type LatencySummary } from './latencies.ts'
-import { type StressPayloads, stressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
+import { createPayloadGenerator, type StressPayloads, stressPayloadsCheck } from './stress-payloads.ts'
 
 /** Options of the stress test. The defaults are those of the Rust engine's `stress` tool. */
 export interface StressOptions {
@@ -68,7 +68,7 @@ export interface StressDeps {
 }
 
 /** Combined results of all writers, or of all readers. */
-export interface StressRoleStats {
+export interface StressWorkerStats {
   readonly latency: LatencySummary
   readonly perSecond: number
   /** Operation count of the slowest writer or reader, divided by that of the fastest. 1 is perfectly fair. */
@@ -78,9 +78,9 @@ export interface StressRoleStats {
 export interface StressReport {
   readonly elapsedMs: number
   /** Throughput and latency of batch writes. */
-  readonly write: StressRoleStats
+  readonly write: StressWorkerStats
   /** Throughput and latency of entry reads. */
-  readonly read: StressRoleStats
+  readonly read: StressWorkerStats
   /** Total size of the payloads. */
   readonly payloadBytes: number
   /** Total size of the batches as stored in the log. */
@@ -183,14 +183,14 @@ class StressRunner {
   readonly #random: Random
   readonly #options: ResolvedOptions
   readonly #startedAt: Instant
-  readonly #writes = new LatencyHistogram()
-  readonly #reads = new LatencyHistogram()
-  readonly #writerCounts: number[]
-  readonly #readerCounts: number[]
+  readonly #writeLatencies = new LatencyHistogram()
+  readonly #readLatencies = new LatencyHistogram()
+  readonly #opsPerWriter: number[]
+  readonly #opsPerReader: number[]
   #isStopped = false
   /** Number of batches started. `#completedBatchCount` is the number completed. */
-  #batchCount = 0
-  #doneCount = 0
+  #startedBatchCount = 0
+  #completedBatchCount = 0
   #reportedAt = 0
   #writtenBytes = 0
   #payloadBytes = 0
@@ -204,20 +204,20 @@ class StressRunner {
     this.#random = random
     this.#options = options
     this.#startedAt = clock.now()
-    this.#writerCounts = Array.from({ length: options.writerCount }, () => 0)
-    this.#readerCounts = Array.from({ length: options.readerCount }, () => 0)
+    this.#opsPerWriter = Array.from({ length: options.writerCount }, () => 0)
+    this.#opsPerReader = Array.from({ length: options.readerCount }, () => 0)
   }
 
   async run(): Promise<StressReport> {
-    let writersLeft = this.#writerCounts.length
-    const writers = this.#writerCounts.map(async (_, writer) => {
-      await this.#write(writer)
+    let writersLeft = this.#opsPerWriter.length
+    const writers = this.#opsPerWriter.map(async (_, writer) => {
+      await this.#runWriter(writer)
       // When all writers are done, readers and purges end too.
       if (--writersLeft === 0) this.#isStopped = true
     })
-    const readers = this.#readerCounts.map((_, reader) => this.#read(reader))
+    const readers = this.#opsPerReader.map((_, reader) => this.#runReader(reader))
     // The first failure stops all tasks. Each still finishes its current operation.
-    const tasks = [...writers, ...readers, this.#purge()].map((task) =>
+    const tasks = [...writers, ...readers, this.#runPurger()].map((task) =>
       task.catch((error: unknown) => {
         this.#isStopped = true
         return { error }
@@ -226,7 +226,7 @@ class StressRunner {
     const failed = (await Promise.all(tasks)).find((task) => task !== undefined)
     if (failed !== undefined) throw failed.error
     const elapsedMs = this.#elapsedMs()
-    const summarize = (latencies: LatencyHistogram, counts: readonly number[]): StressRoleStats => {
+    const summarize = (latencies: LatencyHistogram, counts: readonly number[]): StressWorkerStats => {
       const latency = latencies.summary()
       const [least, most] = [Math.min(...counts), Math.max(...counts)]
       return {
@@ -237,8 +237,8 @@ class StressRunner {
     }
     return {
       elapsedMs,
-      write: summarize(this.#writes, this.#writerCounts),
-      read: summarize(this.#reads, this.#readerCounts),
+      write: summarize(this.#writeLatencies, this.#opsPerWriter),
+      read: summarize(this.#readLatencies, this.#opsPerReader),
       payloadBytes: this.#payloadBytes,
       writtenBytes: this.#writtenBytes,
       purge: { count: this.#purgeCount, maxMs: this.#purgeMaxMs, compactedCount: this.#compactedCount },
@@ -246,25 +246,27 @@ class StressRunner {
   }
 
   /** Writer `w` owns the regions `w + 1`, `w + 1 + writerCount`, and so on. */
-  async #write(writer: number): Promise<void> {
+  async #runWriter(writer: number): Promise<void> {
     const { regionCount, writerCount, batchRegionCount, sync, writeRate } = this.#options
-    const payloads = stressPayloads(this.#random, this.#options)
+    const nextPayloads = createPayloadGenerator(this.#random, this.#options)
     const ownedRegionCount = Math.floor((regionCount - writer - 1) / writerCount) + 1
-    const throttle = this.#throttle(writeRate)
-    while (!this.#hasEnded() && this.#batchCount < this.#options.maxBatchCount) {
-      this.#batchCount++
+    const throttle = this.#createThrottle(writeRate)
+    while (!this.#hasEnded() && this.#startedBatchCount < this.#options.maxBatchCount) {
+      this.#startedBatchCount++
       const first = randomBelow(this.#random, ownedRegionCount)
       const changes: RaftLogChange[] = []
       for (let step = 0; step < batchRegionCount; step++) {
-        changes.push(...this.#buildChanges(1 + writer + ((first + step) % ownedRegionCount) * writerCount, payloads()))
+        changes.push(
+          ...this.#buildChanges(1 + writer + ((first + step) % ownedRegionCount) * writerCount, nextPayloads()),
+        )
       }
       const startedAt = this.#clock.now()
       // Do not use `+=` with `await`: other writers change the sum meanwhile.
       const writtenBytes = await this.#engine.write(changes, { sync })
       this.#writtenBytes += writtenBytes
-      this.#writes.add((this.#clock.now() - startedAt) * 1000)
-      this.#writerCounts[writer]!++
-      this.#doneCount++
+      this.#writeLatencies.add((this.#clock.now() - startedAt) * 1000)
+      this.#opsPerWriter[writer]!++
+      this.#completedBatchCount++
       this.#reportProgress()
       await throttle()
     }
@@ -276,21 +278,21 @@ class StressRunner {
     const firstIndex = last === undefined ? 1 : last + 1
     for (const entry of entries) this.#payloadBytes += entry.length
     const append: RaftLogChange = { type: 'append', regionId, firstIndex, entries }
-    const keptFrom = firstIndex + entries.length - (compactCount ?? Number.POSITIVE_INFINITY)
+    const compactIndex = firstIndex + entries.length - (compactCount ?? Number.POSITIVE_INFINITY)
     const first = this.#engine.firstIndex(regionId) ?? firstIndex
-    return keptFrom > first ? [append, { type: 'compact', regionId, index: keptFrom }] : [append]
+    return compactIndex > first ? [append, { type: 'compact', regionId, index: compactIndex }] : [append]
   }
 
-  async #read(reader: number): Promise<void> {
-    const throttle = this.#throttle(this.#options.readRate)
+  async #runReader(reader: number): Promise<void> {
+    const throttle = this.#createThrottle(this.#options.readRate)
     while (!this.#hasEnded()) {
       const regionId = 1 + randomBelow(this.#random, this.#options.regionCount)
       const index = this.#engine.lastIndex(regionId)
       if (index !== undefined) {
         const startedAt = this.#clock.now()
         await this.#engine.entry(regionId, index)
-        this.#reads.add((this.#clock.now() - startedAt) * 1000)
-        this.#readerCounts[reader]!++
+        this.#readLatencies.add((this.#clock.now() - startedAt) * 1000)
+        this.#opsPerReader[reader]!++
       }
       // A cached entry is returned synchronously, so sleep or throttle here to keep this loop from starving the
       // writers.
@@ -298,7 +300,7 @@ class StressRunner {
     }
   }
 
-  async #purge(): Promise<void> {
+  async #runPurger(): Promise<void> {
     const { purgeIntervalMs, timeMs, compactFactor } = this.#options
     if (purgeIntervalMs === 0) return
     let nextMs = purgeIntervalMs
@@ -336,7 +338,7 @@ class StressRunner {
    * Returns a function that waits until the next operation is due. If `perSecond` is 0, the function only yields to the
    * event loop periodically.
    */
-  #throttle(perSecond: number): () => Promise<void> {
+  #createThrottle(perSecond: number): () => Promise<void> {
     let due = this.#elapsedMs()
     let yieldedAt = due
     return async () => {
@@ -355,7 +357,7 @@ class StressRunner {
     const elapsedMs = this.#elapsedMs()
     if (elapsedMs - this.#reportedAt < progressIntervalMs) return
     this.#reportedAt = elapsedMs
-    this.#options.onProgress?.({ elapsedMs, batchCount: this.#doneCount })
+    this.#options.onProgress?.({ elapsedMs, batchCount: this.#completedBatchCount })
   }
 }
 

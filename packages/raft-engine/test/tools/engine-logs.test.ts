@@ -121,7 +121,7 @@ describe('a log that the engine wrote', () => {
       await writeFile(disk, path, randomBelow(random, 2) === 0 ? bytes : bytes.subarray(0, at))
       const deps = { fileSystem: disk }
       const onCorruption = randomBelow(random, 2) === 0 ? 'cut' : 'skip'
-      const rules = [{ on: 'hole', queue: 'append', verdict: 'drop-existing' }] as const
+      const rules = [{ on: 'hole', queue: 'append', action: 'drop-existing' }] as const
       await applyRepair(deps, await planRepair(deps, { paths: [directory], onCorruption, rules }))
       const { findings } = await checkLog(deps, { paths: [directory] })
       expect(findings.filter(({ severity, code }) => severity === 'error' && code !== 'hole')).toEqual([])

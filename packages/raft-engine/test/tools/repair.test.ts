@@ -97,7 +97,7 @@ describe('repair', () => {
   it('can drop the existing entries instead of the incoming ones', async () => {
     const disk = await diskWith(first, second)
     await flipBit(disk, pathOf(second), batchOffsets(second)[0]! + 60)
-    await repair(disk, { onCorruption: 'skip', rules: [{ on: 'hole', verdict: 'drop-existing' }] })
+    await repair(disk, { onCorruption: 'skip', rules: [{ on: 'hole', action: 'drop-existing' }] })
     const batches = [second.batches[1]!, [dropAll, ...second.batches[2]!]]
     expect(await readFile(disk, pathOf(second))).toEqual(fileBytes({ ...second, batches }))
     expect(await isHealthy(disk)).toBe(true)
@@ -333,11 +333,11 @@ describe('a repair rule', () => {
   it('is parsed from its string form', () => {
     expect(parseRepairRule(' hole:drop-incoming  queue=append regions=1,20,300 ')).toEqual({
       on: 'hole',
-      verdict: 'drop-incoming',
+      action: 'drop-incoming',
       queue: 'append',
       regions: [1, 20, 300],
     })
-    expect(parseRepairRule('clean:keep')).toEqual({ on: 'clean', verdict: 'keep' })
+    expect(parseRepairRule('clean:keep')).toEqual({ on: 'clean', action: 'keep' })
   })
 
   it.each([

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { openRaftEngine } from '../../src/index.ts'
 import { checkStressOptions, type StressOptions, StressOptionsError, stressRaftLog } from '../../src/tools/index.ts'
 import { LatencyHistogram } from '../../src/tools/latencies.ts'
-import { stressPayloads } from '../../src/tools/stress-payloads.ts'
+import { createPayloadGenerator } from '../../src/tools/stress-payloads.ts'
 
 describe('stressRaftLog', () => {
   it('writes the configured load to an engine on disk', async () => {
@@ -181,7 +181,7 @@ describe('stressRaftLog', () => {
 
 describe('payloads', () => {
   const compressed = (payloads: 'unique' | 'repeated') => {
-    const next = stressPayloads(seededRandom(2), { payloads, entryBytes: 1024, entryCount: 10 })
+    const next = createPayloadGenerator(seededRandom(2), { payloads, entryBytes: 1024, entryCount: 10 })
     let [raw, stored] = [0, 0]
     for (let batch = 0; batch < 100; batch++) {
       const bytes = Uint8Array.from(

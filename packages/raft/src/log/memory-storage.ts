@@ -5,7 +5,7 @@ import { limitEntries } from '../entry-bytes.ts'
 import { type HardState, hardStateCheck, type Snapshot, snapshotCheck } from '../message.ts'
 import { RaftCompactedError, type RaftStorage, RaftUnavailableError } from '../storage.ts'
 
-const noConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
+const emptyConfState: ConfState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false }
 const noBytes = new Uint8Array(0)
 
 const entriesCheck = is.arrayOf(entryCheck)
@@ -20,7 +20,7 @@ export class MemoryRaftStorage implements RaftStorage {
   #entries: Entry[] = []
 
   /** The log begins after `snapshot`. Without a snapshot, the log is empty and the group has no members. */
-  constructor(snapshot: Snapshot = { index: 0, term: 0, confState: noConfState, data: noBytes }) {
+  constructor(snapshot: Snapshot = { index: 0, term: 0, confState: emptyConfState, data: noBytes }) {
     checkArgument('snapshot', snapshot, snapshotCheck)
     this.#snapshot = snapshot
     this.#prevIndex = snapshot.index

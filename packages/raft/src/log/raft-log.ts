@@ -76,8 +76,8 @@ export class RaftLog {
 
   /** Term of an entry in `[firstIndex - 1, lastIndex]`. @throws RaftCompactedError, RaftUnavailableError */
   term(index: LogIndex): Term {
-    const unstable = this.unstable.term(index)
-    if (unstable !== undefined) return unstable
+    const unstableTerm = this.unstable.term(index)
+    if (unstableTerm !== undefined) return unstableTerm
     if (index + 1 < this.firstIndex) throw new RaftCompactedError(index, this.firstIndex)
     if (index > this.lastIndex) throw new RaftUnavailableError(index, this.lastIndex)
     return this.#storage.term(index)
@@ -154,14 +154,17 @@ export class RaftLog {
    */
   appendSlice({ prevIndex, prevTerm, entries }: LogSlice, leaderCommit: LogIndex): LogIndex | undefined {
     if (!this.matches(prevIndex, prevTerm)) return undefined
-    const last = prevIndex + entries.length
-    const conflict = this.#findConflict(entries)
-    if (conflict !== undefined) {
-      assert(conflict > this.#committed, `entry ${conflict} conflicts with committed entry ${this.#committed}`)
-      this.append(entries.slice(conflict - prevIndex - 1))
+    const lastNewIndex = prevIndex + entries.length
+    const conflictIndex = this.#findConflict(entries)
+    if (conflictIndex !== undefined) {
+      assert(
+        conflictIndex > this.#committed,
+        `entry ${conflictIndex} conflicts with committed entry ${this.#committed}`,
+      )
+      this.append(entries.slice(conflictIndex - prevIndex - 1))
     }
-    this.commitTo(Math.min(leaderCommit, last))
-    return last
+    this.commitTo(Math.min(leaderCommit, lastNewIndex))
+    return lastNewIndex
   }
 
   /** Appends entries, overwriting the log from the first entry's index onward. */
@@ -275,10 +278,10 @@ export class RaftLog {
     for (const { index, term } of entries) {
       if (this.matches(index, term)) continue
       if (index <= this.lastIndex && this.#logger.isEnabled('info')) {
-        const existing = this.termOrZero(index)
+        const existingTerm = this.termOrZero(index)
         this.#logger.log(
           'info',
-          `found conflict at index ${index} [existing term: ${existing}, conflicting term: ${term}]`,
+          `found conflict at index ${index} [existing term: ${existingTerm}, conflicting term: ${term}]`,
         )
       }
       return index

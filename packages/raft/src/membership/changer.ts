@@ -147,7 +147,8 @@ class MembershipBuilder {
     for (const id of [...this.incoming, ...this.outgoing, ...this.#learners, ...this.#learnersNext]) {
       assert(this.#progress.has(id), 'every member must have a progress entry')
     }
-    for (const id of this.#learners) assert(!this.incoming.has(id) && !this.outgoing.has(id), 'a learner must not also be a voter')
+    for (const id of this.#learners)
+      assert(!this.incoming.has(id) && !this.outgoing.has(id), 'a learner must not also be a voter')
     for (const id of this.#learnersNext)
       assert(this.outgoing.has(id), 'learnersNext must be a subset of the outgoing voters')
     return {

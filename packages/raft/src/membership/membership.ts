@@ -31,14 +31,14 @@ export function confStateOf(membership: Membership): ConfState {
   checkArgument('membership', membership, is.anyObject)
   const { voters, learners, learnersNext, autoLeave } = membership
   return {
-    voters: ascending(voters.incoming),
-    learners: ascending(learners),
-    votersOutgoing: isJoint(voters) ? ascending(voters.outgoing) : [],
-    learnersNext: ascending(learnersNext),
+    voters: sortedIds(voters.incoming),
+    learners: sortedIds(learners),
+    votersOutgoing: isJoint(voters) ? sortedIds(voters.outgoing) : [],
+    learnersNext: sortedIds(learnersNext),
     autoLeave,
   }
 }
 
-export function ascending(ids: Iterable<NodeId>): NodeId[] {
+export function sortedIds(ids: Iterable<NodeId>): NodeId[] {
   return [...ids].sort((left, right) => left - right)
 }

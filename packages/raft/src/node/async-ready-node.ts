@@ -70,8 +70,8 @@ export class AsyncReadyNode extends RawNode {
     const { hasEntries } = core.log.unstable
     // After a term change the unstable entries need a new acknowledgement, because the node ignores acknowledgements
     // from older terms.
-    const isNewTerm = hardState !== undefined && hasEntries
-    if (entries.length > 0 || snapshot !== undefined || isNewTerm) {
+    const needsNewAck = hardState !== undefined && hasEntries
+    if (entries.length > 0 || snapshot !== undefined || needsNewAck) {
       const index = hasEntries ? core.log.lastIndex : 0
       const logTerm = hasEntries ? core.log.lastTerm : 0
       selfMessages.push(
@@ -117,12 +117,12 @@ export class AsyncReadyNode extends RawNode {
   appliedTo(index: LogIndex): void {
     checkArgument('index', index, is.anyNumber)
     let bytes = 0
-    let payload = 0
+    let appliedPayloadBytes = 0
     while (this.#applying.length > 0 && this.#applying[0]!.lastIndex <= index) {
-      const done = this.#applying.shift()!
-      bytes += done.bytes
-      payload += done.payloadBytes
+      const batch = this.#applying.shift()!
+      bytes += batch.bytes
+      appliedPayloadBytes += batch.payloadBytes
     }
-    this.raft.appliedTo(index, bytes, payload)
+    this.raft.appliedTo(index, bytes, appliedPayloadBytes)
   }
 }

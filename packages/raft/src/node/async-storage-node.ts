@@ -41,9 +41,9 @@ export class AsyncStorageNode extends RawNode {
       )
     }
     if (committedEntries.length > 0) {
-      const done = newMessage('storage-apply-response', core.id, applyThread, 0, { entries: committedEntries })
+      const applyResponse = newMessage('storage-apply-response', core.id, applyThread, 0, { entries: committedEntries })
       messages.push(
-        newMessage('storage-apply', applyThread, core.id, 0, { entries: committedEntries, responses: [done] }),
+        newMessage('storage-apply', applyThread, core.id, 0, { entries: committedEntries, responses: [applyResponse] }),
       )
     }
     this.#tracker.accept(changes, entriesBytes(committedEntries))

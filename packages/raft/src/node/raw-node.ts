@@ -49,7 +49,7 @@ const responseTypes: ReadonlySet<MessageType> = new Set<MessageType>([
   'pre-vote-response',
 ])
 
-const typeCheck = is.oneOf('conf-change', 'conf-change-v2')
+const confChangeEntryTypeCheck = is.oneOf('conf-change', 'conf-change-v2')
 
 /** The API that all three node types share. The subclasses differ in how the application persists the log. */
 export abstract class RawNode {
@@ -135,7 +135,7 @@ export abstract class RawNode {
    * @throws RaftProposalDroppedError
    */
   proposeConfChange(type: 'conf-change' | 'conf-change-v2', data: Uint8Array, context: Uint8Array = noBytes): void {
-    checkArgument('type', type, typeCheck)
+    checkArgument('type', type, confChangeEntryTypeCheck)
     checkBytes('data', data)
     checkBytes('context', context)
     this.#propose([{ type, term: 0, index: 0, data, context }])

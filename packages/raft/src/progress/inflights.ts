@@ -13,8 +13,8 @@ export class Inflights {
    * A flat array with two elements for each append: its last index and its payload size. Elements before `#start`
    * belong to appends that are already acknowledged.
    */
-  #items: number[] = []
-  #begin = 0
+  #buffer: number[] = []
+  #start = 0
   #bytes = 0
 
   constructor(maxCount: number, maxBytes: number = Number.POSITIVE_INFINITY) {
@@ -25,7 +25,7 @@ export class Inflights {
   }
 
   get count(): number {
-    return (this.#items.length - this.#begin) / 2
+    return (this.#buffer.length - this.#start) / 2
   }
 
   get isFull(): boolean {
@@ -38,32 +38,32 @@ export class Inflights {
    */
   add(lastIndex: LogIndex, bytes: number): void {
     assert(!this.isFull, 'cannot add to a full in-flight window')
-    this.#items.push(lastIndex, bytes)
+    this.#buffer.push(lastIndex, bytes)
     this.#bytes += bytes
   }
 
   /** Removes the appends whose last index is at or below `index`. */
   freeTo(index: LogIndex): void {
-    while (this.#begin < this.#items.length && this.#items[this.#begin]! <= index) {
-      this.#bytes -= this.#items[this.#begin + 1]!
-      this.#begin += 2
+    while (this.#start < this.#buffer.length && this.#buffer[this.#start]! <= index) {
+      this.#bytes -= this.#buffer[this.#start + 1]!
+      this.#start += 2
     }
-    if (this.#begin === this.#items.length) this.clear()
-    else if (this.#begin > 512 && this.#begin * 2 > this.#items.length) {
-      this.#items = this.#items.slice(this.#begin)
-      this.#begin = 0
+    if (this.#start === this.#buffer.length) this.clear()
+    else if (this.#start > 512 && this.#start * 2 > this.#buffer.length) {
+      this.#buffer = this.#buffer.slice(this.#start)
+      this.#start = 0
     }
   }
 
   clear(): void {
-    if (this.#items.length > 0) this.#items = []
-    this.#begin = 0
+    if (this.#buffer.length > 0) this.#buffer = []
+    this.#start = 0
     this.#bytes = 0
   }
 
   copy(): Inflights {
     const copy = new Inflights(this.#maxCount, this.#maxBytes)
-    copy.#items = this.#items.slice(this.#begin)
+    copy.#buffer = this.#buffer.slice(this.#start)
     copy.#bytes = this.#bytes
     return copy
   }

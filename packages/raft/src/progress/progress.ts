@@ -56,9 +56,9 @@ export class Progress {
 
   becomeProbe(): void {
     // After a snapshot, continue from its index. (`pendingSnapshot` is 0 if the follower did not accept it.)
-    const sent = this.state === 'snapshot' ? this.pendingSnapshot : 0
+    const snapshotIndex = this.state === 'snapshot' ? this.pendingSnapshot : 0
     this.#resetState('probe')
-    this.next = Math.max(this.match, sent) + 1
+    this.next = Math.max(this.match, snapshotIndex) + 1
     this.sentCommit = Math.min(this.sentCommit, this.next - 1)
   }
 
@@ -75,7 +75,7 @@ export class Progress {
   }
 
   /** Records that an append was sent, with `count` entries starting at `next` and `payloadBytes` bytes of payload. */
-  entriesSent(count: number, payloadBytes: number): void {
+  recordSentEntries(count: number, payloadBytes: number): void {
     assert(this.state !== 'snapshot', 'cannot send an append in the snapshot state')
     if (this.state === 'probe') {
       if (count > 0) this.isFlowPaused = true
@@ -91,11 +91,11 @@ export class Progress {
   }
 
   /** True if sending this commit index could advance the follower's commit index. */
-  canRaiseCommit(commit: LogIndex): boolean {
+  canAdvanceCommit(commit: LogIndex): boolean {
     return commit > this.sentCommit && this.sentCommit < this.next - 1
   }
 
-  commitSent(commit: LogIndex): void {
+  recordSentCommit(commit: LogIndex): void {
     this.sentCommit = commit
   }
 
@@ -116,13 +116,13 @@ export class Progress {
    * The logs may match up to `matchHint`, so the next append begins after that index. Returns false, and changes
    * nothing, if the rejection is stale.
    */
-  reject(rejected: LogIndex, hint: LogIndex): boolean {
+  reject(rejectedIndex: LogIndex, matchHint: LogIndex): boolean {
     if (this.state === 'replicate') {
-      if (rejected <= this.match) return false
+      if (rejectedIndex <= this.match) return false
       this.next = this.match + 1
     } else {
-      if (rejected !== this.next - 1) return false
-      this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1)
+      if (rejectedIndex !== this.next - 1) return false
+      this.next = Math.max(Math.min(rejectedIndex, matchHint + 1), this.match + 1)
       this.isFlowPaused = false
     }
     this.sentCommit = Math.min(this.sentCommit, this.next - 1)

@@ -103,7 +103,7 @@ export class Host {
 
   #start(): Driver {
     const { kind, random, options } = this.#deps
-    const deps = { storage: this.disk, confChanges: jsonConfChanges, random }
+    const deps = { storage: this.disk, confChangeCodec: jsonConfChanges, random }
     const { index } = this.machine
     return new drivers[kind](deps, index > 0 ? { ...options, applied: index } : options, this)
   }

@@ -91,7 +91,7 @@ export function isPlainWrite({ keysWritten, effect }: AppliedEntry): boolean {
 }
 
 export interface ApplyContext {
-  readonly confChanges: ConfChangeCodec
+  readonly confChangeCodec: ConfChangeCodec
   /** Looks up this store's replica of a merge source. */
   readonly getMergeSource: (regionId: RegionId) => MergeSource | undefined
   /**
@@ -111,12 +111,12 @@ export function applyEntry(
   context: ApplyContext,
   decodedCommand?: RegionCommand | undefined,
 ): AppliedEntry {
-  const { confChanges } = context
+  const { confChangeCodec } = context
   const { region, progress, merging } = state
   const applied = { index: entry.index, term: entry.term }
   // Avoid spread syntax: it is slow, and makes V8 give objects of the same shape different hidden classes.
   const stateAfter: RegionState = { region, progress: { applied, truncated: progress.truncated }, merging }
-  const command = decodedCommand ?? commandOf(entry, confChanges)
+  const command = decodedCommand ?? commandOf(entry, confChangeCodec)
   if (command === undefined) return { ...noopResult(stateAfter, undefined), isEmpty: true }
   const rejection = checkCommandEpoch(state.region, command)
   if (rejection !== undefined) return noopResult(stateAfter, rejection)
@@ -130,10 +130,10 @@ export function applyEntry(
       const isEffective = body.index > truncated.index && body.index < entry.index
       // A merge source must keep its log, because the target needs those entries.
       if (!isEffective || state.merging !== undefined) return noopResult(stateAfter, undefined)
-      const to = { index: body.index, term: body.term }
+      const newTruncated = { index: body.index, term: body.term }
       return {
-        ...noopResult({ ...stateAfter, progress: { ...stateAfter.progress, truncated: to } }, undefined),
-        effect: { type: 'compact-log', truncated: to },
+        ...noopResult({ ...stateAfter, progress: { ...stateAfter.progress, truncated: newTruncated } }, undefined),
+        effect: { type: 'compact-log', truncated: newTruncated },
       }
     }
     case 'change-peers':
@@ -228,15 +228,15 @@ function catchUpLogs(
   { source, commit, entries }: CommandBody & { readonly type: 'commit-merge' },
   context: ApplyContext,
 ): AppliedEntry[] {
-  const local = context.getMergeSource(source.id)
-  if (local === undefined) throw new MergeSourceLostError(source.id, 'it does not exist')
-  let state = local.state
+  const localSource = context.getMergeSource(source.id)
+  if (localSource === undefined) throw new MergeSourceLostError(source.id, 'it does not exist')
+  let state = localSource.state
   const from = state.progress.applied.index + 1
   if (from > commit) return []
   // Read the local log only below `firstSentIndex`, the first index that the CommitMerge command carries. From that
   // index on, the local log may hold entries that were never committed.
   const firstSentIndex = entries[0]?.index ?? commit + 1
-  const localEntries = from < firstSentIndex ? local.entries(from, firstSentIndex) : []
+  const localEntries = from < firstSentIndex ? localSource.entries(from, firstSentIndex) : []
   const missing = [...localEntries, ...entries.filter(({ index }) => index >= Math.max(from, firstSentIndex))]
   return missing.map((entry, at) => {
     if (entry.index !== from + at) throw new MergeSourceLostError(source.id, `its log lacks entry ${from + at}`)
@@ -247,9 +247,9 @@ function catchUpLogs(
 }
 
 /** The command of an entry; `undefined` for an empty entry. @throws CommandDecodeError */
-export function commandOf({ type, data }: Entry, confChanges: ConfChangeCodec): RegionCommand | undefined {
+export function commandOf({ type, data }: Entry, confChangeCodec: ConfChangeCodec): RegionCommand | undefined {
   if (type === 'normal') return data.length === 0 ? undefined : decodeCommand(data)
-  const change = confChanges.decode(type, data)
+  const change = confChangeCodec.decode(type, data)
   return change.context.length === 0 ? undefined : decodeCommand(change.context)
 }
 

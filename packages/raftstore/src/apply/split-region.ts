@@ -1,5 +1,5 @@
 import { compareBytes, emptyBytes, keyInRange, type Peer, type Region, StrataError, toHex } from '@stratakv/core'
-import type { SplitPart } from '../command/region-command.ts'
+import type { SplitRequest } from '../command/region-command.ts'
 import { areDistinctIds } from './ids.ts'
 
 /** A split is invalid for the region and has no effect. */
@@ -10,7 +10,7 @@ export class SplitError extends StrataError {
   }
 }
 
-export interface SplitRegions {
+export interface SplitResult {
   /** The original region, with the range that it keeps. */
   readonly derived: Region
   /** The new regions, by ascending key. */
@@ -24,13 +24,13 @@ export interface SplitRegions {
  * the number of new regions.
  * @throws SplitError
  */
-export function splitRegion(region: Region, parts: readonly SplitPart[], rightDerive: boolean): SplitRegions {
-  if (parts.length === 0) throw new SplitError(region, 'a split needs at least one split key')
-  const regionIds = parts.map(({ regionId }) => regionId)
+export function splitRegion(region: Region, requests: readonly SplitRequest[], rightDerive: boolean): SplitResult {
+  if (requests.length === 0) throw new SplitError(region, 'a split needs at least one split key')
+  const regionIds = requests.map(({ regionId }) => regionId)
   if (!areDistinctIds([region.id, ...regionIds])) {
     throw new SplitError(region, `new regions need distinct positive ids: ${regionIds.join(', ')}`)
   }
-  const keys = parts.map(({ splitKey }) => splitKey)
+  const keys = requests.map(({ splitKey }) => splitKey)
   for (const [at, key] of keys.entries()) {
     const previousKey = at === 0 ? region.startKey : keys[at - 1]!
     const isInside = keyInRange(key, region.startKey, region.endKey) && key.length > 0
@@ -41,16 +41,16 @@ export function splitRegion(region: Region, parts: readonly SplitPart[], rightDe
       )
     }
   }
-  const epoch = { ...region.epoch, version: region.epoch.version + parts.length }
+  const epoch = { ...region.epoch, version: region.epoch.version + requests.length }
   const bounds = [region.startKey, ...keys, region.endKey]
   const rangeAt = (at: number) => ({ startKey: bounds[at] ?? emptyBytes, endKey: bounds[at + 1] ?? emptyBytes })
-  const created = parts.map((part, at): Region => {
-    return { id: part.regionId, epoch, peers: peersOf(region, part), ...rangeAt(rightDerive ? at : at + 1) }
+  const created = requests.map((request, at): Region => {
+    return { id: request.regionId, epoch, peers: peersOf(region, request), ...rangeAt(rightDerive ? at : at + 1) }
   })
-  return { derived: { ...region, epoch, ...rangeAt(rightDerive ? parts.length : 0) }, created }
+  return { derived: { ...region, epoch, ...rangeAt(rightDerive ? requests.length : 0) }, created }
 }
 
-function peersOf(region: Region, { regionId, peerIds }: SplitPart): Peer[] {
+function peersOf(region: Region, { regionId, peerIds }: SplitRequest): Peer[] {
   if (peerIds.length !== region.peers.length) {
     throw new SplitError(
       region,

@@ -9,7 +9,7 @@ export interface PeerConfChange {
 }
 
 /** One new region of a batch split (TiKV's `SplitRequest`). */
-export interface SplitPart {
+export interface SplitRequest {
   /** The new region's end key if `rightDerive` is set, otherwise its start key. */
   readonly splitKey: Uint8Array
   readonly regionId: RegionId
@@ -31,7 +31,7 @@ export type CommandBody =
    * `parts` has one element for each new region, ordered by key. The original region keeps the last range if
    * `rightDerive` is set, otherwise the first.
    */
-  | { readonly type: 'split'; readonly parts: readonly SplitPart[]; readonly rightDerive: boolean }
+  | { readonly type: 'split'; readonly parts: readonly SplitRequest[]; readonly rightDerive: boolean }
   /** Prepares to merge the region into `target`. Every replica of the region has the entries before `minIndex`. */
   | { readonly type: 'prepare-merge'; readonly minIndex: LogIndex; readonly target: Region }
   /**

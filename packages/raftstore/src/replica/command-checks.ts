@@ -42,12 +42,12 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
 function checkChange({ id }: Region, change: Modify): void {
   const { type, cf } = change
   if (!columnFamilies.includes(cf)) throw new InvalidWriteError(id, `unknown column family ${String(cf)}`)
-  let hasBytes: boolean
-  if (type === 'put') hasBytes = isBytes(change.key) && isBytes(change.value)
-  else if (type === 'delete') hasBytes = isBytes(change.key)
-  else if (type === 'delete-range') hasBytes = isBytes(change.start) && isBytes(change.end)
+  let isValid: boolean
+  if (type === 'put') isValid = isBytes(change.key) && isBytes(change.value)
+  else if (type === 'delete') isValid = isBytes(change.key)
+  else if (type === 'delete-range') isValid = isBytes(change.start) && isBytes(change.end)
   else throw new InvalidWriteError(id, `unknown type of change ${String(type)}`)
-  if (!hasBytes) throw new InvalidWriteError(id, `the keys and values of a ${type} must be Uint8Arrays`)
+  if (!isValid) throw new InvalidWriteError(id, `the keys and values of a ${type} must be Uint8Arrays`)
 }
 
 /** Unlike `instanceof`, this also accepts arrays from another realm, such as a test runner's sandbox. */

@@ -8,12 +8,12 @@ export function createRaftNode(
   id: PeerId,
   { applied, needsSnapshot }: { readonly applied: LogIndex; readonly needsSnapshot: boolean },
   storage: ReplicaLog,
-  { confChanges, random }: ReplicaDeps,
+  { confChangeCodec, random }: ReplicaDeps,
   options: ReplicaOptions,
 ): AsyncReadyNode {
   const { electionTicks, heartbeatTicks, maxMessageBytes, maxInflightCount, maxApplyingBytes } = options
   return new AsyncReadyNode(
-    { storage, confChanges, random },
+    { storage, confChangeCodec, random },
     {
       id,
       applied,

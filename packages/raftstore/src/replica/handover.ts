@@ -50,7 +50,7 @@ export class Handover {
    * @throws NotLeaderError, and errors from an observer or from `action`
    */
   async run(action: () => void | Promise<void>): Promise<void> {
-    if (!this.#replica.isLeader) throw this.#rejection
+    if (!this.#replica.isLeader) throw this.#notLeaderError
     this.#active ??= { ready: this.#deps.beforeHandover(), runningCount: 0 }
     const active = this.#active
     active.runningCount++
@@ -59,7 +59,7 @@ export class Handover {
         await active.ready
         // The replica may have lost leadership during the wait. Even if it has regained leadership since, the
         // observers prepared for the earlier term and are no longer ready.
-        if (!this.#replica.isLeader || active !== this.#active) throw this.#rejection
+        if (!this.#replica.isLeader || active !== this.#active) throw this.#notLeaderError
       }
       await action()
     } finally {
@@ -67,7 +67,7 @@ export class Handover {
     }
   }
 
-  get #rejection(): RegionError {
+  get #notLeaderError(): RegionError {
     const { stopped, regionId, leader } = this.#replica
     return stopped ?? new NotLeaderError(regionId, leader)
   }

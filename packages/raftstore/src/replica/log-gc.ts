@@ -102,7 +102,7 @@ export class RaftLogGc {
    * Must be called after entries are applied. Evicts from a large cache without waiting for the next GC round, because
    * V8's garbage collector has to copy entries that stay in memory longer.
    */
-  applied(): void {
+  onApplied(): void {
     if (this.#replica.log.cachedCount > maxCachedCount) this.evict()
   }
 
@@ -118,11 +118,11 @@ export class RaftLogGc {
     const replicated = members.otherPeersProgress.reduce((least, { match }) => Math.min(least, match), lastIndex)
     const { cachedBytes } = log
     const skippedRounds = this.#skippedRounds++
-    const compact = computeCompactIndex(
+    const compactIndex = computeCompactIndex(
       { firstIndex, lastIndex, applied, replicated, cachedBytes, skippedRounds },
       options,
     )
-    if (compact !== undefined || replicated < firstIndex || lastIndex - firstIndex < 3) this.#skippedRounds = 0
-    return compact
+    if (compactIndex !== undefined || replicated < firstIndex || lastIndex - firstIndex < 3) this.#skippedRounds = 0
+    return compactIndex
   }
 }

@@ -38,7 +38,7 @@ export interface MergeContext {
  * components/raftstore/src/store/peer.rs, pre_propose_prepare_merge.)
  * @throws MergeError
  */
-function mergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
+function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
   const { region, target, members, committed, lastIndex, persisted, log } = context
   const reject = (detail: string): never => {
     throw new MergeError(region, `cannot merge now: ${detail}`)
@@ -79,10 +79,10 @@ export function entriesAfter(log: Pick<ReplicaLog, 'entries'>, from: LogIndex, t
 }
 
 /** Commands that do not change the region's metadata. */
-const nonMutatingTypes: ReadonlySet<CommandBody['type']> = new Set(['write', 'compute-hash', 'verify-hash'])
+const metadataPreservingTypes: ReadonlySet<CommandBody['type']> = new Set(['write', 'compute-hash', 'verify-hash'])
 
 function changesRegion({ type, data }: Entry): boolean {
-  return type !== 'normal' || (data.length > 0 && !nonMutatingTypes.has(decodeCommand(data).body.type))
+  return type !== 'normal' || (data.length > 0 && !metadataPreservingTypes.has(decodeCommand(data).body.type))
 }
 
 /** True when both are the same region, with the same epoch and range. */
@@ -119,6 +119,6 @@ export function buildPrepareMerge(replica: Replica, target: Region, limits: Merg
     persisted,
     log,
   }
-  const minIndex = mergeMinIndex(context, limits)
+  const minIndex = computeMergeMinIndex(context, limits)
   return { epoch: region.epoch, body: { type: 'prepare-merge', target, minIndex } }
 }

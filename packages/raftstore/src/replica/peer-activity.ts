@@ -4,11 +4,11 @@ import type { DownPeer, Instant, Peer, PeerId } from '@stratakv/core'
 export class PeerActivity {
   readonly #peers = new Map<PeerId, Peer>()
   readonly #lastSeenAt = new Map<PeerId, Instant>()
-  readonly #since = new Map<PeerId, Instant>()
+  readonly #reachableSince = new Map<PeerId, Instant>()
 
-  add(peer: Peer, now: Instant): void {
+  recordMessage(peer: Peer, now: Instant): void {
     this.#peers.set(peer.id, peer)
-    if (!this.#since.has(peer.id)) this.#since.set(peer.id, now)
+    if (!this.#reachableSince.has(peer.id)) this.#reachableSince.set(peer.id, now)
     this.#lastSeenAt.set(peer.id, now)
   }
 
@@ -28,12 +28,12 @@ export class PeerActivity {
 
   /** Must be called when the connection to the peer's store breaks. */
   onDisconnect(id: PeerId): void {
-    this.#since.delete(id)
+    this.#reachableSince.delete(id)
   }
 
   /** The time since which the peer has been continuously reachable; Infinity if it is unreachable now. */
-  since(id: PeerId): Instant {
-    return this.#since.get(id) ?? Number.POSITIVE_INFINITY
+  reachableSince(id: PeerId): Instant {
+    return this.#reachableSince.get(id) ?? Number.POSITIVE_INFINITY
   }
 
   /**

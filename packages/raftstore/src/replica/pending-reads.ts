@@ -36,7 +36,7 @@ export class PendingReads {
   }
 
   /** True when a read waits for an index to be applied. */
-  get waitsForApply(): boolean {
+  get isWaitingForApply(): boolean {
     return this.#awaitingApply.length > 0
   }
 
@@ -71,9 +71,9 @@ export class PendingReads {
     this.#inFlight.delete(response!.id)
     const rejected = new Set<PendingRead>()
     if (response!.rejected.length > 0) {
-      const replicaRead = reads.filter((read) => read.replicaRead !== undefined)
+      const replicaReads = reads.filter((read) => read.replicaRead !== undefined)
       for (const { position, rejection } of response!.rejected) {
-        const read = replicaRead[position]
+        const read = replicaReads[position]
         if (read === undefined) continue
         rejected.add(read)
         read.settle(toError(rejection))
@@ -95,7 +95,7 @@ export class PendingReads {
   }
 
   /** Must be called when entries up to and including `index` are applied. */
-  applied(index: LogIndex): void {
+  onApplied(index: LogIndex): void {
     while (this.#awaitingApply.length > 0 && this.#awaitingApply[0]!.index <= index) {
       for (const read of this.#awaitingApply.shift()!.reads) read.settle()
     }

@@ -50,7 +50,7 @@ export class Proposals {
    * Must be called when entries up to the given position are committed. For each newly committed proposal whose term is
    * `term`, calls `onCommitted` with the time at which it was proposed. Returns the latest of those times.
    */
-  committed({ index, term }: LogPosition, onCommitted?: (proposedAt: Instant) => void): Instant | undefined {
+  markCommitted({ index, term }: LogPosition, onCommitted?: (proposedAt: Instant) => void): Instant | undefined {
     let newest: Instant | undefined
     while (this.#committedCount < this.#pending.length && this.#pending[this.#committedCount]!.index <= index) {
       const proposal = this.#pending[this.#committedCount++]!
@@ -68,9 +68,9 @@ export class Proposals {
     if (pending.length === 0) return undefined
     // Proposal indexes are strictly increasing but may have gaps, so the proposal is at or before this array offset.
     // Usually it is exactly at the offset.
-    let at = Math.min(index - pending[0]!.index, pending.length - 1)
-    while (at >= 0 && pending[at]!.index > index) at--
-    const proposal = pending[at]
+    let offset = Math.min(index - pending[0]!.index, pending.length - 1)
+    while (offset >= 0 && pending[offset]!.index > index) offset--
+    const proposal = pending[offset]
     return proposal?.index === index && proposal.term === term ? proposal : undefined
   }
 
@@ -121,11 +121,11 @@ export class Proposals {
 
   /** Fails all proposals with `outcomeUnknown`. Called when the replica stops and will never learn their outcome. */
   failAll(outcomeUnknown: Error): void {
-    const open = [...this.#displaced, ...this.#pending]
+    const pending = [...this.#displaced, ...this.#pending]
     this.#pending = []
     this.#displaced = []
     this.#committedCount = 0
-    for (const proposal of open) proposal.settle(outcomeUnknown)
+    for (const proposal of pending) proposal.settle(outcomeUnknown)
   }
 }
 

@@ -85,18 +85,18 @@ const lazyCommitTypes: ReadonlySet<CommandBody['type']> = new Set([
 ])
 
 /** Proposes a batch to Raft. @throws RaftProposalDroppedError if Raft drops the whole batch */
-function proposeBatch(node: AsyncReadyNode, confChanges: ConfChangeCodec, { queued, data }: CommandBatch): void {
+function proposeBatch(node: AsyncReadyNode, confChangeCodec: ConfChangeCodec, { queued, data }: CommandBatch): void {
   const { body } = queued[0]!.command
   if (body.type === 'write') node.proposeAll(data)
   else if (body.type === 'change-peers') {
-    node.proposeConfChange('conf-change-v2', confChanges.encode(confChangeOf(body.changes, data[0]!)))
+    node.proposeConfChange('conf-change-v2', confChangeCodec.encode(confChangeOf(body.changes, data[0]!)))
   } else node.propose(data[0]!, proposalContexts[body.type])
   if (!lazyCommitTypes.has(body.type)) node.expediteCommit(node.lastIndex)
 }
 
 export interface ProposerDeps {
   readonly node: AsyncReadyNode
-  readonly confChanges: ConfChangeCodec
+  readonly confChangeCodec: ConfChangeCodec
   readonly clock: Clock
   readonly regionId: RegionId
   /** Shared by all replicas of the store. */
@@ -188,12 +188,12 @@ export class Proposer {
   }
 
   /** See {@link Proposals.markCommitted}. */
-  committed(last: LogPosition): Instant | undefined {
+  markCommitted(last: LogPosition): Instant | undefined {
     // Followers have no proposals and can skip reading the clock.
     if (this.#proposals.count === 0) return undefined
     const { clock, waitHistogram } = this.#deps
     const now = clock.now()
-    return this.#proposals.committed(last, (proposedAt) => waitHistogram.add(now - proposedAt))
+    return this.#proposals.markCommitted(last, (proposedAt) => waitHistogram.add(now - proposedAt))
   }
 
   /**
@@ -246,24 +246,24 @@ export class Proposer {
 
   #propose(batch: CommandBatch): void {
     const { node, clock, regionId, checkProposal } = this.#deps
-    const { lastIndex: before, term } = node
+    const { lastIndex: previousLastIndex, term } = node
     const proposedAt = clock.now()
     // Checking the first command is enough: the result applies to the whole batch.
     let rejection = checkProposal(batch.queued[0]!.command)
     // Raft drops proposals during a leader transfer, and the next leader is not known yet.
     if (rejection === undefined && !this.#tryPropose(batch)) rejection = new NotLeaderError(regionId, undefined)
-    for (const [at, { command, onStage, settle }] of batch.queued.entries()) {
+    for (const [offset, { command, onStage, settle }] of batch.queued.entries()) {
       if (rejection !== undefined) {
         settle(rejection)
         continue
       }
-      const index = before + 1 + at
+      const index = previousLastIndex + 1 + offset
       const { type } = command.body
       if (type === 'split' || type === 'prepare-merge') this.#rangeChangeIndex = index
       if (type === 'prepare-merge') this.#prepareMergeIndex = index
-      const decoded = batch.decoded[at]
+      const decoded = batch.decoded[offset]
       // The entry's term and index are known only now.
-      if (decoded !== undefined) putEntryHeader(batch.data[at]!, term, index)
+      if (decoded !== undefined) putEntryHeader(batch.data[offset]!, term, index)
       this.#proposals.push({ index, term, proposedAt, command: decoded, onStage, settle })
       onStage?.('proposed')
     }
@@ -271,7 +271,7 @@ export class Proposer {
 
   #tryPropose(batch: CommandBatch): boolean {
     try {
-      proposeBatch(this.#deps.node, this.#deps.confChanges, batch)
+      proposeBatch(this.#deps.node, this.#deps.confChangeCodec, batch)
       return true
     } catch (error) {
       if (!(error instanceof RaftProposalDroppedError)) throw error

@@ -86,7 +86,7 @@ export class ReadyCollector {
     const last = committedEntries.at(-1)
     if (last !== undefined) {
       this.#applyingIndex = last.index
-      reads.committed(last)
+      reads.onCommitted(last)
     }
     const { regionId, meta, hardState } = this.#replica
     const changes = readyToLogChanges(regionId, ready, hardState, log.lastIndex())
@@ -114,7 +114,7 @@ export class ReadyCollector {
 
   /** Marks the Ready with this number as durable. */
   markDurable(number: number): void {
-    for (const done of this.#unpersisted.markDurable(number)) this.#replica.node.persisted(done)
+    for (const persistedNumber of this.#unpersisted.markDurable(number)) this.#replica.node.persisted(persistedNumber)
   }
 
   /** Records that a snapshot at `index` has been applied. */

@@ -166,7 +166,7 @@ export class ReplicaHibernation {
   readonly #replica: HibernationContext
   readonly #clock: Clock
   readonly #deps: Pick<ReplicaDeps, 'send' | 'notifyReady'>
-  readonly #hibernation: HibernateState
+  readonly #state: HibernateState
   readonly #hasTicksWithoutHeartbeat: boolean
   #wokenAt: Instant = 0
 
@@ -178,12 +178,12 @@ export class ReplicaHibernation {
     this.#replica = replica
     this.#clock = deps.clock
     this.#deps = deps
-    this.#hibernation = new HibernateState(options.hibernation, options.electionTicks)
+    this.#state = new HibernateState(options.hibernation, options.electionTicks)
     this.#hasTicksWithoutHeartbeat = options.heartbeatTicks > 1
   }
 
   get isHibernating(): boolean {
-    return this.#hibernation.isHibernating
+    return this.#state.isHibernating
   }
 
   /**
@@ -197,7 +197,7 @@ export class ReplicaHibernation {
   /** Must be called for each tick. Returns false if the replica is hibernating and Raft must not be ticked. */
   shouldTick(): boolean {
     if (!this.isHibernating) return true
-    if (!this.#hibernation.tickHibernating(this.#replica.isLeader)) return false
+    if (!this.#state.tickHibernating(this.#replica.isLeader)) return false
     this.#resume()
     return true
   }
@@ -207,10 +207,10 @@ export class ReplicaHibernation {
     const replica = this.#replica
     if (!replica.isLeader) return
     const isSending = replica.node.hasReady
-    if (isSending) this.#hibernation.onHeartbeatSent()
+    if (isSending) this.#state.onHeartbeatSent()
     // Normally the leader sends hibernate requests only on a tick that sends no heartbeat. If every tick sends a
     // heartbeat, there is no such tick, so `isSending` is ignored.
-    if (this.#hibernation.tickIdle(isSending && this.#hasTicksWithoutHeartbeat, () => this.#canLeaderHibernate))
+    if (this.#state.tickIdle(isSending && this.#hasTicksWithoutHeartbeat, () => this.#canLeaderHibernate))
       this.#broadcastHibernateRequest()
   }
 
@@ -231,7 +231,7 @@ export class ReplicaHibernation {
       this.onActivity()
       return
     }
-    this.#hibernation.onHeartbeatSent()
+    this.#state.onHeartbeatSent()
     this.#replica.node.ping(id)
     this.#deps.notifyReady()
   }
@@ -242,7 +242,7 @@ export class ReplicaHibernation {
    * message.
    */
   onActivity(from?: PeerId): void {
-    if (this.#hibernation.onActivity() && (from === undefined || from !== this.#replica.node.leader)) this.#resume()
+    if (this.#state.onActivity() && (from === undefined || from !== this.#replica.node.leader)) this.#resume()
   }
 
   onExtraMessage({ from, message }: PeerMessage, extra: ExtraMessageKind): void {
@@ -260,7 +260,7 @@ export class ReplicaHibernation {
       this.#deps.send(createExtraMessage(this.#replica, from, 'hibernate-response'))
     } else if (isLeader && message.term === term && message.index === node.lastIndex) {
       const others = this.#others.map(({ id }) => id)
-      if (this.#hibernation.onHibernateResponse(from.id, others) && this.#canLeaderHibernate) this.#hibernate()
+      if (this.#state.onHibernateResponse(from.id, others) && this.#canLeaderHibernate) this.#hibernate()
     }
   }
 
@@ -271,7 +271,7 @@ export class ReplicaHibernation {
     else {
       // Catch up on ignored ticks. Otherwise a region that has lost its leader would wait another full election
       // timeout.
-      node.addMissedTicks(this.#hibernation.hibernatedTicks)
+      node.addMissedTicks(this.#state.hibernatedTicks)
       if (leader !== undefined) this.#deps.send(createExtraMessage(this.#replica, leader, 'wake-up'))
     }
     this.#deps.notifyReady()
@@ -279,7 +279,7 @@ export class ReplicaHibernation {
 
   #hibernate(): void {
     const { log, progress } = this.#replica
-    this.#hibernation.hibernate()
+    this.#state.hibernate()
     log.evictTo(progress.applied.index)
   }
 

@@ -130,9 +130,9 @@ export class ReplicaLog implements RaftStorage {
     if (to > this.#lastIndex + 1) throw new RaftUnavailableError(to - 1, this.#lastIndex)
     if (from >= this.#cacheFirstIndex)
       return limitEntries(this.#cache.slice(from - this.#cacheFirstIndex, to - this.#cacheFirstIndex), maxBytes)
-    const at = from - (this.#fetched[0]?.index ?? Number.POSITIVE_INFINITY)
-    if (at >= 0 && at < this.#fetched.length) {
-      return limitEntries(this.#fetched.slice(at, at + to - from), maxBytes)
+    const offset = from - (this.#fetched[0]?.index ?? Number.POSITIVE_INFINITY)
+    if (offset >= 0 && offset < this.#fetched.length) {
+      return limitEntries(this.#fetched.slice(offset, offset + to - from), maxBytes)
     }
     return this.#fetch(from, Math.min(to, this.#cacheFirstIndex), maxBytes)
   }

@@ -55,7 +55,7 @@ export class ReplicaMembers {
   }
 
   recordMessage(from: Peer): void {
-    this.#activity.add(from, this.#deps.clock.now())
+    this.#activity.recordMessage(from, this.#deps.clock.now())
   }
 
   /**
@@ -95,7 +95,7 @@ export class ReplicaMembers {
 
   /** The time since which a peer has been continuously reachable from this replica. */
   reachableSince(id: PeerId): Instant {
-    return this.#activity.since(id)
+    return this.#activity.reachableSince(id)
   }
 
   /**

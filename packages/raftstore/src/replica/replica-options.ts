@@ -9,9 +9,9 @@ import type { ReadEntries } from './replica-log.ts'
 export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
-  readonly confChanges: ConfChangeCodec
+  readonly confChangeCodec: ConfChangeCodec
   /** Shared by all replicas of the store. */
-  readonly proposeWaits: ProposeWaitHistogram
+  readonly proposeWaitHistogram: ProposeWaitHistogram
   readonly readEntries: ReadEntries
   readonly limits: CommandLimits
   /** Called when the log engine fails. The store must stop. */

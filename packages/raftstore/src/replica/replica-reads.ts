@@ -128,7 +128,7 @@ export class ReplicaReads {
   }
 
   /** True if an acknowledged write has not reached the engine yet. */
-  get hasUnappliedAcks(): boolean {
+  get hasUnappliedAckedWrites(): boolean {
     return this.#proposer.ackedIndex > this.#appliedIndex
   }
 
@@ -249,23 +249,23 @@ export class ReplicaReads {
   onReadIndex(context: Uint8Array, index: LogIndex): void {
     const requestedAt = this.#pending.onResponse(context, index, (rejection) => this.#toReadError(rejection))
     if (requestedAt !== undefined && this.#replica.isLeader) this.#renewLease(requestedAt)
-    this.applied(this.#appliedIndex)
-    if (this.#pending.waitsForApply) this.#deps.onReadBlocked()
+    this.onApplied(this.#appliedIndex)
+    if (this.#pending.isWaitingForApply) this.#deps.onReadBlocked()
   }
 
   /**
    * Must be called when entries up to `last` are committed. Renews the lease from the time at which the entries were
    * proposed, because their commit proves that a quorum accepted this leader after that time.
    */
-  committed(last: LogPosition): void {
+  onCommitted(last: LogPosition): void {
     const { isLeader, term } = this.#replica
-    const proposedAt = this.#proposer.committed(last)
+    const proposedAt = this.#proposer.markCommitted(last)
     if (proposedAt !== undefined && isLeader && last.term === term) this.#renewLease(proposedAt)
   }
 
   /** Must be called when entries up to and including `index` are applied. */
-  applied(index: LogIndex): void {
-    this.#pending.applied(index)
+  onApplied(index: LogIndex): void {
+    this.#pending.onApplied(index)
   }
 
   /** Must be called when a leader transfer sends `timeout-now`. */

@@ -56,7 +56,7 @@ export class Replica {
   #state: RegionState
   /** The apply loop's view of this replica. It holds the region's state after the last staged entry. */
   readonly applyTarget: ApplyTarget
-  readonly #readies: ReadyCollector
+  readonly #readyCollector: ReadyCollector
   readonly #deps: ReplicaDeps
   readonly #proposer: Proposer
   readonly #handover: Handover
@@ -130,14 +130,14 @@ export class Replica {
       },
     )
     this.node = createRaftNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
-    const { clock, confChanges, proposeWaits: waitHistogram } = deps
+    const { clock, confChangeCodec, proposeWaitHistogram: waitHistogram } = deps
     const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
     this.#proposer = new Proposer(
-      { node: this.node, clock, confChanges, regionId: region.id, waitHistogram, checkProposal },
+      { node: this.node, clock, confChangeCodec, regionId: region.id, waitHistogram, checkProposal },
       options,
     )
     this.reads = new ReplicaReads(this, this.#proposer, deps, options)
-    this.#readies = new ReadyCollector(this, progress.applied.index, {
+    this.#readyCollector = new ReadyCollector(this, progress.applied.index, {
       reads: this.reads,
       onRoleChange: (role) => this.#changeRole(role),
     })
@@ -170,17 +170,17 @@ export class Replica {
    * after a corrupt snapshot.
    */
   get hasData(): boolean {
-    return this.isInitialized && !this.#readies.isApplyingSnapshot && !this.#needsSnapshot
+    return this.isInitialized && !this.#readyCollector.isApplyingSnapshot && !this.#needsSnapshot
   }
 
   /** True while a Raft snapshot is being applied. */
   get isApplyingSnapshot(): boolean {
-    return this.#readies.isApplyingSnapshot
+    return this.#readyCollector.isApplyingSnapshot
   }
 
   /** See {@link ReadyCollector.sentSnapshotIndex}. */
   get sentSnapshotIndex(): LogIndex {
-    return this.#readies.sentSnapshotIndex
+    return this.#readyCollector.sentSnapshotIndex
   }
 
   /** The prepared merge of this region, until it is committed or rolled back. */
@@ -200,7 +200,7 @@ export class Replica {
 
   /** True if every Ready returned by `collect` is persisted and its entries are applied. */
   get isIdle(): boolean {
-    return this.#readies.isDurable && this.#readies.applyingIndex === this.progress.applied.index
+    return this.#readyCollector.isDurable && this.#readyCollector.applyingIndex === this.progress.applied.index
   }
 
   get isLeader(): boolean {
@@ -411,7 +411,7 @@ export class Replica {
     if (this.#stopped !== undefined) return undefined
     this.flushProposals()
     this.reads.flush()
-    return this.#readies.collect(() => this.isIdle)
+    return this.#readyCollector.collect(() => this.isIdle)
   }
 
   get hardState(): HardState {
@@ -424,12 +424,12 @@ export class Replica {
    * durable.
    */
   trackReady(number: number, onPersisted: () => void): void {
-    this.#readies.trackReady(number, onPersisted)
+    this.#readyCollector.trackReady(number, onPersisted)
   }
 
   /** Must be called when the Ready with this number is durable. */
   markDurable(number: number): void {
-    this.#readies.markDurable(number)
+    this.#readyCollector.markDurable(number)
     if (this.node.hasReady) this.#deps.notifyReady()
   }
 
@@ -445,13 +445,13 @@ export class Replica {
     this.snapshotEpoch = region.epoch
     this.#needsSnapshot = false
     this.applyTarget.state = this.#state
-    this.#readies.onSnapshotApplied(position.index)
+    this.#readyCollector.onSnapshotApplied(position.index)
     this.#proposer.onSnapshotApplied(position)
-    this.reads.applied(position.index)
+    this.reads.onApplied(position.index)
   }
 
   /** Must be called, in log order, when entries have been applied to the engine. */
-  applied(entries: readonly AppliedEntry[]): void {
+  onApplied(entries: readonly AppliedEntry[]): void {
     for (const entry of entries) {
       const { progress } = entry.stateAfter
       if (entry.effect?.type === 'change-peers') this.node.applyConfChange(entry.effect.change)
@@ -471,8 +471,8 @@ export class Replica {
       this.node.step(this.#deferredTransfer.message)
       this.#deferredTransfer = undefined
     }
-    this.reads.applied(index)
-    this.#logGc.applied()
+    this.reads.onApplied(index)
+    this.#logGc.onApplied()
     if (this.hasAppliedCurrentTerm) this.#leadershipWaiters.resolve()
     this.#deps.notifyReady()
   }

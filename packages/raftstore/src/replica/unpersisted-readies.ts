@@ -22,8 +22,8 @@ export class UnpersistedReadies {
    * is not durable, and yields their numbers in order.
    */
   *markDurable(number: number): IterableIterator<number> {
-    const done = this.#readies.find((ready) => ready.number === number)
-    if (done !== undefined) done.isDurable = true
+    const matchingReady = this.#readies.find((ready) => ready.number === number)
+    if (matchingReady !== undefined) matchingReady.isDurable = true
     while (this.#readies[0]?.isDurable) {
       const first = this.#readies.shift()!
       first.onPersisted()

@@ -17,7 +17,7 @@ import { encodeSnapshotData } from '../wire/snapshot-codec.ts'
 interface OutgoingSnapshot {
   readonly snapshot: Snapshot
   readonly region: Region
-  readonly engine: EngineSnapshot
+  readonly engineSnapshot: EngineSnapshot
   readonly timer: Timer
   refCount: number
   isCurrent: boolean
@@ -58,22 +58,22 @@ export class OutgoingSnapshots {
     const hasCurrentEpoch =
       current?.region.epoch.confVer === epoch.confVer && current.region.epoch.version === epoch.version
     if (current !== undefined && hasCurrentEpoch && current.snapshot.index >= minIndex) return current.snapshot
-    if (current !== undefined) this.#retire(regionId, current)
+    if (current !== undefined) this.#evict(regionId, current)
     if (this.#isClosed || this.#generating.has(regionId)) return undefined
-    const engine = this.#deps.engine.snapshot()
-    const state = engine.get('raft', regionStateKey(regionId))
-    const apply = engine.get('raft', applyStateKey(regionId))
-    if (!isPromise(state) && !isPromise(apply)) return this.#register(regionId, engine, state, apply)
+    const engineSnapshot = this.#deps.engine.snapshot()
+    const state = engineSnapshot.get('raft', regionStateKey(regionId))
+    const apply = engineSnapshot.get('raft', applyStateKey(regionId))
+    if (!isPromise(state) && !isPromise(apply)) return this.#register(regionId, engineSnapshot, state, apply)
     this.#generating.add(regionId)
     Promise.all([state, apply])
       .then(([stateRecord, applyRecord]) => {
         this.#generating.delete(regionId)
-        if (this.#isClosed) engine.release()
-        else this.#register(regionId, engine, stateRecord, applyRecord)
+        if (this.#isClosed) engineSnapshot.release()
+        else this.#register(regionId, engineSnapshot, stateRecord, applyRecord)
       })
       .catch((error: Error) => {
         this.#generating.delete(regionId)
-        engine.release()
+        engineSnapshot.release()
         this.#deps.onFailed(error)
       })
     return undefined
@@ -97,49 +97,49 @@ export class OutgoingSnapshots {
       acquired.refCount--
       this.#releaseIfUnused(acquired)
     }
-    return { region: acquired.region, engine: acquired.engine, release }
+    return { region: acquired.region, engine: acquired.engineSnapshot, release }
   }
 
   /** Must be called when the region's replica is removed from the store. */
   drop(regionId: RegionId): void {
     const current = this.#current.get(regionId)
-    if (current !== undefined) this.#retire(regionId, current)
+    if (current !== undefined) this.#evict(regionId, current)
   }
 
   close(): void {
     this.#isClosed = true
-    for (const [regionId, current] of this.#current) this.#retire(regionId, current)
+    for (const [regionId, current] of this.#current) this.#evict(regionId, current)
   }
 
   #register(
     regionId: RegionId,
-    engine: EngineSnapshot,
+    engineSnapshot: EngineSnapshot,
     stateRecord: Uint8Array | undefined,
     applyRecord: Uint8Array | undefined,
   ): Snapshot | undefined {
     const state = stateRecord && decodeRegionRecord(regionStateKey(regionId), stateRecord)
     const apply = applyRecord && decodeApplyState(applyStateKey(regionId), applyRecord)
     if (state?.state !== 'normal' || apply === undefined) {
-      engine.release()
+      engineSnapshot.release()
       return undefined
     }
     const { region } = state
     const { index, term } = apply.applied
     const snapshot = { index, term, confState: confStateOfRegion(region), data: encodeSnapshotData(region) }
-    const timer = this.#deps.clock.after(retentionMs, () => this.#retire(regionId, outgoing))
-    const outgoing: OutgoingSnapshot = { snapshot, region, engine, timer, refCount: 0, isCurrent: true }
+    const timer = this.#deps.clock.after(retentionMs, () => this.#evict(regionId, outgoing))
+    const outgoing: OutgoingSnapshot = { snapshot, region, engineSnapshot, timer, refCount: 0, isCurrent: true }
     this.#current.set(regionId, outgoing)
     return snapshot
   }
 
-  #retire(regionId: RegionId, outgoing: OutgoingSnapshot): void {
+  #evict(regionId: RegionId, outgoing: OutgoingSnapshot): void {
     this.#current.delete(regionId)
     outgoing.timer.cancel()
     outgoing.isCurrent = false
     this.#releaseIfUnused(outgoing)
   }
 
-  #releaseIfUnused({ isCurrent, refCount, engine }: OutgoingSnapshot): void {
-    if (!isCurrent && refCount === 0) engine.release()
+  #releaseIfUnused({ isCurrent, refCount, engineSnapshot }: OutgoingSnapshot): void {
+    if (!isCurrent && refCount === 0) engineSnapshot.release()
   }
 }

@@ -21,7 +21,7 @@ export interface SnapshotKey {
   readonly index: LogIndex
 }
 
-const lengthBytes = 4
+const lengthPrefixBytes = 4
 
 /**
  * Stores received Raft snapshots, one file each. A file is a sequence of length-prefixed (u32le) chunks. It is written
@@ -61,11 +61,11 @@ export class SnapshotFileStore {
       const checker = createChecker(region)
       let offset = 0
       for await (const chunk of chunks) {
-        checker.next(decodeChunk(chunk, this.#checksum))
-        const length = new Uint8Array(lengthBytes)
+        checker.check(decodeChunk(chunk, this.#checksum))
+        const length = new Uint8Array(lengthPrefixBytes)
         new DataView(length.buffer).setUint32(0, chunk.length, true)
         await file.writeAt([length, chunk], offset)
-        offset += lengthBytes + chunk.length
+        offset += lengthPrefixBytes + chunk.length
       }
       if (!checker.isComplete) throw new SnapshotCorruptionError('the stream ended before the end marker')
       await file.sync('all')
@@ -90,14 +90,14 @@ export class SnapshotFileStore {
       file = await this.#fileSystem.open(this.#pathOf(key), 'read')
       const checker = createChecker(region)
       for (let offset = 0; !checker.isComplete; ) {
-        const length = new DataView((await readExactly(file, offset, lengthBytes)).buffer).getUint32(0, true)
+        const length = new DataView((await readExactly(file, offset, lengthPrefixBytes)).buffer).getUint32(0, true)
         const size = await file.sizeBytes()
-        if (offset + lengthBytes + length > size)
+        if (offset + lengthPrefixBytes + length > size)
           throw new SnapshotCorruptionError('the file is truncated inside a chunk')
-        const chunk = decodeChunk(await readExactly(file, offset + lengthBytes, length), this.#checksum)
-        checker.next(chunk)
+        const chunk = decodeChunk(await readExactly(file, offset + lengthPrefixBytes, length), this.#checksum)
+        checker.check(chunk)
         if (chunk.type === 'data') yield chunk
-        offset += lengthBytes + length
+        offset += lengthPrefixBytes + length
       }
     } catch (cause) {
       if (!(cause instanceof FileNotFoundError || cause instanceof FileIoError)) throw cause

@@ -12,7 +12,7 @@ import { type Checksum, type ColumnFamily, StrataError } from '@stratakv/core'
 const dataKind = 1
 const endKind = 2
 const crcBytes = 4
-const endBytes = 1 + 6 + 4 + crcBytes
+const endChunkBytes = 1 + 6 + 4 + crcBytes
 
 export const snapshotColumnFamilies: readonly ColumnFamily[] = ['default', 'lock', 'write']
 
@@ -40,7 +40,7 @@ export function pairBytes({ key, value }: SnapshotPair): number {
 
 export function encodeChunk(chunk: SnapshotChunk, checksum: Checksum): Uint8Array {
   if (chunk.type === 'end') {
-    const bytes = new Uint8Array(endBytes)
+    const bytes = new Uint8Array(endChunkBytes)
     const view = new DataView(bytes.buffer)
     bytes[0] = endKind
     view.setUint32(1, chunk.pairCount % 2 ** 32, true)
@@ -55,10 +55,10 @@ export function encodeChunk(chunk: SnapshotChunk, checksum: Checksum): Uint8Arra
   bytes[1] = snapshotColumnFamilies.indexOf(chunk.cf)
   let offset = 2
   for (const { key, value } of chunk.pairs) {
-    for (const readField of [key, value]) {
-      view.setUint32(offset, readField.length, true)
-      bytes.set(readField, offset + 4)
-      offset += 4 + readField.length
+    for (const field of [key, value]) {
+      view.setUint32(offset, field.length, true)
+      bytes.set(field, offset + 4)
+      offset += 4 + field.length
     }
   }
   return withChecksum(bytes, view, checksum)
@@ -81,7 +81,7 @@ export function decodeChunk(bytes: Uint8Array, checksum: Checksum): SnapshotChun
   if (checksum.crc32c(bytes.subarray(0, end)) !== view.getUint32(end, true)) {
     throw new SnapshotCorruptionError('chunk checksum mismatch')
   }
-  if (bytes[0] === endKind && bytes.length === endBytes) {
+  if (bytes[0] === endKind && bytes.length === endChunkBytes) {
     const pairCount = view.getUint32(1, true) + view.getUint16(5, true) * 2 ** 32
     return { type: 'end', pairCount, chunkCount: view.getUint32(7, true) }
   }
@@ -125,7 +125,7 @@ export class SnapshotChecker {
   }
 
   /** @throws SnapshotCorruptionError */
-  next(chunk: SnapshotChunk): void {
+  check(chunk: SnapshotChunk): void {
     if (this.#isComplete) throw new SnapshotCorruptionError('unexpected chunk after the end marker')
     if (chunk.type === 'end') {
       if (chunk.pairCount !== this.#pairCount || chunk.chunkCount !== this.#chunkCount) {

@@ -179,7 +179,7 @@ export class SnapshotManager {
    * Returns the replicas of other regions in the snapshot's range. `canStep` found no blockers for this snapshot, so
    * any `blockers` in the result are replicas whose removal started after that check.
    */
-  overlapsOfSnapshot({ data }: Snapshot): SnapshotOverlaps {
+  findOverlaps({ data }: Snapshot): SnapshotOverlaps {
     return this.#deps.findOverlaps(decodeSnapshotData(data))
   }
 
@@ -200,10 +200,10 @@ export class SnapshotManager {
     this.#accepted.markApplying(key)
     this.#applying = this.#applying.then(async () => {
       const position = { index, term }
-      const before = replica.isInitialized ? replica.region : undefined
+      const previousRegion = replica.isInitialized ? replica.region : undefined
       await waitForWrites()
       const incoming = { region, position, hardState: replica.hardState }
-      const isApplied = await applySnapshot(this.#deps, incoming, before, replaced)
+      const isApplied = await applySnapshot(this.#deps, incoming, previousRegion, replaced)
       this.#accepted.markApplied(key)
       if (!isApplied) return onCorrupted(incoming)
       replica.onSnapshotApplied(region, position)

@@ -18,15 +18,15 @@ interface ApplyTask {
   readonly entries: readonly Entry[]
 }
 
-interface NumberedTask extends ApplyTask {
+interface SequencedTask extends ApplyTask {
   /** Sequence number. Tasks are completed in this order. */
-  readonly number: number
+  readonly sequence: number
 }
 
 /** A task whose entries have been executed and staged for the engine. */
 interface StagedTask {
   readonly target: ApplyTarget
-  readonly number: number
+  readonly sequence: number
   /** At least one entry. */
   readonly staged: readonly AppliedEntry[]
 }
@@ -62,7 +62,7 @@ export interface MergeCandidate {
 
 export interface ApplyLoopDeps {
   readonly engine: KvEngine
-  readonly confChanges: ConfChangeCodec
+  readonly confChangeCodec: ConfChangeCodec
   readonly onFailed: (error: Error) => void
   readonly reserveSplit: ApplyContext['reserveSplit']
   readonly getMergeCandidate: (regionId: RegionId) => MergeCandidate | undefined
@@ -100,24 +100,24 @@ export class ApplyLoop {
   readonly #onDeleted: ApplyLoopDeps['onDeleted']
   readonly #maxBatchBytes: number
   readonly #onFailed: (error: Error) => void
-  #queue: NumberedTask[] = []
+  #queue: SequencedTask[] = []
   #staged: StagedTask[] = []
   /** The tasks of the batch that is being written to the engine. */
-  #written: readonly StagedTask[] = []
+  #inFlight: readonly StagedTask[] = []
   #addedCount = 0
   #stagedBytes = 0
   #isFailed = false
   /** Cumulative numbers of tasks that have been staged, submitted by `flush`, and written to the engine. */
   #stagedCount = 0
-  #startedCount = 0
+  #submittedCount = 0
   #appliedCount = 0
   /** True if a caller is waiting for a staged entry to reach the engine. */
   #isUrgent = false
   #isRunning = false
-  #batch: Promise<void> = Promise.resolve()
+  #currentBatch: Promise<void> = Promise.resolve()
 
   constructor(deps: ApplyLoopDeps, { maxBatchBytes }: ApplyLoopOptions) {
-    const { engine, confChanges, onFailed, onDeleted, getMergeCandidate, shouldAckEarly } = deps
+    const { engine, confChangeCodec, onFailed, onDeleted, getMergeCandidate, shouldAckEarly } = deps
     this.#engine = engine
     this.#shouldAckEarly = shouldAckEarly
     this.#onDeleted = onDeleted
@@ -126,7 +126,7 @@ export class ApplyLoop {
       const source = getMergeCandidate(regionId)
       return source && { state: source.target.state, entries: source.entries }
     }
-    this.#context = { confChanges, getMergeSource, reserveSplit: deps.reserveSplit }
+    this.#context = { confChangeCodec, getMergeSource, reserveSplit: deps.reserveSplit }
     this.#onFailed = onFailed
     this.#maxBatchBytes = maxBatchBytes
   }
@@ -137,13 +137,13 @@ export class ApplyLoop {
    */
   add({ target, entries }: ApplyTask): void {
     if (this.#isFailed) return
-    this.#queue.push({ target, entries, number: ++this.#addedCount })
+    this.#queue.push({ target, entries, sequence: ++this.#addedCount })
     this.#stage()
   }
 
   /** True if entries have been staged since the last `flush`. */
   get hasUnflushedEntries(): boolean {
-    return this.#startedCount < this.#stagedCount && this.#staged.length > 0
+    return this.#submittedCount < this.#stagedCount && this.#staged.length > 0
   }
 
   /** True if the next batch should be written now: it is full, or a caller is waiting for one of its entries. */
@@ -152,9 +152,9 @@ export class ApplyLoop {
   }
 
   /** Starts writing everything staged so far to the engine. */
-  start(): void {
+  flush(): void {
     if (!this.hasUnflushedEntries) return
-    this.#startedCount = this.#stagedCount
+    this.#submittedCount = this.#stagedCount
     if (this.#isRunning) return
     this.#isRunning = true
     void this.#run()
@@ -165,18 +165,18 @@ export class ApplyLoop {
    * has failed. It does not wait for later entries, because under load that could take forever.
    */
   async drained(target?: ApplyTarget): Promise<void> {
-    const pending = [...this.#written, ...this.#staged, ...this.#queue]
+    const pending = [...this.#inFlight, ...this.#staged, ...this.#queue]
     const last = pending.findLast((task) => target === undefined || task.target === target)
     if (last === undefined) return
-    while (!this.#isFailed && this.#oldestPendingNumber <= last.number) {
-      this.start()
-      await this.#nextBatch()
+    while (!this.#isFailed && this.#oldestPendingNumber <= last.sequence) {
+      this.flush()
+      await this.#waitForCurrentBatch()
     }
   }
 
   /** Sequence number of the oldest task that is not yet in the engine. */
   get #oldestPendingNumber(): number {
-    return (this.#written[0] ?? this.#staged[0] ?? this.#queue[0])?.number ?? Number.POSITIVE_INFINITY
+    return (this.#inFlight[0] ?? this.#staged[0] ?? this.#queue[0])?.sequence ?? Number.POSITIVE_INFINITY
   }
 
   /** Resolves when everything staged so far is in the engine, or when the loop has failed. */
@@ -184,24 +184,24 @@ export class ApplyLoop {
     // Read the count first, because `flush` can stage additional tasks without submitting them. No batch would be
     // started for those tasks, so waiting for them would busy-loop.
     const count = this.#stagedCount
-    this.start()
-    while (this.#appliedCount < count && !this.#isFailed) await this.#nextBatch()
+    this.flush()
+    while (this.#appliedCount < count && !this.#isFailed) await this.#waitForCurrentBatch()
   }
 
   /**
    * Waits for the batch in flight. Asserts that a batch is in flight: otherwise this would resolve immediately, and the
    * caller's `while` loop would spin and starve the event loop.
    */
-  #nextBatch(): Promise<void> {
+  #waitForCurrentBatch(): Promise<void> {
     assert(this.#isRunning, 'a batch is in flight while a caller waits for the apply loop')
-    return this.#batch.catch(() => {})
+    return this.#currentBatch.catch(() => {})
   }
 
   async #run(): Promise<void> {
     try {
-      while (this.#appliedCount < this.#startedCount && this.#staged.length > 0) {
-        this.#batch = this.#runBatch()
-        await this.#batch
+      while (this.#appliedCount < this.#submittedCount && this.#staged.length > 0) {
+        this.#currentBatch = this.#runBatch()
+        await this.#currentBatch
       }
     } catch (error) {
       this.#fail(error as Error)
@@ -228,7 +228,7 @@ export class ApplyLoop {
   }
 
   #stageNext(): void {
-    const { target, entries, number } = this.#queue[0]!
+    const { target, entries, sequence } = this.#queue[0]!
     const ackEarly = this.#shouldAckEarly()
     const staged: AppliedEntry[] = []
     for (const entry of target.isMerged ? [] : entries) {
@@ -241,9 +241,9 @@ export class ApplyLoop {
       if (isLastOfBatch(result) || this.#stagedBytes >= this.#maxBatchBytes) break
     }
     if (target.isMerged || staged.length === entries.length) this.#queue.shift()
-    else this.#queue[0] = { target, number, entries: entries.slice(staged.length) }
+    else this.#queue[0] = { target, sequence, entries: entries.slice(staged.length) }
     if (staged.length === 0) return
-    this.#staged.push({ target, number, staged })
+    this.#staged.push({ target, sequence, staged })
     this.#stagedCount++
     if (ackEarly) target.onStaged(staged)
   }
@@ -259,7 +259,7 @@ export class ApplyLoop {
 
   async #runBatch(): Promise<void> {
     const batch = this.#takeBatch()
-    this.#written = batch
+    this.#inFlight = batch
     const lastTaskByTarget = new Map(batch.map((task) => [task.target, task]))
     const mutations: EngineMutation[] = []
     let mustSync = false
@@ -284,7 +284,7 @@ export class ApplyLoop {
     // Stage the next batch while this one is being written.
     this.#stage()
     await written
-    this.#written = []
+    this.#inFlight = []
     this.#appliedCount += batch.length
     for (const { target, staged } of batch) target.onApplied(staged)
   }

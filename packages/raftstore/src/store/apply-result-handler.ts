@@ -36,21 +36,21 @@ export class ApplyResultHandler {
   /** Must be called when entries of the replica are in the engine. */
   onApplied(replica: Replica, entries: readonly AppliedEntry[]): void {
     const { replicas, observers, lifecycle, storeId, isStopped } = this.#deps
-    const { isLeader, region: before } = replica
+    const { isLeader, region: previousRegion } = replica
     // Even if this replica is being removed, its splits and merges have already changed other regions and must be
     // handled.
     const isBeingRemoved = replicas.isInTransition(replica.regionId)
-    if (!isBeingRemoved) replica.applied(entries)
+    if (!isBeingRemoved) replica.onApplied(entries)
     if (isStopped()) return
-    const hasChanged = !isBeingRemoved && before !== replica.region
-    if (hasChanged) replicas.invalidateOrder()
+    const hasRegionChanged = !isBeingRemoved && previousRegion !== replica.region
+    if (hasRegionChanged) replicas.invalidateOrder()
     const observesWrites = !isBeingRemoved && observers.observesWrites
     for (const entry of entries) {
       if (observesWrites) observers.onApplied(entry)
       if (entry.effect !== undefined)
         this.#handleEffect(replica, entry.effect, entry.stateAfter.region, isLeader && !isBeingRemoved)
     }
-    if (hasChanged && !replica.region.peers.some((peer) => peer.storeId === storeId)) lifecycle.destroy(replica)
+    if (hasRegionChanged && !replica.region.peers.some((peer) => peer.storeId === storeId)) lifecycle.destroy(replica)
   }
 
   #handleEffect(replica: Replica, effect: ApplyEffect, region: Region, isLeader: boolean): void {
@@ -63,7 +63,7 @@ export class ApplyResultHandler {
     if (changesEpochOnly(effect)) observers.notify((observer) => observer.onRegionChange?.({ type: 'epoch', region }))
     if (effect.type !== 'split') return
     replicas.invalidateOrder()
-    lifecycle.addSplit(region, effect.created, isLeader)
+    lifecycle.addSplitReplicas(region, effect.created, isLeader)
     for (const created of effect.created) {
       const vote = replicas.takePendingVote(created.id)
       if (vote !== undefined) receive(vote)

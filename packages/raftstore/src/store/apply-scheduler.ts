@@ -9,7 +9,7 @@ const earlyAckPauseMs = 1000
 
 export interface ApplySchedulerDeps {
   readonly clock: Clock
-  readonly applyLoop: Pick<ApplyLoop, 'hasUnflushedEntries' | 'isUrgent' | 'start'>
+  readonly applyLoop: Pick<ApplyLoop, 'hasUnflushedEntries' | 'isUrgent' | 'flush'>
   readonly schedule: (run: () => void) => void
   readonly isPollScheduled: () => boolean
 }
@@ -56,14 +56,14 @@ export class ApplyScheduler {
     if (!applyLoop.isUrgent && !this.hasRecentBlockedReads) {
       this.#timer ??= clock.after(this.#delayMs, () => {
         this.#timer = undefined
-        applyLoop.start()
+        applyLoop.flush()
       })
       return
     }
     this.#isScheduled = true
     const start = () => {
       this.#isScheduled = false
-      applyLoop.start()
+      applyLoop.flush()
     }
     schedule(() => (isPollScheduled() ? schedule(start) : start()))
   }
@@ -72,7 +72,7 @@ export class ApplyScheduler {
   onReadBlocked(): void {
     const { clock, applyLoop } = this.#deps
     this.#earlyAckPausedUntil = clock.now() + earlyAckPauseMs
-    applyLoop.start()
+    applyLoop.flush()
   }
 
   close(): void {

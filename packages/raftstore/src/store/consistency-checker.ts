@@ -50,7 +50,7 @@ interface HashState {
 const rawMethod = 0
 
 /** The scan yields after this many key-value pairs, so that a large region does not block the event loop. */
-const entriesPerYield = 2_000
+const pairsPerYield = 2_000
 
 /**
  * Once per interval, checks the least recently checked region that this store leads. The leader proposes ComputeHash,
@@ -61,7 +61,7 @@ export class ConsistencyChecker {
   readonly #deps: ConsistencyCheckerDeps
   readonly #intervalMs: number
   /** The newest check of each region. */
-  readonly #state = new Map<RegionId, HashState>()
+  readonly #hashStates = new Map<RegionId, HashState>()
   readonly #startedAt = new Map<RegionId, Instant>()
   /** Hashes are computed one after another, because each reads a whole region. */
   #computing: Promise<void> = Promise.resolve()
@@ -85,7 +85,7 @@ export class ConsistencyChecker {
     // Only the raw method is supported. Checks with another method are skipped.
     if (this.#isClosed || context[0] !== rawMethod) return
     const state: HashState = { index }
-    this.#state.set(region.id, state)
+    this.#hashStates.set(region.id, state)
     const snapshot = this.#deps.engine.snapshot()
     this.#computing = this.#computing
       .then(() => (this.#isCurrent(region.id, state) ? this.#compute(region, state, snapshot, context) : undefined))
@@ -97,7 +97,7 @@ export class ConsistencyChecker {
 
   /** Verifies the local hash against the leader's hash at `index`. */
   verify(regionId: RegionId, index: LogIndex, hash: Uint8Array): void {
-    const state = this.#state.get(regionId)
+    const state = this.#hashStates.get(regionId)
     // No local hash exists for that index, because the replica is new or has received a snapshot since.
     if (this.#isClosed || state?.index !== index) return
     state.expected = hash
@@ -106,7 +106,7 @@ export class ConsistencyChecker {
 
   /** Must be called when the region's replica is removed or replaced. */
   onReplicaRemoved(regionId: RegionId): void {
-    this.#state.delete(regionId)
+    this.#hashStates.delete(regionId)
     this.#startedAt.delete(regionId)
   }
 
@@ -143,7 +143,7 @@ export class ConsistencyChecker {
   }
 
   #isCurrent(regionId: RegionId, state: HashState): boolean {
-    return !this.#isClosed && this.#state.get(regionId) === state
+    return !this.#isClosed && this.#hashStates.get(regionId) === state
   }
 
   async #compute(region: Region, state: HashState, snapshot: EngineSnapshot, context: Uint8Array): Promise<void> {
@@ -162,7 +162,7 @@ export class ConsistencyChecker {
         for (let isValid = await cursor.seekToFirst(); isValid; isValid = await cursor.next()) {
           add(cursor.key)
           add(cursor.value)
-          if (++count % entriesPerYield !== 0) continue
+          if (++count % pairsPerYield !== 0) continue
           await sleep(clock, 0)
           if (!this.#isCurrent(region.id, state)) return
         }
@@ -183,7 +183,7 @@ export class ConsistencyChecker {
 
   #compare(regionId: RegionId, { index, hash, expected }: HashState): void {
     if (hash === undefined || expected === undefined) return
-    this.#state.delete(regionId)
+    this.#hashStates.delete(regionId)
     if (equalBytes(hash, expected)) this.#passedCount++
     else this.#deps.onFailed(new InconsistentReplicaError(regionId, index, expected, hash))
   }

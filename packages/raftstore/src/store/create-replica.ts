@@ -57,7 +57,7 @@ export function createReplica(
     applyScheduler,
     observers,
     snapshots,
-    proposeWaits,
+    proposeWaits: proposeWaitHistogram,
     readGuard,
     onApplied,
     onFailed,
@@ -72,8 +72,8 @@ export function createReplica(
     {
       clock,
       random,
-      confChanges: eraftConfChangeCodec,
-      proposeWaits,
+      confChangeCodec: eraftConfChangeCodec,
+      proposeWaitHistogram,
       limits: {
         maxEntryBytes: options.merge.maxEntryBytes,
         isKnownRegion: (regionId) =>

@@ -20,7 +20,7 @@ export interface InboxDeps {
  */
 export class Inbox {
   readonly #deps: InboxDeps
-  #waiting: PeerMessage[] = []
+  #queue: PeerMessage[] = []
   #droppedCount = 0
 
   constructor(deps: InboxDeps) {
@@ -33,14 +33,14 @@ export class Inbox {
   }
 
   add(message: PeerMessage): void {
-    this.#waiting.push(message)
+    this.#queue.push(message)
   }
 
   /** Handles the queued messages. Those that arrive meanwhile wait for the next call. */
   deliver(): void {
-    if (this.#waiting.length === 0) return
-    const messages = this.#waiting
-    this.#waiting = []
+    if (this.#queue.length === 0) return
+    const messages = this.#queue
+    this.#queue = []
     for (const message of messages) this.#route(message)
   }
 

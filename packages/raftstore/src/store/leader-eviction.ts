@@ -31,9 +31,9 @@ export async function evictLeaders(
 /** Starts the transfers. Returns true if this store still leads a region that has a transfer target. */
 function transferAll(replicas: ReplicaTable, now: Instant): boolean {
   let hasRemaining = false
-  let rotation = 0
+  let roundRobinIndex = 0
   for (const replica of replicas.values()) {
-    const target = pickTransferee(replica, now, rotation++)
+    const target = pickTransferee(replica, now, roundRobinIndex++)
     if (target === undefined) continue
     hasRemaining = true
     if (replica.isHandingOver) continue
@@ -53,7 +53,7 @@ function transferAll(replicas: ReplicaTable, now: Instant): boolean {
  * voters were recently down, picks the one that has been up the longest. If no voter is caught up, picks the one with
  * the smallest lag.
  */
-function pickTransferee(replica: Replica, now: Instant, rotation: number): PeerId | undefined {
+function pickTransferee(replica: Replica, now: Instant, roundRobinIndex: number): PeerId | undefined {
   if (!replica.isLeader) return undefined
   const { node, region, meta } = replica
   const voters = region.peers
@@ -61,7 +61,7 @@ function pickTransferee(replica: Replica, now: Instant, rotation: number): PeerI
     .map(({ id }) => ({ id, since: replica.members.reachableSince(id), match: node.progress.get(id)!.match }))
   const caughtUp = voters.filter(({ match }) => node.lastIndex - match <= maxLogLag)
   const stable = caughtUp.filter(({ since }) => now - since >= stableUptimeMs)
-  if (stable.length > 0) return stable[rotation % stable.length]!.id
+  if (stable.length > 0) return stable[roundRobinIndex % stable.length]!.id
   if (caughtUp.length > 0) return caughtUp.sort((left, right) => left.since - right.since)[0]!.id
   return voters.sort((left, right) => right.match - left.match)[0]?.id
 }

@@ -18,7 +18,7 @@ export class LogCompactor {
   readonly #pending = new Map<RegionId, LogIndex>()
   #timer: Timer | undefined
   #isRunning = false
-  #run: Promise<void> = Promise.resolve()
+  #compacting: Promise<void> = Promise.resolve()
   #isClosed = false
 
   constructor(deps: LogCompactorDeps, { intervalMs }: { readonly intervalMs: number }) {
@@ -39,14 +39,14 @@ export class LogCompactor {
   }
 
   async drained(): Promise<void> {
-    await this.#run
+    await this.#compacting
   }
 
   #scheduleNext(): void {
     if (this.#timer !== undefined || this.#isRunning || this.#isClosed) return
     this.#timer = this.#deps.clock.after(this.#intervalMs, () => {
       this.#timer = undefined
-      this.#run = this.#compact()
+      this.#compacting = this.#compact()
     })
   }
 

@@ -13,7 +13,7 @@ export class LogPurger {
   readonly #deps: LogPurgerDeps
   readonly #intervalMs: number
   #timer: Timer | undefined
-  #run: Promise<void> = Promise.resolve()
+  #purging: Promise<void> = Promise.resolve()
   #isClosed = false
 
   constructor(deps: LogPurgerDeps, { intervalMs }: { readonly intervalMs: number }) {
@@ -24,7 +24,7 @@ export class LogPurger {
   start(): void {
     if (this.#isClosed) return
     this.#timer = this.#deps.clock.after(this.#intervalMs, () => {
-      this.#run = this.purge().then(() => this.start())
+      this.#purging = this.purge().then(() => this.start())
     })
   }
 
@@ -34,7 +34,7 @@ export class LogPurger {
   }
 
   async drained(): Promise<void> {
-    await this.#run
+    await this.#purging
   }
 
   async purge(): Promise<void> {

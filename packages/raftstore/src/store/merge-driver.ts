@@ -60,13 +60,13 @@ export class MergeDriver {
   /** See `RaftStore.mergeInto`. */
   async start(sourceId: RegionId, target: Region): Promise<void> {
     // Reject an impossible merge before observers write anything for it.
-    this.#prepareCommand(sourceId, target)
+    this.#buildPrepareMerge(sourceId, target)
     const source = this.#deps.replicas.get(sourceId)!
-    await source.handover(() => source.propose(this.#prepareCommand(sourceId, target)))
+    await source.handover(() => source.propose(this.#buildPrepareMerge(sourceId, target)))
   }
 
   /** @throws MergeError, RegionNotFoundError, NotLeaderError, MergingModeError */
-  #prepareCommand(sourceId: RegionId, target: Region): RegionCommand {
+  #buildPrepareMerge(sourceId: RegionId, target: Region): RegionCommand {
     const { replicas, storeId, limits } = this.#deps
     const source = replicas.get(sourceId)
     const localTarget = replicas.get(target.id)
@@ -86,7 +86,7 @@ export class MergeDriver {
 
   check(source: Replica): void {
     const { merging } = source
-    if (source.knownMergedInto !== undefined) this.#destroyOrphan(source, source.knownMergedInto)
+    if (source.knownMergedInto !== undefined) this.#destroyIfOrphaned(source, source.knownMergedInto)
     else if (merging !== undefined) {
       const { epoch } = source.region
       const action = decideMergeAction(merging, this.#targetState(merging.target))
@@ -126,7 +126,7 @@ export class MergeDriver {
    * split, so that the snapshot does not cover the source's keys. If the source replica were kept, it would prevent the
    * region that now owns those keys from moving to this store.
    */
-  #destroyOrphan(source: Replica, { id, peers, epoch }: Region): void {
+  #destroyIfOrphaned(source: Replica, { id, peers, epoch }: Region): void {
     const { replicas, storeId } = this.#deps
     const target = replicas.getIncludingInactive(id)
     const willBeCreated = peers.some((peer) => peer.storeId === storeId) && replicas.tombstone(id) === undefined

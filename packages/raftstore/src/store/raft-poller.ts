@@ -55,7 +55,7 @@ export class RaftPoller {
     this.#isScheduled = true
     schedule(() => {
       this.#isScheduled = false
-      if (isStopped() || writer.isStalled) applyLoop.start()
+      if (isStopped() || writer.isStalled) applyLoop.flush()
       else this.#poll()
     })
   }

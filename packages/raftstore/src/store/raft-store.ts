@@ -131,10 +131,10 @@ export class RaftStore {
     this.#applyLoop = new ApplyLoop(
       {
         engine: deps.engine,
-        confChanges: eraftConfChangeCodec,
+        confChangeCodec: eraftConfChangeCodec,
         onFailed,
         reserveSplit: (created) => this.#lifecycle.reserveSplit(created),
-        getMergeCandidate: (id) => this.#lifecycle.mergeCandidate(id),
+        getMergeCandidate: (id) => this.#lifecycle.getMergeCandidate(id),
         onDeleted: (region, keyCount) => this.#spaceReclaimer.recordDeletes(region, keyCount),
         shouldAckEarly: () => !this.#applyScheduler.hasRecentBlockedReads && (deps.canAckEarly?.() ?? true),
       },
@@ -241,7 +241,7 @@ export class RaftStore {
     const records = await loadRegionRecords(deps.engine)
     const store = new RaftStore(deps, options, snapshotFiles)
     await store.#lifecycle.load(records)
-    store.#ticker.start()
+    store.#ticker.scheduleNext()
     store.#purger.start()
     return store
   }
@@ -363,7 +363,7 @@ export class RaftStore {
    * the sender. It is applied later, if Raft accepts it.
    * @throws SnapshotRejectedError, SnapshotCorruptionError, NoSpaceError, FileIoError
    */
-  async takeSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async receiveSnapshot(message: PeerMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     checkArgument('message', message, is.anyObject)
     checkArgument('chunks', chunks, is.anyObject)
     const { regionId, to } = message
@@ -476,7 +476,7 @@ export class RaftStore {
     if (this.#failure !== undefined) return
     this.#failure = error
     this.#stopReplicas()
-    this.#applyLoop.start()
+    this.#applyLoop.flush()
     this.#reportFailure(error)
   }
 

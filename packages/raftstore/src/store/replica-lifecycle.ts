@@ -159,7 +159,7 @@ export class ReplicaLifecycle {
    * Creates the replicas of the regions split off from `region`. Their data is already in the engine. `shouldCampaign`
    * is true if this store leads `region`.
    */
-  addSplit(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
+  addSplitReplicas(region: Region, created: readonly Region[], shouldCampaign: boolean): void {
     const replicas = created.map((each) => this.#addSplitReplica(each))
     this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'split', region, created }))
     // Only the replicas on the parent leader's store campaign immediately. Those on other stores wait for an election
@@ -225,7 +225,7 @@ export class ReplicaLifecycle {
   }
 
   /** The local replica of a merge source. */
-  mergeCandidate(regionId: RegionId): MergeCandidate | undefined {
+  getMergeCandidate(regionId: RegionId): MergeCandidate | undefined {
     const replica = this.#deps.replicas.get(regionId)
     const entries: MergeCandidate['entries'] = (from, to) => replica!.log.entries(from, to, Number.POSITIVE_INFINITY)
     return replica && { target: replica.applyTarget, entries }
@@ -234,18 +234,18 @@ export class ReplicaLifecycle {
   /**
    * Removes the replica of a merge source. In the engine, the source has already been merged into the region `target`.
    */
-  finishMerge({ source, catchUpEntries }: ApplyEffect & { readonly type: 'commit-merge' }, into: Region): void {
+  finishMerge({ source, catchUpEntries }: ApplyEffect & { readonly type: 'commit-merge' }, target: Region): void {
     const { observers } = this.#host
     for (const entry of catchUpEntries) {
       const { effect, stateAfter } = entry
       if (observers.observesWrites) observers.onApplied(entry)
-      if (effect?.type === 'split') this.addSplit(stateAfter.region, effect.created, false)
+      if (effect?.type === 'split') this.addSplitReplicas(stateAfter.region, effect.created, false)
       if (effect?.type === 'commit-merge') this.finishMerge(effect, stateAfter.region)
     }
     const replica = this.#deps.replicas.getIncludingInactive(source.id)
     assert(replica !== undefined, 'a merge source exists until the merge is finished')
-    this.#removeMerged(replica, source, into)
-    observers.notify((observer) => observer.onRegionChange?.({ type: 'merge', region: into, source }))
+    this.#removeMerged(replica, source, target)
+    observers.notify((observer) => observer.onRegionChange?.({ type: 'merge', region: target, source }))
     const clean = async () => {
       // Writes in flight must not reach the log engine after the log is cleaned.
       await this.#deps.writer.drained(source.id)
@@ -260,7 +260,7 @@ export class ReplicaLifecycle {
    */
   applySnapshot(replica: Replica, ready: ReplicaReady & { readonly snapshot: Snapshot }): void {
     const { replicas, snapshots, writer } = this.#deps
-    const overlaps = snapshots.overlapsOfSnapshot(ready.snapshot)
+    const overlaps = snapshots.findOverlaps(ready.snapshot)
     const removals = overlaps.blockers.map(({ regionId }) => replicas.transitionOf(regionId))
     const replaced = overlaps.replaced.map((source) => {
       const { region, knownMergedInto: mergedInto } = source
@@ -281,9 +281,9 @@ export class ReplicaLifecycle {
         if (replica.stopped !== undefined) return
         const { region } = replica
         this.#host.observers.notify((observer) => observer.onRegionChange?.({ type: 'snapshot', region }))
-        const durable = () => replica.markDurable(ready.number)
-        if (ready.changes.length === 0) return durable()
-        writer.add(ready.changes, durable)
+        const onDurable = () => replica.markDurable(ready.number)
+        if (ready.changes.length === 0) return onDurable()
+        writer.add(ready.changes, onDurable)
         writer.flush()
       },
     })

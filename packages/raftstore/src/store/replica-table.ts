@@ -61,7 +61,7 @@ export class ReplicaTable {
    */
   regionsBefore({ startKey }: Pick<Region, 'startKey'>, maxCount: number): Region[] {
     const ordered = this.#sortedReplicas()
-    const upTo = countUpTo(ordered, startKey)
+    const upTo = upperBound(ordered, startKey)
     const last = ordered[upTo - 1]
     const end = last !== undefined && compareBytes(last.region.startKey, startKey) === 0 ? upTo - 1 : upTo
     return ordered
@@ -134,8 +134,8 @@ export class ReplicaTable {
   }
 
   /** Marks the region's replica as inactive until the given promise resolves. The promise must not reject. */
-  startTransition(regionId: RegionId, startTransition: Promise<void>): void {
-    const done = startTransition.then(() => {
+  startTransition(regionId: RegionId, transition: Promise<void>): void {
+    const done = transition.then(() => {
       if (this.#transitions.get(regionId) === done) this.#transitions.delete(regionId)
     })
     this.#transitions.set(regionId, done)
@@ -174,7 +174,7 @@ export class ReplicaTable {
 }
 
 /** Number of replicas whose range starts at or before `key`. */
-function countUpTo(ordered: readonly Replica[], key: Uint8Array): number {
+function upperBound(ordered: readonly Replica[], key: Uint8Array): number {
   let from = 0
   let to = ordered.length
   while (from < to) {

@@ -13,12 +13,14 @@ import type { ReplicaTable } from './replica-table.ts'
  * snapshot skips.
  */
 export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): SnapshotOverlaps {
-  const merging = [...replicas.valuesIncludingInactive()].filter(({ merging: merge, knownMergedInto, regionId }) => {
-    if (regionId === region.id) return false
-    if (knownMergedInto?.id === region.id) return true
-    return merge?.target.id === region.id && isNewerEpoch(region.epoch, merge.target.epoch)
-  })
-  return classify(region.id, [...new Set([...replicas.overlapping(region), ...merging])], replicas)
+  const mergeSources = [...replicas.valuesIncludingInactive()].filter(
+    ({ merging: merge, knownMergedInto, regionId }) => {
+      if (regionId === region.id) return false
+      if (knownMergedInto?.id === region.id) return true
+      return merge?.target.id === region.id && isNewerEpoch(region.epoch, merge.target.epoch)
+    },
+  )
+  return classifyOverlaps(region.id, [...new Set([...replicas.overlapping(region), ...mergeSources])], replicas)
 }
 
 /**
@@ -30,10 +32,14 @@ export function findCreationBlocker(
   region: Pick<Region, 'id' | 'startKey' | 'endKey'>,
   replicas: ReplicaTable,
 ): Replica | undefined {
-  return classify(region.id, replicas.overlapping(region), replicas).blockers[0]
+  return classifyOverlaps(region.id, replicas.overlapping(region), replicas).blockers[0]
 }
 
-function classify(regionId: RegionId, overlapping: readonly Replica[], replicas: ReplicaTable): SnapshotOverlaps {
+function classifyOverlaps(
+  regionId: RegionId,
+  overlapping: readonly Replica[],
+  replicas: ReplicaTable,
+): SnapshotOverlaps {
   const isReplaceable = ({ stopped, knownMergedInto: target }: Replica) => {
     // A replica that is being removed will delete its range, and must do so before the snapshot writes there.
     if (stopped !== undefined || target === undefined) return false

@@ -53,7 +53,7 @@ export class StoreTransport implements PeerTransport {
       },
       onSnapshot: async (from, header, chunks) => {
         try {
-          await store.takeSnapshot(decodeChecked(from, header), chunks)
+          await store.receiveSnapshot(decodeChecked(from, header), chunks)
         } catch (error) {
           this.#events.onRejected?.(from, error as Error)
           throw error

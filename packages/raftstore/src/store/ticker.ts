@@ -32,7 +32,7 @@ export class Ticker {
     this.#mergeCheckDue = now + options.merge.checkIntervalMs
   }
 
-  start(): void {
+  scheduleNext(): void {
     const { clock, isStopped, poller } = this.#deps
     // Round up: a timer for a sub-millisecond remainder would fire again without time advancing.
     const waitMs = Math.max(0, Math.ceil(this.#slots.dueAt - clock.now()))
@@ -56,13 +56,13 @@ export class Ticker {
     const now = clock.now()
     const isDue = this.#slots.take(now)
     this.#slots.growSlots(replicas.size, now)
-    if (!this.#isClosed) this.start()
+    if (!this.#isClosed) this.scheduleNext()
     // Nothing is due if the timer fired slightly early.
-    if (isDue !== undefined) this.#checkReplicas(now)
+    if (isDue !== undefined) this.#runPeriodicChecks(now)
     return isDue
   }
 
-  #checkReplicas(now: Instant): void {
+  #runPeriodicChecks(now: Instant): void {
     const { replicas, merges } = this.#deps
     const { logGc, merge } = this.#options
     if (now >= this.#logGcDue) {

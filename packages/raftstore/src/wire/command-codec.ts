@@ -4,7 +4,7 @@ import * as eraftpb from '@stratakv/proto/eraftpb'
 import type * as metapb from '@stratakv/proto/metapb'
 import * as raftCmd from '@stratakv/proto/raft-cmdpb'
 import { entryFromProto, entryToProto } from '@stratakv/raft/wire'
-import type { CommandBody, PeerConfChange, RegionCommand, SplitPart } from '../command/region-command.ts'
+import type { CommandBody, PeerConfChange, RegionCommand, SplitRequest } from '../command/region-command.ts'
 import { CommandDecodeError } from './command-decode-error.ts'
 
 const { CmdType, AdminCmdType } = raftCmd
@@ -56,12 +56,12 @@ function toRequest(change: Modify): raftCmd.Request {
   }
 }
 
-function fromRequest({ cmdType, put, delete: removed, deleteRange }: raftCmd.Request): Modify {
+function fromRequest({ cmdType, put, delete: deleteRequest, deleteRange }: raftCmd.Request): Modify {
   if (cmdType === CmdType.Put && put !== undefined) {
     return { type: 'put', cf: parseColumnFamily(put.cf), key: put.key, value: put.value }
   }
-  if (cmdType === CmdType.Delete && removed !== undefined) {
-    return { type: 'delete', cf: parseColumnFamily(removed.cf), key: removed.key }
+  if (cmdType === CmdType.Delete && deleteRequest !== undefined) {
+    return { type: 'delete', cf: parseColumnFamily(deleteRequest.cf), key: deleteRequest.key }
   }
   if (cmdType === CmdType.DeleteRange && deleteRange !== undefined) {
     const { cf, startKey, endKey } = deleteRange
@@ -191,6 +191,6 @@ function fromChangePeer({ changeType, peer }: raftCmd.ChangePeerRequest): PeerCo
   )
 }
 
-function fromSplit({ splitKey, newRegionId: regionId, newPeerIds: peerIds }: raftCmd.SplitRequest): SplitPart {
+function fromSplit({ splitKey, newRegionId: regionId, newPeerIds: peerIds }: raftCmd.SplitRequest): SplitRequest {
   return { splitKey, regionId, peerIds }
 }

@@ -10,9 +10,7 @@ const extraTypes: Readonly<Record<ExtraMessageKind, ExtraMessageType>> = {
   'hibernate-request': ExtraMessageType.MsgHibernateRequest,
   'hibernate-response': ExtraMessageType.MsgHibernateResponse,
 }
-const extraKindsByType = new Map(
-  Object.entries(extraTypes).map(([extra, number]) => [number, extra as ExtraMessageKind]),
-)
+const extraKindsByType = new Map(Object.entries(extraTypes).map(([extra, type]) => [type, extra as ExtraMessageKind]))
 
 /** A message from another store cannot be decoded. It is dropped, and Raft retransmits. */
 export class PeerMessageError extends StrataError {

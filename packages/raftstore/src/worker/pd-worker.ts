@@ -26,7 +26,7 @@ import { changePeers, PeerChangeError } from '../apply/change-peers.ts'
 import { MergeError } from '../apply/merge-region.ts'
 import { SplitError, splitRegion } from '../apply/split-region.ts'
 import type { PeerConfChange } from '../command/region-command.ts'
-import { isMajority, isSoleVoter } from '../region-voters.ts'
+import { formsQuorum, isSoleVoter } from '../region-voters.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isTransferReady } from '../store/leader-eviction.ts'
 import { type RaftStore, raftStoreCheck } from '../store/raft-store.ts'
@@ -106,12 +106,12 @@ export class PdWorker {
   readonly #deps: PdWorkerDeps
   readonly #options: PdWorkerOptions
   readonly #heartbeats: RegionHeartbeats
-  readonly #unobserve: () => void
+  readonly #unregisterObserver: () => void
   readonly #stats = new RegionStats()
   /** Regions with a heartbeat due in the next microtask. */
   readonly #pendingHeartbeats = new Set<RegionId>()
   /** Splits in flight. Each value is a function that cancels the wait for PD's AskSplit response. */
-  readonly #splitting = new Map<RegionId, () => void>()
+  readonly #inFlightSplits = new Map<RegionId, () => void>()
   readonly #stalePeers: StalePeerChecker
   #heartbeatTimer: Timer | undefined
   #splitTimer: Timer | undefined
@@ -130,9 +130,9 @@ export class PdWorker {
       (operator) => this.#onOperator(operator),
       () => this.#scheduleHeartbeats(reconnectHeartbeatMs),
     )
-    this.#unobserve = store.observe({
+    this.#unregisterObserver = store.observe({
       onBecomeLeader: (region) => this.#onBecomeLeader(region),
-      onRegionChange: ({ region }) => this.#scheduleReport(region),
+      onRegionChange: ({ region }) => this.#scheduleImmediateHeartbeat(region),
     })
     this.#stalePeers = new StalePeerChecker(
       { ...deps, onError: (error, regionId) => this.#reportError(error, regionId) },
@@ -152,12 +152,12 @@ export class PdWorker {
   /** Stops heartbeats, operator steps and checks. Resolves when the running split check has finished. */
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#unobserve()
+    this.#unregisterObserver()
     this.#heartbeats.close()
     this.#heartbeatTimer?.cancel()
     this.#splitTimer?.cancel()
     this.#stalePeers.close()
-    for (const cancel of this.#splitting.values()) cancel()
+    for (const cancel of this.#inFlightSplits.values()) cancel()
     await this.#splitCheck
   }
 
@@ -176,8 +176,8 @@ export class PdWorker {
     const batchCount = Math.min(maxHeartbeatBatches, Math.max(1, Math.ceil(ids.length / minHeartbeatBatchSize)))
     const reportBatch = (batch: number): void => {
       this.#heartbeatTimer = this.#deps.clock.after(roundMs / batchCount, () => {
-        for (let at = batch; at < ids.length; at += batchCount) {
-          const replica = replicas.get(ids[at]!)
+        for (let index = batch; index < ids.length; index += batchCount) {
+          const replica = replicas.get(ids[index]!)
           if (replica !== undefined) void this.#sendHeartbeat(replica)
         }
         if (batch + 1 < batchCount) reportBatch(batch + 1)
@@ -190,10 +190,10 @@ export class PdWorker {
   #onBecomeLeader(region: Region): void {
     const replica = this.#deps.store.replicas.get(region.id)
     if (replica !== undefined) this.#stats.onBecomeLeader(replica)
-    this.#scheduleReport(region)
+    this.#scheduleImmediateHeartbeat(region)
   }
 
-  #scheduleReport({ id }: Region): void {
+  #scheduleImmediateHeartbeat({ id }: Region): void {
     this.#pendingHeartbeats.add(id)
     if (this.#isFlushScheduled) return
     this.#isFlushScheduled = true
@@ -223,7 +223,7 @@ export class PdWorker {
     // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart. So send an
     // extra heartbeat as soon as a down or pending peer recovers.
     replica.members.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
-      this.#scheduleReport(region),
+      this.#scheduleImmediateHeartbeat(region),
     )
     return {
       region,
@@ -290,7 +290,7 @@ export class PdWorker {
     // exist yet.
     const isExempt = (id: PeerId) => isSoleVoter(region, meta) && !region.peers.some((peer) => peer.id === id)
     const hasQuorum = () =>
-      isMajority(newRegion, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
+      formsQuorum(newRegion, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
     if (!hasQuorum()) for (const { id } of members.others) replica.hibernation.wakeUpPeer(id)
     while (!hasQuorum()) {
       if (this.#isClosed || clock.now() >= startedAt + maxCatchUpMs) {
@@ -305,16 +305,16 @@ export class PdWorker {
    * Transfers leadership once the target has caught up. Returns without a transfer on timeout; PD then resends the
    * step.
    */
-  async #transferLeader(replica: Replica, to: PeerId): Promise<void> {
+  async #transferLeader(replica: Replica, targetPeerId: PeerId): Promise<void> {
     const { clock } = this.#deps
     const deadline = clock.now() + maxCatchUpMs
     // The leader may not know that the target has recovered, because the region is hibernating or a message was lost.
-    if (!isTransferReady(replica, to)) replica.hibernation.wakeUpPeer(to)
-    while (!isTransferReady(replica, to)) {
+    if (!isTransferReady(replica, targetPeerId)) replica.hibernation.wakeUpPeer(targetPeerId)
+    while (!isTransferReady(replica, targetPeerId)) {
       if (this.#isClosed || !replica.isLeader || clock.now() >= deadline) return
       await sleep(clock, catchUpPollIntervalMs)
     }
-    return replica.transferLeader(to)
+    return replica.transferLeader(targetPeerId)
   }
 
   async #halfSplitKeys(region: Region): Promise<readonly Uint8Array[]> {
@@ -339,31 +339,31 @@ export class PdWorker {
       const isInside = keyInRange(key, region.startKey, region.endKey) && !equalBytes(key, region.startKey)
       if (!isInside) throw new KeyNotInRegionError(key, region)
     }
-    if (this.#splitting.has(region.id)) throw new ServerIsBusyError(`region ${region.id} is being split`)
-    const ascending = [...keys].sort(compareBytes)
+    if (this.#inFlightSplits.has(region.id)) throw new ServerIsBusyError(`region ${region.id} is being split`)
+    const sortedKeys = [...keys].sort(compareBytes)
     return this.#split(
       replica,
       region,
-      ascending.filter((key, at) => at === 0 || !equalBytes(key, ascending[at - 1]!)),
+      sortedKeys.filter((key, index) => index === 0 || !equalBytes(key, sortedKeys[index - 1]!)),
     )
   }
 
   async #split(replica: Replica, region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]> {
-    if (keys.length === 0 || this.#splitting.has(region.id)) return [region]
+    if (keys.length === 0 || this.#inFlightSplits.has(region.id)) return [region]
     const { store, placementDriver } = this.#deps
     if (this.#isClosed) throw new StoreStoppedError(store.storeId)
     // Closing must not wait for PD, which may be unreachable.
     const closed = new Promise<never>((_, reject) => {
-      this.#splitting.set(region.id, () => reject(new StoreStoppedError(store.storeId)))
+      this.#inFlightSplits.set(region.id, () => reject(new StoreStoppedError(store.storeId)))
     })
     try {
       const ids = await Promise.race([placementDriver.askSplit(region, keys.length), closed])
-      const parts = keys.map((splitKey, at) => ({ splitKey, ...ids[at]! }))
+      const parts = keys.map((splitKey, index) => ({ splitKey, ...ids[index]! }))
       await replica.propose({ epoch: region.epoch, body: { type: 'split', parts, rightDerive: true } })
       const { created, derived } = splitRegion(region, parts, true)
       return [...created, derived]
     } finally {
-      this.#splitting.delete(region.id)
+      this.#inFlightSplits.delete(region.id)
     }
   }
 
@@ -408,14 +408,14 @@ export class PdWorker {
 
   async #checkSize(replica: Replica): Promise<void> {
     const { store } = this.#deps
-    const atBytesWritten = replica.bytesWritten
+    const bytesWrittenAtStart = replica.bytesWritten
     const snapshot = store.engine.snapshot()
     try {
       const { region } = replica
       const scan = await scanForSplit(snapshot, region, this.#options.split, () => this.#yieldToEventLoop())
       // A region that was split or merged during the scan has to be measured again.
       if (replica.region.epoch.version !== region.epoch.version) return
-      this.#stats.recordSize(replica, scan, atBytesWritten)
+      this.#stats.recordSize(replica, scan, bytesWrittenAtStart)
       if (scan.splitKeys.length > 0 && replica.isLeader) await this.#split(replica, region, scan.splitKeys)
     } finally {
       snapshot.release()

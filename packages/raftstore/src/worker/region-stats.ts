@@ -21,12 +21,12 @@ export interface MeasuredSize {
 
 interface Measurement extends MeasuredSize {
   /** The replica's `bytesWritten` when the measurement started. */
-  readonly atBytesWritten: number
+  readonly bytesWrittenAtStart: number
   readonly regionVersion: number
   readonly snapshotEpoch: RegionEpoch | undefined
 }
 
-interface Interval {
+interface IntervalBaseline {
   readonly startUnixSeconds: number
   readonly bytesWritten: number
   readonly keysWritten: number
@@ -53,19 +53,19 @@ type ReportedStats = Pick<
  */
 export class RegionStats {
   readonly #measurements = new WeakMap<RegionStatsSource, Measurement>()
-  readonly #intervals = new WeakMap<RegionStatsSource, Interval>()
+  readonly #intervals = new WeakMap<RegionStatsSource, IntervalBaseline>()
 
   /** @param bytesWrittenAtStart the replica's `bytesWritten` when the measurement started */
-  recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, atBytesWritten: number): void {
+  recordSize(replica: RegionStatsSource, { sizeBytes, keyCount }: MeasuredSize, bytesWrittenAtStart: number): void {
     const { region, snapshotEpoch } = replica
     const regionVersion = region.epoch.version
-    this.#measurements.set(replica, { sizeBytes, keyCount, atBytesWritten, regionVersion, snapshotEpoch })
+    this.#measurements.set(replica, { sizeBytes, keyCount, bytesWrittenAtStart, regionVersion, snapshotEpoch })
   }
 
   /** Bytes written since the size was measured, or `undefined` if there is no valid measurement. */
   bytesSinceMeasurement(replica: RegionStatsSource): number | undefined {
     const measurement = this.#validMeasurement(replica)
-    return measurement && replica.bytesWritten - measurement.atBytesWritten
+    return measurement && replica.bytesWritten - measurement.bytesWrittenAtStart
   }
 
   /**
@@ -82,9 +82,9 @@ export class RegionStats {
    */
   take(replica: RegionStatsSource, nowUnixSeconds: number): ReportedStats {
     const { bytesWritten, keysWritten, bytesRead, keysRead } = replica
-    const now = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead }
-    const last = this.#intervals.get(replica) ?? now
-    this.#intervals.set(replica, now)
+    const current = { startUnixSeconds: nowUnixSeconds, bytesWritten, keysWritten, bytesRead, keysRead }
+    const last = this.#intervals.get(replica) ?? current
+    this.#intervals.set(replica, current)
     const measurement = this.#validMeasurement(replica)
     return {
       bytesWritten: bytesWritten - last.bytesWritten,
@@ -95,7 +95,7 @@ export class RegionStats {
       intervalEnd: nowUnixSeconds,
       // PD treats a size of zero as unknown and keeps the previous size, so an empty region reports one byte.
       approximateSizeBytes: measurement
-        ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.atBytesWritten)
+        ? Math.max(1, measurement.sizeBytes + bytesWritten - measurement.bytesWrittenAtStart)
         : 0,
       approximateKeyCount: measurement?.keyCount ?? 0,
     }

@@ -49,7 +49,7 @@ export async function scanForSplit(
 ): Promise<SplitCheckResult> {
   let sizeBytes = 0
   let keyCount = 0
-  let largest:
+  let largestCf:
     | { readonly points: readonly SplitPoint[]; readonly sizeBytes: number; readonly keyCount: number }
     | undefined
   for (const cf of snapshotColumnFamilies) {
@@ -60,9 +60,9 @@ export async function scanForSplit(
     try {
       for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {
         const last = points.at(-1)
-        const isFull =
+        const reachedSplitThreshold =
           cfBytes - (last?.sizeBytes ?? 0) >= options.splitBytes || cfKeys - (last?.keyCount ?? 0) >= options.splitKeys
-        if (isFull)
+        if (reachedSplitThreshold)
           points.push({ key: truncateTimestamp(logicalKey(cursor.key)), sizeBytes: cfBytes, keyCount: cfKeys })
         cfBytes += cursor.key.length + cursor.value.length
         cfKeys++
@@ -73,12 +73,12 @@ export async function scanForSplit(
     }
     sizeBytes += cfBytes
     keyCount += cfKeys
-    if (cfBytes > (largest?.sizeBytes ?? -1)) largest = { points, sizeBytes: cfBytes, keyCount: cfKeys }
+    if (cfBytes > (largestCf?.sizeBytes ?? -1)) largestCf = { points, sizeBytes: cfBytes, keyCount: cfKeys }
   }
-  if (largest === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
+  if (largestCf === undefined || (sizeBytes < options.maxBytes && keyCount < options.maxKeys)) {
     return { sizeBytes, keyCount, splitKeys: [] }
   }
-  return { sizeBytes, keyCount, splitKeys: chooseSplitKeys(largest, startKey, options) }
+  return { sizeBytes, keyCount, splitKeys: chooseSplitKeys(largestCf, startKey, options) }
 }
 
 function chooseSplitKeys(
@@ -90,23 +90,23 @@ function chooseSplitKeys(
   startKey: Uint8Array,
   { maxBytes, splitBytes, maxKeys, splitKeys, maxSplitKeyCount }: SplitCheckOptions,
 ): Uint8Array[] {
-  const kept = points.slice(0, maxSplitKeyCount)
-  const last = kept.at(-1)
+  const candidates = points.slice(0, maxSplitKeyCount)
+  const last = candidates.at(-1)
   // Drop the last split key if it would leave a small final region.
   const isSmallTail = (tail: number, size: number, max: number): boolean => tail + size < max
   if (
-    kept.length > 1 &&
+    candidates.length > 1 &&
     last !== undefined &&
     isSmallTail(sizeBytes - last.sizeBytes, splitBytes, maxBytes) &&
     isSmallTail(keyCount - last.keyCount, splitKeys, maxKeys)
   ) {
-    kept.pop()
+    candidates.pop()
   }
   const keys: Uint8Array[] = []
   // Skip split keys that are not greater than the previous boundary. This can happen because a region boundary can be
   // any byte string, so a region may start between two MVCC versions of a key. With its timestamp stripped, that key
   // sorts before the region's start key.
-  for (const { key } of kept) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
+  for (const { key } of candidates) if (compareBytes(key, keys.at(-1) ?? startKey) > 0) keys.push(key)
   return keys
 }
 
@@ -132,11 +132,16 @@ export async function findMiddleKey(
     maxSplitKeyCount: 0,
   }
   const { sizeBytes } = await scanForSplit(engine, region, unlimited, yieldToEventLoop)
-  const halves = { ...unlimited, splitBytes: Math.max(1, Math.ceil(sizeBytes / 2)), maxBytes: 0, maxSplitKeyCount: 1 }
-  return (await scanForSplit(engine, region, halves, yieldToEventLoop)).splitKeys[0]
+  const halfSplitOptions = {
+    ...unlimited,
+    splitBytes: Math.max(1, Math.ceil(sizeBytes / 2)),
+    maxBytes: 0,
+    maxSplitKeyCount: 1,
+  }
+  return (await scanForSplit(engine, region, halfSplitOptions, yieldToEventLoop)).splitKeys[0]
 }
 
-const groupBytes = 8
+const memcomparableGroupBytes = 8
 const timestampBytes = 8
 
 /**
@@ -144,11 +149,11 @@ const timestampBytes = 8
  * unchanged.
  */
 function truncateTimestamp(key: Uint8Array): Uint8Array {
-  for (let end = groupBytes + 1; end <= key.length; end += groupBytes + 1) {
+  for (let end = memcomparableGroupBytes + 1; end <= key.length; end += memcomparableGroupBytes + 1) {
     const marker = key[end - 1]!
     if (marker === 0xff) continue
     const padding = 0xff - marker
-    if (padding > groupBytes || key.length - end !== timestampBytes) return key
+    if (padding > memcomparableGroupBytes || key.length - end !== timestampBytes) return key
     return key.subarray(end - 1 - padding, end - 1).every((byte) => byte === 0) ? key.subarray(0, end) : key
   }
   return key

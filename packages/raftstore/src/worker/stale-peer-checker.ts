@@ -29,7 +29,7 @@ export class StalePeerChecker {
   readonly #deps: StalePeerCheckerDeps
   readonly #options: StalePeerCheckerOptions
   /** Regions that had no leader at the last check, and when each was first seen without one. */
-  #leaderless = new Map<RegionId, Instant>()
+  #leaderlessSince = new Map<RegionId, Instant>()
   #timer: Timer | undefined
   #isClosed = false
 
@@ -58,9 +58,11 @@ export class StalePeerChecker {
     const leaderless = [...store.replicas.values()].filter(
       (replica) => !replica.members.hasLiveLeader(this.#options.checkIntervalMs),
     )
-    this.#leaderless = new Map(leaderless.map(({ regionId }) => [regionId, this.#leaderless.get(regionId) ?? now]))
+    this.#leaderlessSince = new Map(
+      leaderless.map(({ regionId }) => [regionId, this.#leaderlessSince.get(regionId) ?? now]),
+    )
     for (const replica of leaderless) replica.members.wakeUpAll()
-    for (const [regionId, since] of this.#leaderless) {
+    for (const [regionId, since] of this.#leaderlessSince) {
       if (this.#isClosed || now - since < this.#options.maxLeaderMissingMs) continue
       try {
         await this.#validateWithPd(regionId)

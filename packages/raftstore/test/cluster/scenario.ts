@@ -96,18 +96,18 @@ export class Scenario {
   /** Delays the snapshots of a region sent to a store until `release` is called. */
   holdSnapshots(storeId: StoreId, regionId: RegionId) {
     const { store } = this.on(storeId)
-    const receive = store.takeSnapshot.bind(store)
+    const receive = store.receiveSnapshot.bind(store)
     const held = { messages: [] as PeerMessage[], release() {} }
     const released = new Promise<void>((resolve) => {
       held.release = resolve
     })
-    store.takeSnapshot = async (message, chunks) => {
+    store.receiveSnapshot = async (message, chunks) => {
       if (message.regionId === regionId) {
         held.messages.push(message)
         await released
       }
       const current = this.on(storeId).store
-      return current === store ? receive(message, chunks) : current.takeSnapshot(message, chunks)
+      return current === store ? receive(message, chunks) : current.receiveSnapshot(message, chunks)
     }
     return held
   }

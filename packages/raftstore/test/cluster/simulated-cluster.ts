@@ -90,7 +90,7 @@ export class SimulatedCluster {
       receive: (message) => held.store?.receive(message),
       async takeSnapshot(message, chunks) {
         if (held.store === undefined) throw new Error('not open yet')
-        await held.store.takeSnapshot(message, chunks)
+        await held.store.receiveSnapshot(message, chunks)
       },
     })
     const { engine, logEngine } = engines

@@ -44,11 +44,11 @@ export async function readToken(records: ClusterRecords, random: Random): Promis
 export async function rotateToken(records: ClusterRecords, random: Random): Promise<string> {
   checkArgument('records', records, is.implementing('ClusterRecords', 'read', 'replace'))
   checkArgument('random', random, is.random)
-  const next = generateToken(random)
+  const newToken = generateToken(random)
   for (;;) {
     const found = (await records.read(recordName)).find(({ name }) => name === recordName)
     // If the record already holds the new token, an earlier attempt succeeded but its response was lost.
-    if (found?.text === next || (await records.replace(recordName, found?.revision ?? 0, next))) return next
+    if (found?.text === newToken || (await records.replace(recordName, found?.revision ?? 0, newToken))) return newToken
   }
 }
 
@@ -70,7 +70,7 @@ export class ClusterToken {
   #cached: string | undefined
   /** When the last read of the record started, whether or not it succeeded. */
   #lastReadAt: Instant = 0
-  #reading: Promise<string> | undefined
+  #pendingRead: Promise<string> | undefined
 
   /** @param configuredToken an additional token from the config that this node accepts; empty if there is none */
   constructor(deps: ClusterTokenDeps, configuredToken: string) {
@@ -111,7 +111,7 @@ export class ClusterToken {
   }
 
   #read(): Promise<string> {
-    if (this.#reading !== undefined) return this.#reading
+    if (this.#pendingRead !== undefined) return this.#pendingRead
     const { records, clock, random } = this.#deps
     this.#lastReadAt = clock.now()
     const read = async () => {
@@ -119,10 +119,10 @@ export class ClusterToken {
         this.#cached = await readToken(records, random)
         return this.#cached
       } finally {
-        this.#reading = undefined
+        this.#pendingRead = undefined
       }
     }
-    this.#reading = read()
-    return this.#reading
+    this.#pendingRead = read()
+    return this.#pendingRead
   }
 }

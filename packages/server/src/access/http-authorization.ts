@@ -49,11 +49,11 @@ export interface HttpRejection {
  *
  * @returns `undefined` if the request may be served
  */
-export function checkHttpAccess(authRequest: HttpAuthRequest, port: PortAccessPolicy): HttpRejection | undefined {
+export function checkHttpAccess(authRequest: HttpAuthRequest, policy: PortAccessPolicy): HttpRejection | undefined {
   const { method, path, credential } = authRequest
   const audience = audienceOf(method, path) ?? 'operators'
   if (audience === 'scrapers')
-    return port.certificates === 'selected' && credential === 'nothing' ? unauthenticated : undefined
+    return policy.certificates === 'selected' && credential === 'nothing' ? unauthenticatedRejection : undefined
   if (audience === 'anyone' && !isMutation(method)) return undefined
   const crossSite = crossSiteReason(authRequest)
   if (crossSite !== undefined) return { status: 403, reason: crossSite }
@@ -61,17 +61,17 @@ export function checkHttpAccess(authRequest: HttpAuthRequest, port: PortAccessPo
   if (credential === 'other-certificate') {
     return { status: 403, reason: 'certificate role error: the common name is not among security.cert-allowed-cn' }
   }
-  const isAnonymousMutation = port.certificates === 'none' && isMutation(method)
-  if (audience === 'operators' ? !port.allowsAnonymous : isAnonymousMutation) return unauthenticated
+  const isAnonymousMutation = policy.certificates === 'none' && isMutation(method)
+  if (audience === 'operators' ? !policy.allowsAnonymous : isAnonymousMutation) return unauthenticatedRejection
   const { host = '' } = authRequest.headers
-  if (isTrustedHost(host, port.hostNames)) return undefined
+  if (isTrustedHost(host, policy.hostNames)) return undefined
   return {
     status: 403,
     reason: `${host || 'an empty host'} is not a known host name of this node: use its IP address, or add the name to dashboard.host-names`,
   }
 }
 
-const unauthenticated: HttpRejection = {
+const unauthenticatedRejection: HttpRejection = {
   status: 401,
   reason:
     'authentication required: use the cluster token, or a client certificate that security.ca-path and security.cert-allowed-cn accept. ' +
@@ -83,7 +83,7 @@ const unauthenticated: HttpRejection = {
  * Content types that a web page can send cross-site without a CORS preflight (Fetch standard, CORS-safelisted request
  * headers).
  */
-const formType = /^(application\/x-www-form-urlencoded|multipart\/form-data|text\/plain)\b/i
+const formContentTypePattern = /^(application\/x-www-form-urlencoded|multipart\/form-data|text\/plain)\b/i
 
 /** Returns the rejection reason if the request is, or may be, a cross-site request. */
 function crossSiteReason({ method, path, headers }: HttpAuthRequest): string | undefined {
@@ -91,18 +91,18 @@ function crossSiteReason({ method, path, headers }: HttpAuthRequest): string | u
   const site = headers['sec-fetch-site']
   // Following a link from another site is allowed: the response opens as a top-level document, which the linking site
   // cannot read.
-  const isLink = !isMutation(method) && headers['sec-fetch-dest'] === 'document'
-  if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isLink)
+  const isNavigation = !isMutation(method) && headers['sec-fetch-dest'] === 'document'
+  if (site !== undefined && site !== 'same-origin' && site !== 'none' && !isNavigation)
     return 'cross-site requests are not allowed'
   // Behind a proxy, the Host header can differ from the browser's host, so `sec-fetch-site` takes precedence.
-  const isSame = site === 'same-origin'
+  const isSameOrigin = site === 'same-origin'
   // Sandboxed and file: pages send the origin `null`, which is not a URL, so they are rejected.
-  if (origin !== undefined && !isSame && (!URL.canParse(origin) || new URL(origin).host !== host.toLowerCase())) {
+  if (origin !== undefined && !isSameOrigin && (!URL.canParse(origin) || new URL(origin).host !== host.toLowerCase())) {
     return `cross-origin requests from ${origin} are not allowed`
   }
   const isBrowser = origin !== undefined || site !== undefined
   const isSignIn = audienceOf(method, path) === 'anyone'
-  if (isMutation(method) && isBrowser && !isSignIn && formType.test(headers['content-type'] ?? ''))
+  if (isMutation(method) && isBrowser && !isSignIn && formContentTypePattern.test(headers['content-type'] ?? ''))
     return 'form submissions are not allowed: send content-type: application/json'
   return undefined
 }
@@ -111,7 +111,7 @@ function crossSiteReason({ method, path, headers }: HttpAuthRequest): string | u
  * Matches host names that cannot be registered in public DNS, so no public web page can be served from them: RFC 6761,
  * RFC 6762 and Kubernetes names.
  */
-const privateName = /^[^.]+$|\.(localhost|local|internal|svc)$/
+const privateHostPattern = /^[^.]+$|\.(localhost|local|internal|svc)$/
 
 /**
  * Validates the Host header to prevent DNS rebinding attacks. IP addresses are always trusted, because the attack needs
@@ -120,6 +120,6 @@ const privateName = /^[^.]+$|\.(localhost|local|internal|svc)$/
 function isTrustedHost(host: string, hostNames: ReadonlySet<string>): boolean {
   if (!URL.canParse(`http://${host}`)) return false
   const { hostname } = new URL(`http://${host}`)
-  const isNumeric = /^(\d+\.){3}\d+$/.test(hostname) || hostname.startsWith('[')
-  return isNumeric || privateName.test(hostname) || hostNames.has(hostname)
+  const isIpAddress = /^(\d+\.){3}\d+$/.test(hostname) || hostname.startsWith('[')
+  return isIpAddress || privateHostPattern.test(hostname) || hostNames.has(hostname)
 }

@@ -23,18 +23,18 @@ export interface HttpAuthorizerDeps {
 /** Authenticates and authorizes requests before they reach a port's HTTP handlers. */
 export class HttpAuthorizer {
   readonly #deps: HttpAuthorizerDeps
-  readonly #access: PortAccessPolicy
+  readonly #policy: PortAccessPolicy
 
-  constructor(deps: HttpAuthorizerDeps, access: PortAccessPolicy) {
+  constructor(deps: HttpAuthorizerDeps, policy: PortAccessPolicy) {
     this.#deps = deps
-    this.#access = access
+    this.#policy = policy
   }
 
   /** Returns the error response for a rejected request, or `undefined` if the request may be served. */
   async authorize(request: IncomingMessage, path: string): Promise<HttpResponse | undefined> {
     const { method = 'GET', headers, socket } = request
-    const authRequest = { method, path, headers, credential: this.#certificateOf(socket as TLSSocket) }
-    const rejection = checkHttpAccess(authRequest, this.#access)
+    const authRequest = { method, path, headers, credential: this.#certificateCredential(socket as TLSSocket) }
+    const rejection = checkHttpAccess(authRequest, this.#policy)
     if (rejection === undefined) return undefined
     try {
       // The token is checked last, because most requests need none and the check may have to wait for PD.
@@ -47,10 +47,10 @@ export class HttpAuthorizer {
   }
 
   #checkWithToken(authRequest: HttpAuthRequest): HttpRejection | undefined {
-    return checkHttpAccess({ ...authRequest, credential: 'token' }, this.#access)
+    return checkHttpAccess({ ...authRequest, credential: 'token' }, this.#policy)
   }
 
-  #certificateOf(socket: TLSSocket): Credential {
+  #certificateCredential(socket: TLSSocket): Credential {
     const { security } = this.#deps
     const names = security?.commonNames(socket)
     if (security === undefined || names === undefined) return 'nothing'

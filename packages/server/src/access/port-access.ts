@@ -23,7 +23,7 @@ function addressesOf(config: Config, port: HttpPort): readonly string[] {
 function portAccessPolicy(config: Config, port: HttpPort): PortAccessPolicy {
   const addresses = addressesOf(config, port)
   const access = config['dashboard.access']
-  const certificates = certificatesOf(config)
+  const certificates = clientCertificateMode(config)
   const isPrivate = addresses.every(isLoopback) && (certificates === undefined || certificates === 'none')
   return {
     allowsAnonymous: access === 'open' || (access === 'auto' && isPrivate),
@@ -35,7 +35,7 @@ function portAccessPolicy(config: Config, port: HttpPort): PortAccessPolicy {
   }
 }
 
-function certificatesOf(config: Config): PortAccessPolicy['certificates'] {
+function clientCertificateMode(config: Config): PortAccessPolicy['certificates'] {
   if (!isTlsEnabled(config)) return undefined
   if (config['security.ca-path'] === '') return 'none'
   return config['security.cert-allowed-cn'].length === 0 ? 'signed' : 'selected'
@@ -60,14 +60,14 @@ const wildcardHosts: ReadonlySet<string> = new Set(['0.0.0.0', '::'])
  *
  * @param boundAddress the `host:port` that the listener is bound to
  */
-export function reachableAddress(config: Config, port: HttpPort, bound: string): string {
+export function reachableAddress(config: Config, port: HttpPort, boundAddress: string): string {
   const advertised = config[port === 'status' ? 'server.advertise-status-addr' : 'embedded-pd.advertise-addr']
   if (advertised !== '') return advertised
-  const { host, port: number } = parseAddress(bound)!
-  if (!wildcardHosts.has(host)) return bound
-  const store = parseAddress(config['server.advertise-addr'] || config['server.addr'])!.host
-  const reachableHost = wildcardHosts.has(store) ? '127.0.0.1' : store
-  return `${reachableHost.includes(':') ? `[${reachableHost}]` : reachableHost}:${number}`
+  const { host, port: portNumber } = parseAddress(boundAddress)!
+  if (!wildcardHosts.has(host)) return boundAddress
+  const storeHost = parseAddress(config['server.advertise-addr'] || config['server.addr'])!.host
+  const reachableHost = wildcardHosts.has(storeHost) ? '127.0.0.1' : storeHost
+  return `${reachableHost.includes(':') ? `[${reachableHost}]` : reachableHost}:${portNumber}`
 }
 
 /**
@@ -80,9 +80,9 @@ export async function dashboardUrl(
   token: ClusterToken,
   config: Config,
   port: HttpPort,
-  bound: string,
+  boundAddress: string,
 ): Promise<string> {
   const scheme = isTlsEnabled(config) ? 'https' : 'http'
-  const url = `${scheme}://${reachableAddress(config, port, bound)}/dashboard/`
+  const url = `${scheme}://${reachableAddress(config, port, boundAddress)}/dashboard/`
   return portAccessPolicy(config, port).allowsAnonymous ? url : `${url}?token=${await token.current()}`
 }

@@ -27,10 +27,10 @@ export function hasSessionCookie(header: string): boolean {
 /** True if the `cookie` header contains an unexpired session cookie for this token. */
 export function hasValidSession(token: string, header: string, unixMs: number): boolean {
   const name = cookieName(token)
-  const pair = header.split(';').find((each) => each.trim().startsWith(`${name}=`))
-  const [, expiresAt, signed] = /=(\d{1,12})\.([\w-]+)\s*$/.exec(pair ?? '') ?? []
-  if (expiresAt === undefined || signed === undefined || Number(expiresAt) * 1000 <= unixMs) return false
-  return constantTimeEqual(signed, signature(token, Number(expiresAt)))
+  const pair = header.split(';').find((cookie) => cookie.trim().startsWith(`${name}=`))
+  const [, expiresAt, presentedSignature] = /=(\d{1,12})\.([\w-]+)\s*$/.exec(pair ?? '') ?? []
+  if (expiresAt === undefined || presentedSignature === undefined || Number(expiresAt) * 1000 <= unixMs) return false
+  return constantTimeEqual(presentedSignature, signature(token, Number(expiresAt)))
 }
 
 /** Each cluster has its own cookie name, because cookies are shared between the ports of a host. */

@@ -35,10 +35,10 @@ export function createSignInHandler({ token, clock, isEncrypted }: SignInDeps): 
       if (!(error instanceof StrataError)) throw error
       return signInPage('unknown')
     }
-    const rest = new URLSearchParams(query)
-    rest.delete('token')
+    const remainingQuery = new URLSearchParams(query)
+    remainingQuery.delete('token')
     const headers = {
-      location: rest.size === 0 ? './' : `./?${rest}`,
+      location: remainingQuery.size === 0 ? './' : `./?${remainingQuery}`,
       'set-cookie': sessionCookie(presented, clock.unixMs(), isEncrypted),
       'cache-control': 'no-store',
       'referrer-policy': 'no-referrer',

@@ -21,7 +21,7 @@ import {
   type RegionObserver,
   toHex,
 } from '@stratakv/core'
-import type { RawRequests } from '@stratakv/storage'
+import type { RawRequestHandler } from '@stratakv/storage'
 import { type CopyFenceDeps, createFencedCopyHandler } from './copy-fence.ts'
 import { CopyTracker } from './copy-tracker.ts'
 import { type InternalRequest, internalRequestSource } from './internal-request.ts'
@@ -40,21 +40,21 @@ export interface ApiMigrationDeps extends CopyFenceDeps {
   readonly placementDriver: PlacementDriver
   /** The store's configured API version: V1 or V1TTL. */
   readonly v1: ApiVersion
-  readonly rawV1: RawRequests
-  readonly rawV2: RawRequests
+  readonly rawV1: RawRequestHandler
+  readonly rawV2: RawRequestHandler
   /** Ensures that subsequent API V2 raw writes get timestamps above this one. */
   readonly advanceTimestampFloor: (timestamp: bigint) => void
   readonly regionById: (id: RegionId) => Region | undefined
   readonly leaderRegions: () => readonly Region[]
   /** Registers an observer of this store's regions. Returns a function that unregisters it. */
-  readonly observe: (observer: RegionObserver) => () => void
+  readonly registerObserver: (observer: RegionObserver) => () => void
   readonly split: (region: Region, keys: readonly Uint8Array[]) => Promise<unknown>
   /** Creates a client whose requests carry this string as `Context.request_source`. */
   readonly createClient: (requestSource: string) => Pick<TikvClient, 'raw' | 'close'>
 }
 
 /** Maximum number of API V1 clients listed in a report. */
-const maxReportedCallers = 10
+const maxReportedClients = 10
 const maxReportedBlockers = 5
 
 /** State that exists only during one migration. */
@@ -63,7 +63,7 @@ interface CopySession {
   readonly tracker: CopyTracker
   readonly copier: KeyCopier
   readonly clients: Readonly<Record<InternalRequest['kind'], Pick<TikvClient, 'raw' | 'close'>>>
-  readonly unobserve: () => void
+  readonly unregisterObserver: () => void
 }
 
 /**
@@ -72,14 +72,14 @@ interface CopySession {
  */
 export class ApiMigration implements MigratingStore {
   /** Serves all raw requests of the store. */
-  readonly requests: RawRequests
-  readonly callers: V1ClientTracker
+  readonly requests: RawRequestHandler
+  readonly v1Clients: V1ClientTracker
   readonly #deps: ApiMigrationDeps
   readonly #router: RawRequestRouter
   readonly #tasks: RegionTasks
   #copySession: CopySession | undefined
   /** Ranges in which the current phase is complete. */
-  #finished = new KeyRangeSet()
+  #completedRanges = new KeyRangeSet()
   /** Hex-encoded sample of the keys that block the migration, found in the `preparing` phase. */
   #blockers: readonly string[] = []
   #step = 0
@@ -88,7 +88,7 @@ export class ApiMigration implements MigratingStore {
     const { kv, checksum, rawV1, rawV2, clock, regionById } = deps
     this.#deps = deps
     this.#tasks = new RegionTasks(deps)
-    this.callers = new V1ClientTracker(clock)
+    this.v1Clients = new V1ClientTracker(clock)
     this.#router = new RawRequestRouter({
       clock,
       handlers: {
@@ -105,14 +105,14 @@ export class ApiMigration implements MigratingStore {
   async enter(state: MigrationState): Promise<void> {
     const { placementDriver, advanceTimestampFloor } = this.#deps
     const { phase, move: migrationId } = state
-    this.#finished = new KeyRangeSet()
+    this.#completedRanges = new KeyRangeSet()
     this.#blockers = []
     this.#step = state.step
     const hasCopies = phase === 'preparing' || phase === 'copying' || phase === 'stopping'
     if (hasCopies && this.#copySession?.migrationId !== migrationId) {
-      const ended = this.#endCopying()
+      const previousSessionClosed = this.#endCopying()
       this.#copySession = this.#beginCopying(migrationId)
-      await ended
+      await previousSessionClosed
     }
     // API V2 writes must be newer than all copies, whose timestamps also come from PD.
     if (phase === 'committed' || phase === 'finished') advanceTimestampFloor(await placementDriver.timestamps(1))
@@ -135,29 +135,29 @@ export class ApiMigration implements MigratingStore {
       // waits until all acknowledged writes are applied.
       for (const { id } of leaderRegions()) (await kv.snapshot({ regionId: id })).release()
       if (tracker.dirtyCount > 0) return 'worked'
-      for (const range of this.#comparedRanges()) this.#finished.add(range)
+      for (const range of this.#comparedRanges()) this.#completedRanges.add(range)
       return 'idle'
     }
     if (this.#blockers.length > 0) return 'idle'
     for (const region of leaderRegions()) {
-      const [gap] = this.#finished.gaps({ start: region.startKey, end: region.endKey })
+      const [gap] = this.#completedRanges.gaps({ start: region.startKey, end: region.endKey })
       if (gap === undefined) continue
-      const finished = await this.#runTask(phase, region, gap)
-      if (finished !== undefined) this.#finished.add(finished)
+      const completedRange = await this.#runTask(phase, region, gap)
+      if (completedRange !== undefined) this.#completedRanges.add(completedRange)
       return 'worked'
     }
     return 'idle'
   }
 
-  done(phase: MigrationPhase): readonly KeyRange[] {
-    return phase === 'copying' ? this.#comparedRanges() : this.#finished.ranges
+  completedRanges(phase: MigrationPhase): readonly KeyRange[] {
+    return phase === 'copying' ? this.#comparedRanges() : this.#completedRanges.ranges
   }
 
   report(): Omit<StoreReport, 'step' | 'done'> {
     const { tracker, copier } = this.#copySession ?? {}
     return {
-      v1Callers: this.callers.latest(maxReportedCallers),
-      watchedSeconds: this.callers.watchedSeconds,
+      v1Callers: this.v1Clients.latest(maxReportedClients),
+      watchedSeconds: this.v1Clients.watchedSeconds,
       comparedCount: copier?.comparedCount ?? 0,
       copiedCount: copier?.copiedCount ?? 0,
       waitingCount: tracker?.dirtyCount ?? 0,
@@ -176,7 +176,7 @@ export class ApiMigration implements MigratingStore {
       case 'returning':
         return this.#tasks.removeCopies(region)
       case 'committed':
-        return this.#tasks.removeOldKeys(region, gap)
+        return this.#tasks.removeV1Keys(region, gap)
       default:
         return Promise.resolve(gap)
     }
@@ -208,20 +208,20 @@ export class ApiMigration implements MigratingStore {
   }
 
   #beginCopying(migrationId: number): CopySession {
-    const { createClient, observe } = this.#deps
+    const { createClient, registerObserver } = this.#deps
     const tracker = new CopyTracker()
     const clients = {
       copy: createClient(internalRequestSource({ kind: 'copy', migrationId })),
       pass: createClient(internalRequestSource({ kind: 'pass', migrationId })),
     }
     const copier = new KeyCopier({ ...this.#deps, tracker, client: clients.copy.raw })
-    return { migrationId, tracker, copier, clients, unobserve: observe(tracker) }
+    return { migrationId, tracker, copier, clients, unregisterObserver: registerObserver(tracker) }
   }
 
   async #endCopying(): Promise<void> {
     const copySession = this.#copySession
     this.#copySession = undefined
-    copySession?.unobserve()
+    copySession?.unregisterObserver()
     if (copySession === undefined) return
     await Promise.all([copySession.clients.copy.close(), copySession.clients.pass.close()])
   }

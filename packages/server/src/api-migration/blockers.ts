@@ -1,10 +1,10 @@
-import { isVersionKey, v1KeyKindOf } from '@stratakv/api-v2'
+import { isVersionedKey, v1KeyKindOf } from '@stratakv/api-v2'
 import { checkArgument, type EngineReader, is, type KeyRange, maxTimestamp } from '@stratakv/core'
 import { appendTs, decodeLock, decodeWrite, keyOf, MvccCorruptionError, wait, withReader } from '@stratakv/mvcc'
 import { readPage, type StoredPair } from './region-scan.ts'
 
-const validColumnFamily = is.oneOf('lock', 'write')
-const validPair = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
+const columnFamilyCheck = is.oneOf('lock', 'write')
+const storedPairCheck = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
 
 /**
  * Classifies a key-value pair of the `lock` or `write` CF for the migration to API V2:
@@ -14,14 +14,14 @@ const validPair = is.having<StoredPair>({ key: is.bytes, value: is.bytes })
  * - `blocker`: TxnKV or RawKV data that API V2 clients could not read, which blocks the migration.
  */
 export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' | 'empty' | 'blocker' {
-  checkArgument('cf', cf, validColumnFamily)
-  checkArgument('pair', pair, validPair)
+  checkArgument('cf', cf, columnFamilyCheck)
+  checkArgument('pair', pair, storedPairCheck)
   const { key, value } = pair
-  const version = cf === 'lock' ? appendTs(key, 1n) : key
-  if (!isVersionKey(version)) return 'blocker'
+  const versionedKey = cf === 'lock' ? appendTs(key, 1n) : key
+  if (!isVersionedKey(versionedKey)) return 'blocker'
   try {
     const { kind } = cf === 'lock' ? decodeLock(value) : decodeWrite(value)
-    if (v1KeyKindOf(version) === 'tidb') return 'tidb'
+    if (v1KeyKindOf(versionedKey) === 'tidb') return 'tidb'
     return kind === 'put' || kind === 'delete' ? 'blocker' : 'empty'
   } catch (error) {
     if (error instanceof MvccCorruptionError) return 'blocker'
@@ -33,7 +33,7 @@ export function txnRecordKindOf(cf: 'lock' | 'write', pair: StoredPair): 'tidb' 
  * True if a key in the `default` CF holds a transactional value, that is, its user key has a lock or a write record.
  */
 export async function isTxnValue(snapshot: EngineReader, key: Uint8Array): Promise<boolean> {
-  if (!isVersionKey(key)) return false
+  if (!isVersionedKey(key)) return false
   return withReader(snapshot, undefined, function* (reader) {
     const userKey = keyOf(key)
     return (

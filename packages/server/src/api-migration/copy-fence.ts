@@ -1,13 +1,13 @@
 import { v2 } from '@stratakv/api-v2'
 import type { Kv, KvContext, PlacementDriver, RegionId, Term, Timestamp } from '@stratakv/core'
-import type { RawRequests } from '@stratakv/storage'
+import type { RawRequestHandler } from '@stratakv/storage'
 import { StaleCopyError } from './errors.ts'
 
 export interface CopyFenceDeps {
   readonly kv: Kv
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
   /** Stores keys and values without encoding them. */
-  readonly rawStored: RawRequests
+  readonly rawStored: RawRequestHandler
   /** Resolves when the writes currently in flight on this store have finished. */
   readonly awaitWritesInFlight: () => Promise<void>
 }
@@ -20,7 +20,7 @@ interface Leadership {
   readonly version: number
 }
 
-const versions = v2().rawVersions!
+const rawVersions = v2().rawVersions!
 
 /**
  * Returns the raw handler through which stores write the API V2 copies of API V1 keys.
@@ -34,7 +34,7 @@ export function createFencedCopyHandler({
   placementDriver,
   rawStored,
   awaitWritesInFlight,
-}: CopyFenceDeps): RawRequests {
+}: CopyFenceDeps): RawRequestHandler {
   const fences = new Map<RegionId, Leadership & { readonly timestamp: Timestamp }>()
   const leadershipOf = async (context: KvContext): Promise<Leadership> => {
     const snapshot = await kv.snapshot(context)
@@ -55,10 +55,11 @@ export function createFencedCopyHandler({
       const { context, pairs } = request
       const { regionId } = context.kv
       const { term, version } = await leadershipOf(context.kv)
-      const known = fences.get(regionId)
-      if (known?.term !== term || known.version !== version) await raiseFence(regionId, { term, version })
+      const currentFence = fences.get(regionId)
+      if (currentFence?.term !== term || currentFence.version !== version) await raiseFence(regionId, { term, version })
       const fence = fences.get(regionId)!.timestamp
-      if (pairs.some(({ key }) => versions.splitVersionKey(key).timestamp < fence)) throw new StaleCopyError(regionId)
+      if (pairs.some(({ key }) => rawVersions.splitVersionKey(key).timestamp < fence))
+        throw new StaleCopyError(regionId)
       return rawStored.batchPut({ ...request, context: { ...context, kv: { ...context.kv, term } } })
     },
     get: (request) => rawStored.get(request),

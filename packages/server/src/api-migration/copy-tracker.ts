@@ -25,15 +25,15 @@ const maxDirtyKeys = 200_000
  */
 export class CopyTracker implements RegionObserver {
   readonly #leaderRegionIds = new Set<RegionId>()
-  readonly #compared = new KeyRangeSet()
-  readonly #started = new KeyRangeSet()
+  readonly #comparedRanges = new KeyRangeSet()
+  readonly #startedRanges = new KeyRangeSet()
   /** Dirty keys, as Latin-1 strings: keys in compared ranges that were written after the comparison. */
   readonly #dirtyKeys = new Set<string>()
   /**
    * The range being compared. Reset to `undefined` if the store loses leadership of its region or has too many dirty
    * keys.
    */
-  #comparing: KeyRange | undefined
+  #rangeInProgress: KeyRange | undefined
 
   onBecomeLeader(region: Region, _term: Term, isFirstLeader: boolean): void {
     this.#leaderRegionIds.add(region.id)
@@ -59,7 +59,7 @@ export class CopyTracker implements RegionObserver {
     for (const change of changes) {
       if (change.cf !== 'default') continue
       if (change.type === 'delete-range') this.invalidate(change)
-      else if (this.#isCompared(change.key)) this.#dirtyKeys.add(Buffer.from(change.key).toString('latin1'))
+      else if (this.#isTracked(change.key)) this.#dirtyKeys.add(Buffer.from(change.key).toString('latin1'))
     }
     if (this.#dirtyKeys.size > maxDirtyKeys) this.invalidate(rangeOf(region))
   }
@@ -71,7 +71,7 @@ export class CopyTracker implements RegionObserver {
 
   /** Ranges whose keys were compared with their copies. Only the copies of dirty keys can differ. */
   get compared(): readonly KeyRange[] {
-    return this.#compared.ranges
+    return this.#comparedRanges.ranges
   }
 
   /** Removes and returns up to `maxCount` dirty keys. The caller must copy or requeue them. */
@@ -87,12 +87,12 @@ export class CopyTracker implements RegionObserver {
 
   /** Marks keys that could not be copied as dirty again. */
   requeue(keys: readonly Uint8Array[]): void {
-    for (const key of keys) if (this.#isCompared(key)) this.#dirtyKeys.add(Buffer.from(key).toString('latin1'))
+    for (const key of keys) if (this.#isTracked(key)) this.#dirtyKeys.add(Buffer.from(key).toString('latin1'))
   }
 
   /** The region's first range that has not been compared yet, excluding the destination range. */
   nextToCompare(region: Region): KeyRange | undefined {
-    return new KeyRangeSet([...this.#compared.ranges, migrationTargetRange]).gaps(rangeOf(region))[0]
+    return new KeyRangeSet([...this.#comparedRanges.ranges, migrationTargetRange]).gaps(rangeOf(region))[0]
   }
 
   /**
@@ -100,9 +100,9 @@ export class CopyTracker implements RegionObserver {
    * first attempt on the range since the store became leader.
    */
   beginComparing(range: KeyRange): 'first' | 'again' {
-    this.#comparing = range
-    if (this.#started.gaps(range).length === 0) return 'again'
-    this.#started.add(range)
+    this.#rangeInProgress = range
+    if (this.#startedRanges.gaps(range).length === 0) return 'again'
+    this.#startedRanges.add(range)
     return 'first'
   }
 
@@ -110,24 +110,25 @@ export class CopyTracker implements RegionObserver {
    * Marks `range`, a part of the range being compared, as verified. Returns false if the comparison must be repeated.
    */
   endComparing(range: KeyRange): boolean {
-    const isValid = this.#comparing !== undefined
-    this.#comparing = undefined
-    if (isValid) this.#compared.add(range)
+    const isValid = this.#rangeInProgress !== undefined
+    this.#rangeInProgress = undefined
+    if (isValid) this.#comparedRanges.add(range)
     return isValid
   }
 
-  #isCompared(key: Uint8Array): boolean {
-    const { start, end } = this.#comparing ?? emptyRange
-    return this.#compared.has(key) || keyInRange(key, start, end)
+  #isTracked(key: Uint8Array): boolean {
+    const { start, end } = this.#rangeInProgress ?? emptyRange
+    return this.#comparedRanges.has(key) || keyInRange(key, start, end)
   }
 
   /** Resets the range, so that it is compared again from the start. */
   invalidate(range: KeyRange): void {
-    this.#compared.remove(range)
-    this.#started.remove(range)
-    if (this.#comparing !== undefined && !isEmpty(intersection(this.#comparing, range))) this.#comparing = undefined
+    this.#comparedRanges.remove(range)
+    this.#startedRanges.remove(range)
+    if (this.#rangeInProgress !== undefined && !isEmpty(intersection(this.#rangeInProgress, range)))
+      this.#rangeInProgress = undefined
     for (const latin1Key of this.#dirtyKeys) {
-      if (!this.#isCompared(Buffer.from(latin1Key, 'latin1'))) this.#dirtyKeys.delete(latin1Key)
+      if (!this.#isTracked(Buffer.from(latin1Key, 'latin1'))) this.#dirtyKeys.delete(latin1Key)
     }
   }
 }

@@ -39,8 +39,8 @@ const dirtyBatchSize = 1000
  */
 const copiesPageSize = 2048
 
-const target = v2()
-const versions = target.rawVersions!
+const targetVersion = v2()
+const rawVersions = targetVersion.rawVersions!
 
 /**
  * Copies the raw keys of this store's regions to their API V2 keys, and keeps the copies up to date.
@@ -75,22 +75,22 @@ export class KeyCopier {
   async #copyDirtyKeys(keys: readonly Uint8Array[]): Promise<boolean> {
     if (keys.length === 0) return false
     const { kv, tracker, placementDriver, leaderRegions } = this.#deps
-    let rest = keys
+    let remainingKeys = keys
     try {
       const timestamp = await placementDriver.timestamps(1)
       const copies: StoredPair[] = []
       for (const { id, startKey, endKey } of leaderRegions()) {
-        const inside = rest.filter((key) => keyInRange(key, startKey, endKey))
-        if (inside.length === 0) continue
+        const regionKeys = remainingKeys.filter((key) => keyInRange(key, startKey, endKey))
+        if (regionKeys.length === 0) continue
         const snapshot = await kv.snapshot({ regionId: id })
         try {
           const { region } = snapshot
-          const found = inside.filter((key) => keyInRange(key, region.startKey, region.endKey))
-          const values = await snapshot.getMany('default', found)
-          for (const [index, key] of found.entries()) {
+          const readableKeys = regionKeys.filter((key) => keyInRange(key, region.startKey, region.endKey))
+          const values = await snapshot.getMany('default', readableKeys)
+          for (const [index, key] of readableKeys.entries()) {
             if (v1KeyKindOf(key) === 'raw') copies.push(this.#copyOf(key, values[index], timestamp))
           }
-          rest = rest.filter((key) => !found.includes(key))
+          remainingKeys = remainingKeys.filter((key) => !readableKeys.includes(key))
         } finally {
           snapshot.release()
         }
@@ -98,7 +98,7 @@ export class KeyCopier {
       await this.#write(copies)
       // The remaining keys belong to regions that changed during this call. If this store still leads those regions,
       // the next call copies the keys.
-      tracker.requeue(rest)
+      tracker.requeue(remainingKeys)
       return true
     } catch (error) {
       tracker.requeue(keys)
@@ -120,47 +120,47 @@ export class KeyCopier {
     const timestamp = await placementDriver.timestamps(1)
     const snapshot = await kv.snapshot({ regionId: region.id })
     const { startKey: start, endKey: end } = snapshot.region
-    const inside = intersection(range, { start, end })
+    const rangeInRegion = intersection(range, { start, end })
     // The range is empty if the region has shrunk. The next call uses the new range.
-    const reading = isEmpty(inside) ? undefined : readPage(snapshot, inside)
-    const page = await (reading ?? Promise.resolve(undefined)).finally(() => snapshot.release())
+    const pendingRead = isEmpty(rangeInRegion) ? undefined : readPage(snapshot, rangeInRegion)
+    const page = await (pendingRead ?? Promise.resolve(undefined)).finally(() => snapshot.release())
     if (page === undefined) return
-    const part = { start: inside.start, end: page.end }
+    const pageRange = { start: rangeInRegion.start, end: page.end }
     const expected = new Map<string, StoredPair>()
     for (const { key, value } of page.pairs) {
       if (v1KeyKindOf(key) !== 'raw') continue
       const copy = this.#copyOf(key, value, timestamp)
-      if (copy.value !== versions.tombstone) expected.set(toLatin1(versions.splitVersionKey(copy.key).key), copy)
+      if (copy.value !== rawVersions.tombstone) expected.set(toLatin1(rawVersions.splitVersionKey(copy.key).key), copy)
     }
-    const destination = toV2Range(part)
+    const destination = toV2Range(pageRange)
     const seen = new Set<string>()
     const changes: StoredPair[] = []
-    let sum = 0n
+    let crc64Xor = 0n
     let count = 0
     for (const { key, value } of await this.#scanCopies(destination)) {
-      sum ^= this.#crcOf({ key, value })
+      crc64Xor ^= this.#crcOf({ key, value })
       count++
-      const { key: copied } = versions.splitVersionKey(key)
-      const latin1Key = toLatin1(copied)
+      const { key: v2Key } = rawVersions.splitVersionKey(key)
+      const latin1Key = toLatin1(v2Key)
       // Only the first version, which is the newest, matters.
       if (seen.has(latin1Key)) continue
       seen.add(latin1Key)
       const copy = expected.get(latin1Key)
       if (copy === undefined) {
-        if (!equalBytes(value, versions.tombstone)) {
-          changes.push({ key: versions.versionKey(copied, timestamp), value: versions.tombstone })
+        if (!equalBytes(value, rawVersions.tombstone)) {
+          changes.push({ key: rawVersions.versionKey(v2Key, timestamp), value: rawVersions.tombstone })
         }
       } else if (!equalBytes(value, copy.value)) changes.push(copy)
     }
     for (const [latin1Key, copy] of expected) if (!seen.has(latin1Key)) changes.push(copy)
     if (changes.length > 0) {
       await this.#write(changes)
-      for (const change of changes) sum ^= this.#crcOf(change)
+      for (const change of changes) crc64Xor ^= this.#crcOf(change)
       const stored = await client.checksum(destination)
       // On a mismatch, the next call compares the range again.
-      if (stored.crc64Xor !== sum || stored.pairCount !== count + changes.length) return
+      if (stored.crc64Xor !== crc64Xor || stored.pairCount !== count + changes.length) return
     }
-    if (tracker.endComparing(part)) this.comparedCount += expected.size
+    if (tracker.endComparing(pageRange)) this.comparedCount += expected.size
   }
 
   /**
@@ -193,9 +193,11 @@ export class KeyCopier {
 
   #copyOf(key: Uint8Array, stored: Uint8Array | undefined, timestamp: Timestamp): StoredPair {
     const { v1, clock } = this.#deps
-    const found = stored && v1.decodeRawValue(stored, Math.floor(clock.unixMs() / 1000))
-    const value = found ? target.encodeRawValue(found.value, found.expiresAtUnixSeconds) : versions.tombstone
-    return { key: versions.versionKey(target.encodeRawKey(toV2Key(key)), timestamp), value }
+    const decoded = stored && v1.decodeRawValue(stored, Math.floor(clock.unixMs() / 1000))
+    const value = decoded
+      ? targetVersion.encodeRawValue(decoded.value, decoded.expiresAtUnixSeconds)
+      : rawVersions.tombstone
+    return { key: rawVersions.versionKey(targetVersion.encodeRawKey(toV2Key(key)), timestamp), value }
   }
 
   async #write(copies: readonly StoredPair[]): Promise<void> {

@@ -40,7 +40,7 @@ export interface MigratingStore {
    */
   runBatch(phase: MigrationPhase): Promise<'worked' | 'idle'>
   /** Returns the ranges in which the phase's work is complete. */
-  done(phase: MigrationPhase): readonly KeyRange[]
+  completedRanges(phase: MigrationPhase): readonly KeyRange[]
   report(): Omit<StoreReport, 'step' | 'done'>
 }
 
@@ -101,12 +101,12 @@ export class MigrationRunner {
   #appliedStep = initialMigrationState.step
   /** True once all stores have reported applying the current step. */
   #isAppliedByAll = false
-  #done = new KeyRangeSet()
+  #completedRanges = new KeyRangeSet()
   #reportedAt: Instant | undefined
   #reportedStep = -1
-  #working: Promise<void> | undefined
+  #batchLoop: Promise<void> | undefined
   #timer: Timer | undefined
-  #endPause: () => void = () => {}
+  #cancelPause: () => void = () => {}
   #isClosed = false
 
   constructor(deps: MigrationRunnerDeps, options: MigrationRunnerOptions = defaultMigrationRunnerOptions) {
@@ -135,10 +135,10 @@ export class MigrationRunner {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#timer?.cancel()
-    this.#endPause()
-    if (this.#working === undefined) return
-    await Promise.race([this.#working, this.#pause(maxCloseWaitMs)])
-    this.#endPause()
+    this.#cancelPause()
+    if (this.#batchLoop === undefined) return
+    await Promise.race([this.#batchLoop, this.#pause(maxCloseWaitMs)])
+    this.#cancelPause()
   }
 
   #schedulePoll(): void {
@@ -167,14 +167,15 @@ export class MigrationRunner {
     }
     // Completed ranges stay complete in this phase, because no raw request can change them.
     if (this.#isAppliedByAll && state.phase !== 'copying')
-      for (const range of store.done(state.phase)) this.#done.add(range)
+      for (const range of store.completedRanges(state.phase)) this.#completedRanges.add(range)
     const isDue = this.#reportedAt === undefined || clock.now() - this.#reportedAt >= reportIntervalMs
     if (isDue || this.#reportedStep !== this.#appliedStep || state.phase === 'stopping') {
       const report = this.#report()
       reports.set(storeId, report)
       const text = JSON.stringify(report)
-      const known = recordOf(storeReportName(storeId))
-      if (known?.text !== text) await records.replace(storeReportName(storeId), known?.revision ?? 0, text)
+      const previousRecord = recordOf(storeReportName(storeId))
+      if (previousRecord?.text !== text)
+        await records.replace(storeReportName(storeId), previousRecord?.revision ?? 0, text)
       this.#reportedAt = clock.now()
       this.#reportedStep = report.step
     }
@@ -218,10 +219,10 @@ export class MigrationRunner {
     this.#state = state
     this.#enteredAt = clock.now()
     this.#isAppliedByAll = false
-    this.#done = new KeyRangeSet()
+    this.#completedRanges = new KeyRangeSet()
     onState(state)
-    this.#endPause()
-    await this.#working
+    this.#cancelPause()
+    await this.#batchLoop
     for (;;) {
       try {
         // A newer state may have arrived in the meantime.
@@ -240,10 +241,10 @@ export class MigrationRunner {
   #onAppliedByAll(): void {
     if (this.#isAppliedByAll) return
     this.#isAppliedByAll = true
-    this.#working = this.#runBatch(this.#state)
+    this.#batchLoop = this.#runBatchLoop(this.#state)
   }
 
-  async #runBatch(state: MigrationState): Promise<void> {
+  async #runBatchLoop(state: MigrationState): Promise<void> {
     const { clock, store, onError } = this.#deps
     const isCurrent = () => this.#state === state && !this.#isClosed
     while (isCurrent()) {
@@ -268,7 +269,7 @@ export class MigrationRunner {
   #pause(pauseMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#deps.clock.after(pauseMs, resolve)
-      this.#endPause = () => {
+      this.#cancelPause = () => {
         timer.cancel()
         resolve()
       }
@@ -279,7 +280,7 @@ export class MigrationRunner {
     const { store } = this.#deps
     const { phase, step } = this.#state
     const isApplied = this.#appliedStep === step
-    const done = !isApplied ? [] : phase === 'copying' ? store.done(phase) : this.#done.ranges
+    const done = !isApplied ? [] : phase === 'copying' ? store.completedRanges(phase) : this.#completedRanges.ranges
     return {
       step: this.#appliedStep,
       done: done.map(({ start, end }) => [toHex(start), toHex(end)]),
@@ -295,9 +296,11 @@ export class MigrationRunner {
     const { state } = view
     if (state.phase !== 'stopping' || state.step !== this.#state.step) return undefined
     if (this.#deps.clock.now() - this.#enteredAt < this.#options.commitTimeoutMs) return undefined
-    const late = laggingStores(view)
+    const laggingStoreIds = laggingStores(view)
     const reason =
-      late.length > 0 ? `no response from store ${late.join(', ')}` : 'the last changes could not be copied'
+      laggingStoreIds.length > 0
+        ? `no response from store ${laggingStoreIds.join(', ')}`
+        : 'the last changes could not be copied'
     return enterPhase(state, 'copying', `the last commit was aborted: ${reason}`)
   }
 }

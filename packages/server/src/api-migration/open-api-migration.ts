@@ -73,7 +73,7 @@ export function openApiMigration(deps: OpenApiMigrationDeps): ApiMigrationHandle
         .views()
         .filter(({ isLeader }) => isLeader)
         .map(({ region }) => region),
-    observe: (observer) => raftStore.observe(observer),
+    registerObserver: (observer) => raftStore.observe(observer),
     createClient(requestSource) {
       const client = deps.createClient({ requestSource, raw: { maxBatchBytes: maxCopyBatchBytes } })
       return { raw: client.get().raw, close: () => client.close() }
@@ -118,7 +118,7 @@ export function openApiMigration(deps: OpenApiMigrationDeps): ApiMigrationHandle
     },
     recordCall(context, peer) {
       if (context?.apiVersion !== 2 && parseInternalRequest(context?.requestSource) === undefined)
-        migration.callers.recordCall(peer)
+        migration.v1Clients.recordCall(peer)
     },
     start: () => runner.start(),
     async close() {

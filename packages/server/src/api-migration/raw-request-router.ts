@@ -1,21 +1,21 @@
 import type { MigrationPhase, MigrationState } from '@stratakv/api-v2'
 import { type Clock, isPromise, type MaybePromise, ServerIsBusyError, type Timer } from '@stratakv/core'
-import type { RawRequests, RequestContext } from '@stratakv/storage'
+import type { RawRequestHandler, RequestContext } from '@stratakv/storage'
 import { MigrationEndedError } from './errors.ts'
 import { parseInternalRequest } from './internal-request.ts'
 
 /** The raw request handlers used during the migration from API V1 to API V2. */
 export interface RawHandlers {
   /** Handles requests in the source API version (V1 or V1TTL). */
-  readonly v1: RawRequests
+  readonly v1: RawRequestHandler
   /** Reads and writes stored bytes without encoding, for stores that copy keys. */
-  readonly stored: RawRequests
+  readonly stored: RawRequestHandler
   /** Handles API V1 client requests and hides the API V2 copies from them. */
-  readonly v1WithoutCopies: RawRequests
+  readonly v1WithoutCopies: RawRequestHandler
   /** Serves API V2 requests from API V1 data. */
-  readonly v2OnV1: RawRequests
+  readonly v2OnV1: RawRequestHandler
   /** Handles API V2 requests after the commit. */
-  readonly v2: RawRequests
+  readonly v2: RawRequestHandler
 }
 
 export interface RawRequestRouterDeps {
@@ -35,7 +35,7 @@ const maxWaitingRequests = 20_000
 const maxWaitMs = 15_000
 
 /** Routes each raw request to the data that is authoritative in the current phase. */
-export class RawRequestRouter implements RawRequests {
+export class RawRequestRouter implements RawRequestHandler {
   readonly #deps: RawRequestRouterDeps
   #phase: MigrationPhase = 'none'
   #migrationId = 0
@@ -55,40 +55,42 @@ export class RawRequestRouter implements RawRequests {
   enter({ phase, move: migrationId }: MigrationState): Promise<void> {
     this.#phase = phase
     this.#migrationId = migrationId
-    const earlier = this.#inFlight
+    const previousInFlight = this.#inFlight
     this.#inFlight = { count: 0, onDrained: undefined }
     if (phase !== 'stopping') {
       const waiting = [...this.#waiting]
       this.#waiting.clear()
       for (const resume of waiting) resume()
     }
-    const ended = new Promise<void>((resolve) => {
-      if (earlier.count === 0) resolve()
-      else earlier.onDrained = resolve
+    const previousDrained = new Promise<void>((resolve) => {
+      if (previousInFlight.count === 0) resolve()
+      else previousInFlight.onDrained = resolve
     })
-    this.#drained = this.#drained.then(() => ended)
+    this.#drained = this.#drained.then(() => previousDrained)
     return this.#drained
   }
 
-  get: RawRequests['get'] = (request) => this.#serve(request.context, (raw) => raw.get(request))
-  batchGet: RawRequests['batchGet'] = (request) => this.#serve(request.context, (raw) => raw.batchGet(request))
-  put: RawRequests['put'] = (request) => this.#write(request.context, (raw) => raw.put(request))
-  batchPut: RawRequests['batchPut'] = (request) => this.#write(request.context, (raw) => raw.batchPut(request))
-  delete: RawRequests['delete'] = (request) => this.#write(request.context, (raw) => raw.delete(request))
-  batchDelete: RawRequests['batchDelete'] = (request) => this.#write(request.context, (raw) => raw.batchDelete(request))
-  scan: RawRequests['scan'] = (request) => this.#serve(request.context, (raw) => raw.scan(request))
-  batchScan: RawRequests['batchScan'] = (request) => this.#serve(request.context, (raw) => raw.batchScan(request))
-  deleteRange: RawRequests['deleteRange'] = (request) => this.#write(request.context, (raw) => raw.deleteRange(request))
-  compareAndSwap: RawRequests['compareAndSwap'] = (request) =>
+  get: RawRequestHandler['get'] = (request) => this.#serve(request.context, (raw) => raw.get(request))
+  batchGet: RawRequestHandler['batchGet'] = (request) => this.#serve(request.context, (raw) => raw.batchGet(request))
+  put: RawRequestHandler['put'] = (request) => this.#write(request.context, (raw) => raw.put(request))
+  batchPut: RawRequestHandler['batchPut'] = (request) => this.#write(request.context, (raw) => raw.batchPut(request))
+  delete: RawRequestHandler['delete'] = (request) => this.#write(request.context, (raw) => raw.delete(request))
+  batchDelete: RawRequestHandler['batchDelete'] = (request) =>
+    this.#write(request.context, (raw) => raw.batchDelete(request))
+  scan: RawRequestHandler['scan'] = (request) => this.#serve(request.context, (raw) => raw.scan(request))
+  batchScan: RawRequestHandler['batchScan'] = (request) => this.#serve(request.context, (raw) => raw.batchScan(request))
+  deleteRange: RawRequestHandler['deleteRange'] = (request) =>
+    this.#write(request.context, (raw) => raw.deleteRange(request))
+  compareAndSwap: RawRequestHandler['compareAndSwap'] = (request) =>
     this.#write(request.context, (raw) => raw.compareAndSwap(request))
-  getKeyTtl: RawRequests['getKeyTtl'] = (request) => this.#serve(request.context, (raw) => raw.getKeyTtl(request))
-  checksum: RawRequests['checksum'] = (request) => this.#serve(request.context, (raw) => raw.checksum(request))
+  getKeyTtl: RawRequestHandler['getKeyTtl'] = (request) => this.#serve(request.context, (raw) => raw.getKeyTtl(request))
+  checksum: RawRequestHandler['checksum'] = (request) => this.#serve(request.context, (raw) => raw.checksum(request))
 
-  async #write<T>(context: RequestContext, run: (raw: RawRequests) => MaybePromise<T>): Promise<T> {
+  async #write<T>(context: RequestContext, run: (raw: RawRequestHandler) => MaybePromise<T>): Promise<T> {
     return this.#serve(context, run)
   }
 
-  #serve<T>(context: RequestContext, run: (raw: RawRequests) => MaybePromise<T>): MaybePromise<T> {
+  #serve<T>(context: RequestContext, run: (raw: RawRequestHandler) => MaybePromise<T>): MaybePromise<T> {
     const { v1, v2 } = this.#deps.handlers
     if (this.#phase === 'finished') return run(v2)
     if (this.#phase === 'none' && parseInternalRequest(context.requestSource) === undefined) return run(v1)
@@ -104,7 +106,7 @@ export class RawRequestRouter implements RawRequests {
     })
   }
 
-  #handlerFor({ requestSource, apiVersion = 0 }: RequestContext): RawRequests | 'wait' {
+  #handlerFor({ requestSource, apiVersion = 0 }: RequestContext): RawRequestHandler | 'wait' {
     const { v1, stored, v1WithoutCopies, v2OnV1, v2 } = this.#deps.handlers
     const internal = parseInternalRequest(requestSource)
     const hasCopies = this.#phase === 'preparing' || this.#phase === 'copying' || this.#phase === 'stopping'

@@ -35,17 +35,17 @@ export async function readPage(
   const pairs: StoredPair[] = []
   let pageBytes = 0
   try {
-    let moved = cursor.seekToFirst()
-    while (isPromise(moved) ? await moved : moved) {
+    let isValid = cursor.seekToFirst()
+    while (isPromise(isValid) ? await isValid : isValid) {
       const { key, value } = cursor
       pairs.push({ key, value: keysOnly ? emptyBytes : value })
       pageBytes += key.length + value.length
       if (pairs.length >= maxPageSize || pageBytes >= maxPageBytes) {
-        const next = new Uint8Array(key.length + 1)
-        next.set(key)
-        return { pairs, end: next }
+        const nextKey = new Uint8Array(key.length + 1)
+        nextKey.set(key)
+        return { pairs, end: nextKey }
       }
-      moved = cursor.next()
+      isValid = cursor.next()
     }
     return { pairs, end }
   } finally {

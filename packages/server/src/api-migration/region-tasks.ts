@@ -39,26 +39,26 @@ export class RegionTasks {
   }
 
   async removeCopies({ id, epoch, startKey, endKey }: Region): Promise<KeyRange> {
-    const region = { start: startKey, end: endKey }
-    const copies = intersection(region, migrationTargetRange)
-    if (!isEmpty(copies)) {
-      await this.#deps.kv.write({ regionId: id, epoch }, [{ type: 'delete-range', cf: 'default', ...copies }])
+    const regionRange = { start: startKey, end: endKey }
+    const copiesRange = intersection(regionRange, migrationTargetRange)
+    if (!isEmpty(copiesRange)) {
+      await this.#deps.kv.write({ regionId: id, epoch }, [{ type: 'delete-range', cf: 'default', ...copiesRange }])
     }
-    return region
+    return regionRange
   }
 
   /**
    * Deletes one page of API V1 raw keys from the start of `range`, which must be within the region. Resolves to the
    * range that was processed.
    */
-  async removeOldKeys({ id, epoch }: Region, range: KeyRange): Promise<KeyRange> {
+  async removeV1Keys({ id, epoch }: Region, range: KeyRange): Promise<KeyRange> {
     const { kv } = this.#deps
-    const [first] = subtract(range, migrationTargetRange)
-    if (first === undefined) return range
-    if (compareBytes(first.start, range.start) > 0) return { start: range.start, end: first.start }
+    const [v1Range] = subtract(range, migrationTargetRange)
+    if (v1Range === undefined) return range
+    if (compareBytes(v1Range.start, range.start) > 0) return { start: range.start, end: v1Range.start }
     const snapshot = await kv.snapshot({ regionId: id, epoch })
     try {
-      const page = await readPage(snapshot, first, true)
+      const page = await readPage(snapshot, v1Range, true)
       const changes: KeyChange[] = []
       // Keys are deleted individually, because transactional values may be interleaved with them.
       for (const { key } of page.pairs) {
@@ -66,7 +66,7 @@ export class RegionTasks {
         changes.push({ type: 'delete', cf: 'default', key })
       }
       if (changes.length > 0) await kv.write({ regionId: id, epoch }, changes)
-      return { start: first.start, end: page.end }
+      return { start: v1Range.start, end: page.end }
     } finally {
       snapshot.release()
     }

@@ -1,10 +1,10 @@
 import { intersection, isEmpty, migrationTargetRange, subtract, v1KeyKindOf } from '@stratakv/api-v2'
 import { chain, type KeyRange, type Kv, type MaybePromise, type Region, type RegionId } from '@stratakv/core'
-import type { RawPair, RawRequests, RawScanRequest, RequestContext } from '@stratakv/storage'
+import type { RawPair, RawRequestHandler, RawScanRequest, RequestContext } from '@stratakv/storage'
 import { ReservedKeyError, UnsupportedColumnFamilyError } from './errors.ts'
 
 export interface V1WithoutCopiesDeps {
-  readonly v1: RawRequests
+  readonly v1: RawRequestHandler
   readonly kv: Kv
   /** Returns this store's view of a region. */
   readonly regionById: (id: RegionId) => Region | undefined
@@ -15,7 +15,7 @@ export interface V1WithoutCopiesDeps {
  * keys. Clients can neither see nor modify the copies. They also cannot write data that could not be migrated: keys
  * with a prefix reserved for API V2 or TiDB, and column families other than `default`.
  */
-export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequests {
+export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCopiesDeps): RawRequestHandler {
   /**
    * Calls `serve` with the subranges of `range` that are within the region and contain no copies. If the region cannot
    * contain copies, which is true of nearly all regions, calls `serveNormally` instead.
@@ -28,12 +28,12 @@ export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCo
   ): MaybePromise<T> => {
     const localRegion = regionById(context.regionId)
     // If this store's view of the region is stale, `serveNormally` fails with a region error.
-    if (localRegion === undefined || !hasCopies(localRegion)) return serveNormally()
+    if (localRegion === undefined || !mayContainCopies(localRegion)) return serveNormally()
     return chain(kv.snapshot(context), (snapshot) => {
       const { startKey: start, endKey: end } = snapshot.region
       snapshot.release()
-      const inside = intersection(range, { start, end })
-      return serve(isEmpty(inside) ? [] : subtract(inside, migrationTargetRange))
+      const rangeInRegion = intersection(range, { start, end })
+      return serve(isEmpty(rangeInRegion) ? [] : subtract(rangeInRegion, migrationTargetRange))
     })
   }
 
@@ -89,12 +89,12 @@ export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCo
     async batchScan(request) {
       const { ranges, reverse = false, eachLimit: limit, ...rest } = request
       const localRegion = regionById(request.context.kv.regionId)
-      if (localRegion === undefined || !hasCopies(localRegion)) return v1.batchScan(request)
+      if (localRegion === undefined || !mayContainCopies(localRegion)) return v1.batchScan(request)
       const found: RawPair[] = []
       for (const [index, { start, end }] of ranges.entries()) {
         // A range without an end key extends to the start of the next range.
-        const last = end.length === 0 ? (ranges[index + 1]?.start ?? end) : end
-        found.push(...(await scan({ ...rest, reverse, limit, startKey: start, endKey: last })))
+        const endKey = end.length === 0 ? (ranges[index + 1]?.start ?? end) : end
+        found.push(...(await scan({ ...rest, reverse, limit, startKey: start, endKey })))
       }
       return found
     },
@@ -114,13 +114,13 @@ export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCo
 
     checksum({ context, ranges }) {
       const region = regionById(context.kv.regionId)
-      if (region === undefined || !hasCopies(region)) return v1.checksum({ context, ranges })
+      if (region === undefined || !mayContainCopies(region)) return v1.checksum({ context, ranges })
       return v1.checksum({ context, ranges: ranges.flatMap((range) => subtract(range, migrationTargetRange)) })
     },
   }
 }
 
-function hasCopies({ startKey: start, endKey: end }: Region): boolean {
+function mayContainCopies({ startKey: start, endKey: end }: Region): boolean {
   return !isEmpty(intersection({ start, end }, migrationTargetRange))
 }
 

@@ -16,7 +16,7 @@ import {
   StrataError,
   WriteOutcomeUnknownError,
 } from '@stratakv/core'
-import type { RawPair, RawRequests, RawScanRequest, RequestContext } from '@stratakv/storage'
+import type { RawPair, RawRequestHandler, RawScanRequest, RequestContext } from '@stratakv/storage'
 import { UnsupportedFieldError } from '../unsupported-field.ts'
 import { NonDefaultKeyspaceError } from './errors.ts'
 
@@ -27,24 +27,24 @@ export interface V2OnV1Deps {
   readonly client: () => RawClient
 }
 
-const version = v2()
-const kind: CommandKind = 'raw'
+const apiV2 = v2()
+const commandKind: CommandKind = 'raw'
 
 /**
  * Creates the handler that serves API V2 raw requests from API V1 data. A request arrives at the region of its API V2
  * key, but the data is stored under the API V1 key in a different region, so every request is forwarded. Only keyspace
  * `DEFAULT` exists. A TTL is rejected unless the API version being migrated from supports TTL.
  */
-export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRequests {
+export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRequestHandler {
   /** Validates the request as API V2 does, and returns its keys in API V1 form. */
   const toV1Keys = (
     command: string,
     { context, cf = '' }: { readonly context: RequestContext; readonly cf?: string },
     keys: readonly Uint8Array[],
   ): readonly Uint8Array[] => {
-    version.checkKeys(context.apiVersion ?? 0, kind, command, keys)
-    version.rawColumnFamily(cf)
-    return keys.map(v1Key)
+    apiV2.checkKeys(context.apiVersion ?? 0, commandKind, command, keys)
+    apiV2.rawColumnFamily(cf)
+    return keys.map(requireV1Key)
   }
 
   /**
@@ -56,31 +56,31 @@ export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRe
     { kv: context, apiVersion = 0 }: RequestContext,
     range: KeyRange,
   ): Promise<KeyRange | undefined> => {
-    version.checkRanges(apiVersion, kind, command, [range])
+    apiV2.checkRanges(apiVersion, commandKind, command, [range])
     const snapshot = await kv.snapshot(context)
     const { startKey: start, endKey: end } = snapshot.region
     snapshot.release()
-    const part = toV1Range({ start, end })
-    const requested = toV1Range({ start: version.encodeRawKey(range.start), end: version.encodeRawKey(range.end) })
-    if (part === undefined || requested === undefined) return undefined
-    const overlap = intersection(part, requested)
+    const regionRange = toV1Range({ start, end })
+    const requested = toV1Range({ start: apiV2.encodeRawKey(range.start), end: apiV2.encodeRawKey(range.end) })
+    if (regionRange === undefined || requested === undefined) return undefined
+    const overlap = intersection(regionRange, requested)
     return isEmpty(overlap) ? undefined : overlap
   }
 
   const scan = async (command: string, request: Omit<RawScanRequest, 'cf'>): Promise<readonly RawPair[]> => {
     const { context, startKey, endKey, limit, keyOnly = false, reverse = false } = request
     const range = reverse ? { start: endKey, end: startKey } : { start: startKey, end: endKey }
-    const part = await clampToRegion(command, context, range)
-    if (part === undefined || limit <= 0) return []
+    const v1Range = await clampToRegion(command, context, range)
+    if (v1Range === undefined || limit <= 0) return []
     const options = { keyOnly, pageSize: Math.min(limit, maxPageSize) }
-    const found: RawPair[] = []
+    const scannedPairs: RawPair[] = []
     for await (const pair of rawPairsOnly(
-      reverse ? client().reverseScan(part, options) : client().scan(part, options),
+      reverse ? client().reverseScan(v1Range, options) : client().scan(v1Range, options),
     )) {
-      found.push({ key: toV2Key(pair.key), value: pair.value })
-      if (found.length >= limit) break
+      scannedPairs.push({ key: toV2Key(pair.key), value: pair.value })
+      if (scannedPairs.length >= limit) break
     }
-    return found
+    return scannedPairs
   }
 
   return {
@@ -132,33 +132,33 @@ export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRe
     },
 
     scan: (request) => {
-      version.rawColumnFamily(request.cf ?? '')
+      apiV2.rawColumnFamily(request.cf ?? '')
       return withStorageErrors(request.context, () => scan('raw_scan', request))
     },
 
     batchScan: (request) => {
-      version.rawColumnFamily(request.cf ?? '')
+      apiV2.rawColumnFamily(request.cf ?? '')
       const { context, ranges, eachLimit: limit, keyOnly = false, reverse = false } = request
-      version.checkRanges(context.apiVersion ?? 0, kind, 'raw_batch_scan', ranges)
+      apiV2.checkRanges(context.apiVersion ?? 0, commandKind, 'raw_batch_scan', ranges)
       return withStorageErrors(context, async () => {
-        const found: RawPair[] = []
+        const allPairs: RawPair[] = []
         for (const { start: startKey, end: endKey } of ranges) {
           const pairs = await scan('raw_batch_scan', { context, startKey, endKey, limit, keyOnly, reverse })
-          found.push(...pairs)
+          allPairs.push(...pairs)
         }
-        return found
+        return allPairs
       })
     },
 
     async deleteRange(request) {
-      version.rawColumnFamily(request.cf ?? '')
+      apiV2.rawColumnFamily(request.cf ?? '')
       const { context, startKey: start, endKey: end } = request
       await withStorageErrors(context, async () => {
-        const part = await clampToRegion('raw_delete_range', context, { start, end })
-        if (part === undefined) return
+        const v1Range = await clampToRegion('raw_delete_range', context, { start, end })
+        if (v1Range === undefined) return
         // Keys are deleted individually, because TiDB data may be interleaved with them.
         let keys: Uint8Array[] = []
-        for await (const { key } of rawPairsOnly(client().scan(part, { keyOnly: true }))) {
+        for await (const { key } of rawPairsOnly(client().scan(v1Range, { keyOnly: true }))) {
           keys.push(key)
           if (keys.length < deleteBatchSize) continue
           await client().batchDelete(keys)
@@ -191,9 +191,9 @@ export function createV2OnV1Handler({ kv, checksum, client }: V2OnV1Deps): RawRe
         let totalKvCount = 0
         let totalBytes = 0
         for (const range of ranges) {
-          const part = await clampToRegion('raw_checksum', context, range)
-          if (part === undefined) continue
-          for await (const pair of rawPairsOnly(client().scan(part))) {
+          const v1Range = await clampToRegion('raw_checksum', context, range)
+          if (v1Range === undefined) continue
+          for await (const pair of rawPairsOnly(client().scan(v1Range))) {
             const key = toV2Key(pair.key)
             xor ^= checksum.crc64(pair.value, checksum.crc64(key))
             totalKvCount++
@@ -211,10 +211,10 @@ const maxPageSize = 1024
 const deleteBatchSize = 512
 
 /** @throws NonDefaultKeyspaceError */
-function v1Key(key: Uint8Array): Uint8Array {
-  const found = v1KeyOf(key)
-  if (found === undefined) throw new NonDefaultKeyspaceError(key)
-  return found
+function requireV1Key(key: Uint8Array): Uint8Array {
+  const converted = v1KeyOf(key)
+  if (converted === undefined) throw new NonDefaultKeyspaceError(key)
+  return converted
 }
 
 /** Filters out TiDB data that is interleaved with the API V1 raw keys. */

@@ -13,9 +13,9 @@ import {
   groupDetailReport,
   groupReports,
   listTargetProfiles,
-  type TargetKind,
+  type NgProfileType,
+  profileKindByType,
   type TargetProfile,
-  targetKinds,
 } from './profile-groups.ts'
 import { getProfilingSettings, updateProfilingSettings } from './profiling-settings.ts'
 
@@ -41,13 +41,13 @@ const handlers: Readonly<Record<string, Handler>> = {
  */
 export function createClusterProfilesHandler(cluster: NodeClusterAccess, clock: Clock): HttpHandler {
   return (request) => {
-    const [, name = ''] = /^\/continuous_profiling(\/.*)$/.exec(request.path) ?? []
-    const response = Object.hasOwn(handlers, name) ? handlers[name] : undefined
-    if (response === undefined) return undefined
-    const isMutation = request.method === 'POST' && name === '/config'
+    const [, route = ''] = /^\/continuous_profiling(\/.*)$/.exec(request.path) ?? []
+    const handler = Object.hasOwn(handlers, route) ? handlers[route] : undefined
+    if (handler === undefined) return undefined
+    const isMutation = request.method === 'POST' && route === '/config'
     if (request.method !== 'GET' && request.method !== 'HEAD' && !isMutation)
       return textResponse(405, 'method not allowed: use GET\n')
-    return response(cluster, request, clock).catch((error) => {
+    return handler(cluster, request, clock).catch((error) => {
       const message = error instanceof Error ? error.message : String(error)
       return jsonResponse(503, { status: 'error', message })
     })
@@ -55,14 +55,14 @@ export function createClusterProfilesHandler(cluster: NodeClusterAccess, clock: 
 }
 
 async function handleGroups(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
-  const range = rangeParams(query)
-  const limit = query.has('limit') ? integerParam(query, 'limit') : undefined
+  const range = parseRangeParams(query)
+  const limit = query.has('limit') ? parseIntegerParam(query, 'limit') : undefined
   const targets = listTargetProfiles(await fetchProfileLists(cluster, range, signal))
   return jsonResponse(200, groupReports(targets).slice(0, limit))
 }
 
 async function handleDetail(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
-  const ts = integerParam(query, 'ts')
+  const ts = parseIntegerParam(query, 'ts')
   const targets = listTargetProfiles(await fetchProfileLists(cluster, { begin: ts, end: ts }, signal))
   return jsonResponse(200, groupDetailReport(ts, targets))
 }
@@ -70,11 +70,11 @@ async function handleDetail(cluster: NodeClusterAccess, { query, signal }: HttpR
 const dataFormats = ['svg', 'protobuf', 'text'] as const
 
 async function handleView(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
-  const ts = integerParam(query, 'ts')
-  const { kind, address } = targetParams(query)
-  const format = dataFormats.find((known) => known === (query.get('data_format') ?? 'svg'))
+  const ts = parseIntegerParam(query, 'ts')
+  const { kind, address } = parseTargetParams(query)
+  const format = dataFormats.find((candidate) => candidate === (query.get('data_format') ?? 'svg'))
   if (format === undefined) throw new Error(`data_format must be one of ${dataFormats.join(', ')}`)
-  const store = (await listClusterStores(cluster, signal)).find((known) => known.address === address)
+  const store = (await listClusterStores(cluster, signal)).find((candidate) => candidate.address === address)
   if (store === undefined) throw new Error(`there is no store at ${address}`)
   const response = await fetchProfileData(cluster, { kind, ts, store }, signal)
   if (response.status !== 200) throw new Error(bodyText(response).trim())
@@ -89,9 +89,9 @@ async function handleView(cluster: NodeClusterAccess, { query, signal }: HttpReq
 
 async function handleDownload(cluster: NodeClusterAccess, { query, signal }: HttpRequest): Promise<HttpResponse> {
   const range = query.has('begin_time')
-    ? rangeParams(query)
-    : { begin: integerParam(query, 'ts'), end: integerParam(query, 'ts') }
-  const filter = query.has('address') ? targetParams(query) : undefined
+    ? parseRangeParams(query)
+    : { begin: parseIntegerParam(query, 'ts'), end: parseIntegerParam(query, 'ts') }
+  const filter = query.has('address') ? parseTargetParams(query) : undefined
   const targets = listTargetProfiles(await fetchProfileLists(cluster, range, signal)).filter(
     ({ kind, store, error }) =>
       error === '' && (filter === undefined || (kind === filter.kind && store.address === filter.address)),
@@ -130,12 +130,12 @@ async function handleEstimateSize(
   const stores = await fetchProfileLists(cluster, { begin: now - 3600, end: now }, signal)
   let bytesPerDay = 0
   for (const { profiles } of stores) {
-    const recent = profiles.filter(({ durationMs }) => durationMs < 3_600_000)
-    const seconds = recent.reduce((sum, { kind, thread, durationMs }) => {
+    const intervalProfiles = profiles.filter(({ durationMs }) => durationMs < 3_600_000)
+    const profiledSeconds = intervalProfiles.reduce((sum, { kind, thread, durationMs }) => {
       return kind === 'cpu' && thread === 'main' ? sum + durationMs / 1000 : sum
     }, 0)
-    const byteCount = recent.reduce((sum, each) => sum + each.byteCount, 0)
-    if (seconds > 0) bytesPerDay += (byteCount / seconds) * secondsPerDay
+    const byteCount = intervalProfiles.reduce((sum, profile) => sum + profile.byteCount, 0)
+    if (profiledSeconds > 0) bytesPerDay += (byteCount / profiledSeconds) * secondsPerDay
   }
   return jsonResponse(200, { instance_count: stores.length, profile_size: Math.round(bytesPerDay) })
 }
@@ -146,27 +146,27 @@ async function handleConfig(cluster: NodeClusterAccess, { method, body, signal }
   return jsonResponse(200, { status: 'ok' })
 }
 
-function rangeParams(query: URLSearchParams): SecondsRange {
-  const range = { begin: integerParam(query, 'begin_time'), end: integerParam(query, 'end_time') }
+function parseRangeParams(query: URLSearchParams): SecondsRange {
+  const range = { begin: parseIntegerParam(query, 'begin_time'), end: parseIntegerParam(query, 'end_time') }
   if (range.end - range.begin > maxRangeSeconds) throw new Error('the time range is too large: the maximum is 2 hours')
   return range
 }
 
-function integerParam(query: URLSearchParams, name: string): number {
+function parseIntegerParam(query: URLSearchParams, name: string): number {
   const text = query.get(name)
   if (text === null) throw new Error(`need param ${name}`)
   if (!/^\d{1,11}$/.test(text)) throw new Error(`${name} must be an integer, got ${text}`)
   return Number(text)
 }
 
-function targetParams(query: URLSearchParams): { readonly kind: TargetKind; readonly address: string } {
+function parseTargetParams(query: URLSearchParams): { readonly kind: NgProfileType; readonly address: string } {
   const [kind, component, address] = ['profile_type', 'component', 'address'].map((name) => {
     const text = query.get(name)
     if (text === null) throw new Error(`need param ${name}`)
     return text
   }) as [string, string, string]
-  if (!Object.hasOwn(targetKinds, kind))
-    throw new Error(`profile_type must be one of ${Object.keys(targetKinds).join(', ')}`)
+  if (!Object.hasOwn(profileKindByType, kind))
+    throw new Error(`profile_type must be one of ${Object.keys(profileKindByType).join(', ')}`)
   if (component !== 'tikv') throw new Error(`component must be tikv, got ${component}`)
-  return { kind: kind as TargetKind, address }
+  return { kind: kind as NgProfileType, address }
 }

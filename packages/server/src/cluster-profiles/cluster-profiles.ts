@@ -3,7 +3,7 @@ import type { ClusterAccess } from '@stratakv/dashboard'
 import { bodyText } from '../cluster-access.ts'
 import type { PdStore, PdStores } from '../pd-http/pd-responses.ts'
 import type { ProfilesReport } from '../profiles-http.ts'
-import { type StoreProfileList, type TargetProfile, targetKinds } from './profile-groups.ts'
+import { profileKindByType, type StoreProfileList, type TargetProfile } from './profile-groups.ts'
 
 /** A time range in Unix seconds. Both bounds are inclusive. */
 export interface SecondsRange {
@@ -26,7 +26,7 @@ export async function fetchProfileLists(
   signal?: AbortSignal,
 ): Promise<StoreProfileList[]> {
   const path = `/profiles?from=${begin * 1000}&to=${end * 1000 + 1}`
-  const listed = await Promise.all(
+  const profileLists = await Promise.all(
     (await listClusterStores(cluster, signal)).map(async ({ id, address }): Promise<StoreProfileList | undefined> => {
       try {
         const response = await cluster.requestStore(id, path, signal)
@@ -39,7 +39,7 @@ export async function fetchProfileLists(
       }
     }),
   )
-  return listed.filter((store) => store !== undefined)
+  return profileLists.filter((store) => store !== undefined)
 }
 
 /** Fetches a profile from its store: a gzipped pprof message (profile.proto), or plain text for `goroutine`. */
@@ -48,10 +48,10 @@ export function fetchProfileData(
   { kind, ts, store }: Pick<TargetProfile, 'kind' | 'ts' | 'store'>,
   signal?: AbortSignal,
 ): Promise<HttpResponse> {
-  const at = ts * 1000
+  const startMs = ts * 1000
   const path =
     kind === 'goroutine'
-      ? `/profiles/data?kind=activity&thread=main&at=${at}&duration=0`
-      : `/profiles/merged?kind=${targetKinds[kind]}&from=${at}&to=${at + 1}`
+      ? `/profiles/data?kind=activity&thread=main&at=${startMs}&duration=0`
+      : `/profiles/merged?kind=${profileKindByType[kind]}&from=${startMs}&to=${startMs + 1}`
   return cluster.requestStore(store.id, path, signal)
 }

@@ -1,12 +1,12 @@
 import type { ProfileEntry, ProfileKind } from '@stratakv/profiler'
 
 /** Maps NgMonitoring's profile types to our profile kinds. */
-export const targetKinds = { profile: 'cpu', heap: 'heap', goroutine: 'activity' } as const satisfies Record<
+export const profileKindByType = { profile: 'cpu', heap: 'heap', goroutine: 'activity' } as const satisfies Record<
   string,
   ProfileKind
 >
 
-export type TargetKind = keyof typeof targetKinds
+export type NgProfileType = keyof typeof profileKindByType
 
 /** The profiles of one store in a time range. */
 export interface StoreProfileList {
@@ -23,7 +23,7 @@ export interface TargetProfile {
   /** Start of the interval, in Unix seconds. */
   readonly ts: number
   readonly seconds: number
-  readonly kind: TargetKind
+  readonly kind: NgProfileType
   readonly store: Pick<StoreProfileList, 'id' | 'address'>
   /** The reason why the profile has no data; empty on success. */
   readonly error: string
@@ -38,37 +38,37 @@ const hourMs = 3_600_000
  * @returns profiles sorted newest first, then by store address
  */
 export function listTargetProfiles(stores: readonly StoreProfileList[]): TargetProfile[] {
-  const found = stores.flatMap((store) =>
-    Object.entries(targetKinds).flatMap(([kind, profileKind]) => {
+  const collected = stores.flatMap((store) =>
+    Object.entries(profileKindByType).flatMap(([kind, profileKind]) => {
       const entries = dropRedundantRollups(store.profiles.filter((entry) => entry.kind === profileKind))
       return Array.from(
         groupBy(entries, ({ unixMs }) => unixMs),
-        ([unixMs, threads]): TargetProfile => {
-          const hasData = threads.some(({ state }) => state === 'finished')
-          const seconds = Math.round(Math.max(...threads.map(({ durationMs }) => durationMs)) / 1000)
-          const error = hasData ? '' : (threads[0]!.reason ?? threads[0]!.state)
-          return { ts: Math.floor(unixMs / 1000), seconds, kind: kind as TargetKind, store, error }
+        ([unixMs, threadEntries]): TargetProfile => {
+          const hasData = threadEntries.some(({ state }) => state === 'finished')
+          const seconds = Math.round(Math.max(...threadEntries.map(({ durationMs }) => durationMs)) / 1000)
+          const error = hasData ? '' : (threadEntries[0]!.reason ?? threadEntries[0]!.state)
+          return { ts: Math.floor(unixMs / 1000), seconds, kind: kind as NgProfileType, store, error }
         },
       )
     }),
   )
-  const times = new Set(found.map(({ ts }) => ts))
-  const kinds = Object.keys(targetKinds) as TargetKind[]
-  const missing = stores.flatMap((store) => {
+  const intervalStarts = new Set(collected.map(({ ts }) => ts))
+  const kinds = Object.keys(profileKindByType) as NgProfileType[]
+  const failed = stores.flatMap((store) => {
     const { failure } = store
     if (failure === undefined) return []
-    return [...times].flatMap((ts) => kinds.map((kind) => ({ ts, seconds: 0, kind, store, error: failure })))
+    return [...intervalStarts].flatMap((ts) => kinds.map((kind) => ({ ts, seconds: 0, kind, store, error: failure })))
   })
   const byTimeAndAddress = (left: TargetProfile, right: TargetProfile) =>
     right.ts - left.ts || (left.store.address < right.store.address ? -1 : 1)
-  return [...found, ...missing].sort(byTimeAndAddress)
+  return [...collected, ...failed].sort(byTimeAndAddress)
 }
 
 /** Omits each hourly rollup (the merged profile of one hour) whose source profiles still exist. */
 function dropRedundantRollups(entries: readonly ProfileEntry[]): readonly ProfileEntry[] {
   const hourOf = ({ unixMs }: ProfileEntry) => Math.floor(unixMs / hourMs)
-  const hours = new Set(entries.filter(({ durationMs }) => durationMs !== hourMs).map(hourOf))
-  return entries.filter((entry) => entry.durationMs !== hourMs || !hours.has(hourOf(entry)))
+  const hoursWithSourceProfiles = new Set(entries.filter(({ durationMs }) => durationMs !== hourMs).map(hourOf))
+  return entries.filter((entry) => entry.durationMs !== hourMs || !hoursWithSourceProfiles.has(hourOf(entry)))
 }
 
 /** NgMonitoring's states for the profiles of an interval. */
@@ -109,7 +109,7 @@ export interface GroupDetailReport {
   readonly target_profiles: readonly {
     readonly state: GroupState
     readonly error: string
-    readonly profile_type: TargetKind
+    readonly profile_type: NgProfileType
     readonly target: { readonly component: 'tikv'; readonly address: string }
   }[]
 }

@@ -30,7 +30,7 @@ export async function getProfilingSettings(
   cluster: NodeClusterAccess,
   signal?: AbortSignal,
 ): Promise<ProfilingSettings> {
-  let failure = new Error('the cluster has no store')
+  let lastError = new Error('the cluster has no store')
   for (const { id } of await listClusterStores(cluster, signal)) {
     try {
       const response = await cluster.requestStore(id, '/config', signal)
@@ -47,10 +47,10 @@ export async function getProfilingSettings(
       }
     } catch (error) {
       signal?.throwIfAborted()
-      failure = error as Error
+      lastError = error as Error
     }
   }
-  throw failure
+  throw lastError
 }
 
 /**
@@ -85,21 +85,23 @@ export async function updateProfilingSettings(
 function parseConfigChanges(body: string): Record<string, unknown> {
   const requested: unknown = JSON.parse(body)
   const { continuous_profiling: settings, ...others } = (requested ?? {}) as Record<string, unknown>
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw new Error(`config ${unknown} cannot be changed here`)
+  const [unsupportedKey] = Object.keys(others)
+  if (unsupportedKey !== undefined) throw new Error(`config ${unsupportedKey} cannot be changed here`)
   if (typeof settings !== 'object' || settings === null) throw new Error('continuous_profiling must be an object')
   const changes: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(settings)) {
     if (name === 'profile_seconds' || name === 'timeout_seconds') continue
     if (name === 'enable') changes['continuous-profiling.enable'] = value
-    else if (name === 'interval_seconds') changes['continuous-profiling.interval'] = durationOf(name, value)
-    else if (name === 'data_retention_seconds') changes['continuous-profiling.retention'] = durationOf(name, value)
+    else if (name === 'interval_seconds')
+      changes['continuous-profiling.interval'] = secondsToDurationString(name, value)
+    else if (name === 'data_retention_seconds')
+      changes['continuous-profiling.retention'] = secondsToDurationString(name, value)
     else throw new Error(`unknown config ${name}`)
   }
   return changes
 }
 
-function durationOf(name: string, value: unknown): string {
+function secondsToDurationString(name: string, value: unknown): string {
   if (!Number.isSafeInteger(value)) throw new Error(`${name} must be an integer, got ${JSON.stringify(value)}`)
   return formatDuration((value as number) * 1000)
 }

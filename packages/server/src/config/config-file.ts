@@ -32,10 +32,10 @@ export function applyTomlChanges(path: string, source: string, changes: ConfigCh
   const values = new Map([...readToml(path, source), ...changes])
   const root: Record<string, unknown> = {}
   for (const [key, value] of values) {
-    const names = key.split('.')
-    const leaf = names.pop()!
+    const segments = key.split('.')
+    const leaf = segments.pop()!
     let table = root
-    for (const name of names) {
+    for (const name of segments) {
       table[name] ??= {}
       table = table[name] as Record<string, unknown>
     }

@@ -18,11 +18,11 @@ export interface CheckedConfig {
   readonly unknownKeys: readonly UnknownKey[]
 }
 
-const names = Object.keys(configKeys) as ConfigKeyName[]
+const keyNames = Object.keys(configKeys) as ConfigKeyName[]
 /** Keys that only older versions of TiKV had. They have no effect, and cause no warning. */
 const legacyKeys: ReadonlySet<string> = new Set(['pessimistic-txn.enabled'])
 /** Maximum edit distance between an unknown key and the suggested one. */
-const maxNearestDistance = 6
+const maxSuggestionDistance = 6
 
 function keyDefinition(name: ConfigKeyName): ConfigKey<unknown> {
   return configKeys[name] as ConfigKey<unknown>
@@ -34,7 +34,7 @@ function isKnown(key: string): key is ConfigKeyName {
 }
 
 export function defaultConfig(): Config {
-  return Object.fromEntries(names.map((name) => [name, keyDefinition(name).default])) as unknown as Config
+  return Object.fromEntries(keyNames.map((name) => [name, keyDefinition(name).default])) as unknown as Config
 }
 
 /**
@@ -49,7 +49,7 @@ export function checkConfig(values: ReadonlyMap<string, unknown>): CheckedConfig
   const errors: ConfigValueError[] = []
   for (const [key, value] of values) {
     if (!isKnown(key)) {
-      if (securityKey.test(key) && !isDisabled(key, value)) errors.push(unsupportedSecurityError(key))
+      if (securityKeyPattern.test(key) && !isDisabled(key, value)) errors.push(unsupportedSecurityError(key))
       else if (!legacyKeys.has(key)) unknownKeys.push({ key, nearest: nearestKey(key) })
       continue
     }
@@ -87,7 +87,7 @@ export function completeConfig(overrides: Partial<Config>): Config {
  * Matches security settings, including those placed in the wrong section. A misplaced setting would otherwise cause
  * only an unknown-key warning, and the node would run without TLS.
  */
-const securityKey = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cert-allowed-cn$)/i
+const securityKeyPattern = /(^|\.)(security(\.|$)|(ca|cacert|cert|key)-path$|cert-allowed-cn$)/i
 
 /**
  * Unimplemented TiKV and PD security settings, mapped to the values that disable them. Only those values are accepted.
@@ -124,19 +124,20 @@ export function checkConfigArgument(config: Config): void {
       isKnown(name) && typeof keyDefinition(name).default === 'number' && name !== 'storage.api-version'
     if (!(isQuantity && typeof value === 'number' && value >= 0)) checkValue(name, value)
   }
-  const missing = names.find((name) => config[name] === undefined)
+  const missing = keyNames.find((name) => config[name] === undefined)
   if (missing !== undefined)
     throw new InvalidArgumentError('config', `has no value for ${missing}; fill in the defaults with completeConfig`)
 }
 
 function checkValue(name: string, value: unknown): void {
   if (!isKnown(name) && name.startsWith('security')) throw unsupportedSecurityError(name)
-  if (!isKnown(name)) throw new ConfigValueError(name, value, `no value (unknown key${suggestion(nearestKey(name))})`)
+  if (!isKnown(name))
+    throw new ConfigValueError(name, value, `no value (unknown key${formatSuggestion(nearestKey(name))})`)
   if (value === undefined) return
-  const key = keyDefinition(name)
+  const definition = keyDefinition(name)
   // A duration is a number in `Config` but a string in the file. `parse` expects the file format, so the value is
   // formatted first.
-  const parsed = key.parse(name, typeof value === typeof key.default ? key.show(value) : value)
+  const parsed = definition.parse(name, typeof value === typeof definition.default ? definition.format(value) : value)
   if (parsed !== value)
     throw new ConfigValueError(name, value, `an integer number of bytes or milliseconds, such as ${parsed}`)
 }
@@ -150,7 +151,7 @@ function resolveDependentKeys(config: Config, isSet: (key: ConfigKeyName) => boo
   return resolved
 }
 
-function suggestion(nearest: ConfigKeyName | undefined): string {
+function formatSuggestion(nearest: ConfigKeyName | undefined): string {
   return nearest === undefined ? '' : `: did you mean ${nearest}?`
 }
 
@@ -183,8 +184,8 @@ function flatten(table: object, prefix: string, into: Map<string, unknown>): voi
 
 function nearestKey(key: string): ConfigKeyName | undefined {
   let best: ConfigKeyName | undefined
-  let bestDistance = maxNearestDistance + 1
-  for (const name of names) {
+  let bestDistance = maxSuggestionDistance + 1
+  for (const name of keyNames) {
     const edits = distance(key, name)
     if (edits < bestDistance) {
       best = name
@@ -205,7 +206,7 @@ export function showConfig(config: Config): Record<string, unknown> {
 
 function toNestedTables(config: Config): Record<string, unknown> {
   const root: Record<string, unknown> = {}
-  for (const name of names) {
+  for (const name of keyNames) {
     const path = name.split('.')
     const leaf = path.pop()!
     let table = root
@@ -213,14 +214,16 @@ function toNestedTables(config: Config): Record<string, unknown> {
       table[part] ??= {}
       table = table[part] as Record<string, unknown>
     }
-    table[leaf] = keyDefinition(name).show(config[name])
+    table[leaf] = keyDefinition(name).format(config[name])
   }
   return root
 }
 
 /** Like {@link showConfig}, but with secrets redacted. */
 export function redactedConfig(config: Config): Record<string, unknown> {
-  const secrets = names.filter((name) => keyDefinition(name).isSecret && config[name] !== keyDefinition(name).default)
+  const secrets = keyNames.filter(
+    (name) => keyDefinition(name).isSecret && config[name] !== keyDefinition(name).default,
+  )
   return toNestedTables({ ...config, ...Object.fromEntries(secrets.map((name) => [name, '******'])) })
 }
 
@@ -231,9 +234,9 @@ export function formatConfigToml(config: Config): string {
 
 /** Returns the name, default and description of every key, for `stratakv config` and the docs. */
 export function describeKeys(): readonly { readonly key: string; readonly default: string; readonly doc: string }[] {
-  return names.map((name) => ({
+  return keyNames.map((name) => ({
     key: name,
-    default: JSON.stringify(keyDefinition(name).show(keyDefinition(name).default)),
+    default: JSON.stringify(keyDefinition(name).format(keyDefinition(name).default)),
     doc: keyDefinition(name).doc,
   }))
 }

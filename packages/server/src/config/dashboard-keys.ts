@@ -4,7 +4,7 @@ import { type ConfigKey, duration, flag, hostNames, oneOf } from './key-types.ts
 /** Minimum length of `dashboard.token`, so that it cannot be guessed. */
 const minTokenLength = 16
 
-const token: ConfigKey<string> = {
+const tokenKey: ConfigKey<string> = {
   default: '',
   doc: 'An additional dashboard token that this node accepts, besides the generated cluster token. At least 16 characters: letters, digits, - and _. "" = none. It is redacted in /config.',
   isSecret: true,
@@ -16,7 +16,7 @@ const token: ConfigKey<string> = {
     }
     return value
   },
-  show: (value) => value,
+  format: (value) => value,
 }
 
 /** Config keys for the dashboard and the privileged HTTP endpoints. TiKV has none of them. */
@@ -26,7 +26,7 @@ export const dashboardKeys = {
     ['auto', 'token', 'open'],
     'Who may access /dashboard/ and the HTTP endpoints that expose keys or modify state. "auto": anyone if the port is reachable only from this machine; otherwise a token or client certificate is required. "token": authentication is required even on this machine, for example behind a proxy. "open": no authentication, as in TiKV.',
   ),
-  'dashboard.token': token,
+  'dashboard.token': tokenKey,
   'dashboard.data-changes': flag(
     false,
     'Allows operators to put and delete keys on the Data page of the dashboard. Otherwise the page is read-only.',

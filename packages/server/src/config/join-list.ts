@@ -10,7 +10,7 @@ import type { Config } from './keys.ts'
 /** The network information needed to find this machine in a list of addresses. */
 export interface MachineAddresses {
   /** IP addresses of the network interfaces. */
-  readonly own: ReadonlySet<string>
+  readonly interfaceIps: ReadonlySet<string>
   /** Resolves a host name to IP addresses; empty if it is unknown. */
   resolve(host: string): Promise<readonly string[]>
 }
@@ -28,8 +28,8 @@ export class JoinAddressError extends StrataError {
 }
 
 /** Builds a node's config with `completeConfig` and, if `embedded-pd.join` is set, {@link applyJoinList}. */
-export async function resolveNodeConfig(given: Partial<Config>): Promise<Config> {
-  const config = completeConfig(given)
+export async function resolveNodeConfig(overrides: Partial<Config>): Promise<Config> {
+  const config = completeConfig(overrides)
   return config['embedded-pd.join'].length === 0 ? config : applyJoinList(config, localMachineAddresses())
 }
 
@@ -46,15 +46,15 @@ export async function resolveNodeConfig(given: Partial<Config>): Promise<Config>
 export async function applyJoinList(config: Config, machine: MachineAddresses): Promise<Config> {
   const ownAddress = await findOwnAddress(config, machine)
   const { host, port } = parseAddress(ownAddress)!
-  const listed = { ...config, 'embedded-pd.advertise-addr': ownAddress }
+  const withAdvertiseAddr = { ...config, 'embedded-pd.advertise-addr': ownAddress }
   if (isLoopback(ownAddress)) {
-    const isMapped = config['embedded-pd.advertise-addr'] !== ''
-    return isMapped ? listed : { ...listed, 'embedded-pd.addr': ownAddress }
+    const hasExplicitAdvertiseAddr = config['embedded-pd.advertise-addr'] !== ''
+    return hasExplicitAdvertiseAddr ? withAdvertiseAddr : { ...withAdvertiseAddr, 'embedded-pd.addr': ownAddress }
   }
   const listenHost = isIP(host) === 0 ? '0.0.0.0' : host
-  const reachable = { ...listed, ...reachableStatusConfig(config, host, listenHost) }
+  const withStatusAddrs = { ...withAdvertiseAddr, ...reachableStatusConfig(config, host, listenHost) }
   const pdAddress = isLoopback(config['embedded-pd.addr']) ? withHost(listenHost, port) : config['embedded-pd.addr']
-  if (!isLoopback(config['server.addr'])) return { ...reachable, 'embedded-pd.addr': pdAddress }
+  if (!isLoopback(config['server.addr'])) return { ...withStatusAddrs, 'embedded-pd.addr': pdAddress }
   const storePort = parseAddress(config['server.addr'])!.port
   if (storePort === 0 && isIP(host) === 0) {
     throw new ConfigValueError(
@@ -64,7 +64,7 @@ export async function applyJoinList(config: Config, machine: MachineAddresses): 
     )
   }
   return {
-    ...reachable,
+    ...withStatusAddrs,
     'embedded-pd.addr': pdAddress,
     'server.addr': withHost(listenHost, storePort),
     'server.advertise-addr': config['server.advertise-addr'] || (storePort === 0 ? '' : withHost(host, storePort)),
@@ -75,9 +75,9 @@ export async function applyJoinList(config: Config, machine: MachineAddresses): 
  * Exposes the status port to the other nodes, whose dashboards query it. Privileged endpoints then require the token.
  */
 function reachableStatusConfig(config: Config, host: string, listenHost: string): Partial<Config> {
-  const status = config['server.status-addr']
-  if (status === '' || !isLoopback(status)) return {}
-  const { port } = parseAddress(status)!
+  const statusAddress = config['server.status-addr']
+  if (statusAddress === '' || !isLoopback(statusAddress)) return {}
+  const { port } = parseAddress(statusAddress)!
   // With port 0, the port to advertise is not known yet.
   const advertised = port === 0 ? '' : withHost(host, port)
   return {
@@ -95,19 +95,22 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
     throw new JoinAddressError(join, `embedded-pd.advertise-addr is ${advertised}, which is not in the list`)
   }
   if (join.includes(config['embedded-pd.addr'])) return config['embedded-pd.addr']
-  const own: string[] = []
+  const localAddresses: string[] = []
   for (const address of join) {
     const { host } = parseAddress(address)!
     const ips = isIP(host) === 0 ? await machine.resolve(host) : [host]
-    if (ips.some((ip) => machine.own.has(ip) || isLoopback(withHost(ip, 0)))) own.push(address)
+    if (ips.some((ip) => machine.interfaceIps.has(ip) || isLoopback(withHost(ip, 0)))) localAddresses.push(address)
   }
-  if (own.length === 0)
-    throw new JoinAddressError(join, `this machine has the addresses ${[...machine.own].join(', ')}`)
+  if (localAddresses.length === 0)
+    throw new JoinAddressError(join, `this machine has the addresses ${[...machine.interfaceIps].join(', ')}`)
   // If several listed nodes are on this machine, the port identifies this node.
   const { port } = parseAddress(config['embedded-pd.addr'])!
-  const [ownAddress, ...others] = own.length === 1 ? own : own.filter((address) => parseAddress(address)!.port === port)
+  const [ownAddress, ...others] =
+    localAddresses.length === 1
+      ? localAddresses
+      : localAddresses.filter((address) => parseAddress(address)!.port === port)
   if (ownAddress === undefined || others.length > 0)
-    throw new JoinAddressError(join, `${own.join(' and ')} are on this machine`)
+    throw new JoinAddressError(join, `${localAddresses.join(' and ')} are on this machine`)
   return ownAddress
 }
 
@@ -119,7 +122,7 @@ function withHost(host: string, port: number): string {
 function localMachineAddresses(): MachineAddresses {
   const interfaces = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? [])
   return {
-    own: new Set(interfaces.map(({ address }) => address)),
+    interfaceIps: new Set(interfaces.map(({ address }) => address)),
     async resolve(host) {
       try {
         return (await lookup(host, { all: true })).map(({ address }) => address)

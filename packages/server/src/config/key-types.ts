@@ -13,7 +13,7 @@ export interface ConfigKey<T> {
   /** Parses and validates a value from the config file. @throws ConfigValueError naming `key` */
   parse(key: string, value: unknown): T
   /** Formats a value as it appears in the config file and in `/config`. */
-  show(value: T): unknown
+  format(value: T): unknown
 }
 
 export function path(defaultValue: string, doc: string): ConfigKey<string> {
@@ -24,7 +24,7 @@ export function path(defaultValue: string, doc: string): ConfigKey<string> {
       if (typeof value !== 'string' || value === '') throw new ConfigValueError(key, value, 'a directory path')
       return value
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -41,7 +41,7 @@ export function optionalPath(
       if (typeof value !== 'string') throw new ConfigValueError(key, value, `a file path, or "" for ${whenEmpty}`)
       return value
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -71,7 +71,7 @@ export function address(
       if (!isAddress(value)) throw new ConfigValueError(key, value, expected)
       return value
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -85,7 +85,7 @@ export function oneOf<T extends string | number>(defaultValue: T, choices: reado
         throw new ConfigValueError(key, value, choices.map((choice) => JSON.stringify(choice)).join(' or '))
       return chosen
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -97,7 +97,7 @@ export function flag(defaultValue: boolean, doc: string): ConfigKey<boolean> {
       if (typeof value !== 'boolean') throw new ConfigValueError(key, value, 'true or false')
       return value
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -115,7 +115,7 @@ export function integer(
       }
       return value
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -138,7 +138,7 @@ export function size(
       }
       return bytes
     },
-    show: formatSize,
+    format: formatSize,
   }
 }
 
@@ -157,7 +157,7 @@ export function duration(defaultText: string, min: string, doc: string, max?: st
       }
       return durationMs
     },
-    show: formatDuration,
+    format: formatDuration,
   }
 }
 
@@ -184,7 +184,7 @@ export function hostNames(doc: string): ConfigKey<readonly string[]> {
       }
       return value as readonly string[]
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -198,7 +198,7 @@ export function names(doc: string): ConfigKey<readonly string[]> {
       }
       return value
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
@@ -212,13 +212,13 @@ export function addresses(doc: string): ConfigKey<readonly string[]> {
       if (!isList) throw new ConfigValueError(key, value, 'a list of addresses such as ["127.0.0.1:2379"]')
       return value as readonly string[]
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }
 
 // Both patterns are the same as PD's (server/config/util.go), because PD rejects a store with invalid labels.
-const labelName = /^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/
-const labelValue = /^[-A-Za-z0-9_./]+$/
+const labelNamePattern = /^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/
+const labelValuePattern = /^[-A-Za-z0-9_./]+$/
 
 /** Store labels: a table of string values. */
 export function labels(doc: string): ConfigKey<Readonly<Record<string, string>>> {
@@ -228,7 +228,7 @@ export function labels(doc: string): ConfigKey<Readonly<Record<string, string>>>
     parse(key, value) {
       const isTable = is.record(value) === undefined
       const isLabel = ([name, text]: [string, unknown]) =>
-        labelName.test(name) && typeof text === 'string' && labelValue.test(text)
+        labelNamePattern.test(name) && typeof text === 'string' && labelValuePattern.test(text)
       if (!isTable || !Object.entries(value as object).every(isLabel)) {
         throw new ConfigValueError(
           key,
@@ -238,6 +238,6 @@ export function labels(doc: string): ConfigKey<Readonly<Record<string, string>>>
       }
       return value as Readonly<Record<string, string>>
     },
-    show: (value) => value,
+    format: (value) => value,
   }
 }

@@ -93,10 +93,10 @@ export class LiveConfig {
   async reload(): Promise<ConfigKeyName[]> {
     if (this.#load === undefined) throw new ConfigChangeError('this node has no configuration file')
     const loaded = await this.#load()
-    const changed = { ...this.#current, ...Object.fromEntries(onlineKeys.map((key) => [key, loaded[key]])) }
-    checkRelatedKeys(changed)
-    this.#replace(changed)
-    return (Object.keys(configKeys) as ConfigKeyName[]).filter((key) => !isDeepStrictEqual(loaded[key], changed[key]))
+    const updated = { ...this.#current, ...Object.fromEntries(onlineKeys.map((key) => [key, loaded[key]])) }
+    checkRelatedKeys(updated)
+    this.#replace(updated)
+    return (Object.keys(configKeys) as ConfigKeyName[]).filter((key) => !isDeepStrictEqual(loaded[key], updated[key]))
   }
 
   #replace(config: Config): void {
@@ -111,27 +111,27 @@ export class LiveConfig {
    */
   async change(values: Readonly<Record<string, unknown>>): Promise<void> {
     checkArgument('values', values, is.record)
-    const next: Record<string, unknown> = {}
+    const parsedValues: Record<string, unknown> = {}
     const changes = new Map<ConfigKeyName, unknown>()
     const rejections: string[] = []
     for (const [key, value] of Object.entries(values)) {
       try {
         if (!isOnline(key)) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
-        next[key] = parseOnline(key, value)
-        changes.set(key, configKeys[key].show(next[key] as never))
+        parsedValues[key] = parseOnlineValue(key, value)
+        changes.set(key, configKeys[key].format(parsedValues[key] as never))
       } catch (error) {
         if (!(error instanceof StrataError)) throw error
         rejections.push(error.message)
       }
     }
-    const changed: Config = { ...this.#current, ...next }
+    const updated: Config = { ...this.#current, ...parsedValues }
     try {
-      checkRelatedKeys(changed)
+      checkRelatedKeys(updated)
     } catch (error) {
       rejections.push((error as Error).message)
     }
     if (rejections.length > 0) throw new ConfigChangeError(rejections.join('\n'))
-    this.#replace(changed)
+    this.#replace(updated)
     const saved = this.#saving.then(() => this.#save?.(changes))
     this.#saving = saved.catch(() => {})
     try {
@@ -146,7 +146,7 @@ export class LiveConfig {
 }
 
 /** @throws ConfigValueError */
-function parseOnline(key: OnlineKey, value: unknown): unknown {
+function parseOnlineValue(key: OnlineKey, value: unknown): unknown {
   try {
     return configKeys[key].parse(key, value)
   } catch (error) {

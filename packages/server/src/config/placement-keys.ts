@@ -5,7 +5,7 @@ import { formatDuration } from './quantities.ts'
 
 type Options = typeof placementOptions
 
-const limit = placementOptions.leaderScheduleLimit
+const leaderLimitOption = placementOptions.leaderScheduleLimit
 
 /**
  * Defaults to `auto` instead of PD's 4, so that the default can be distinguished from an explicit value:
@@ -13,9 +13,9 @@ const limit = placementOptions.leaderScheduleLimit
  */
 const leaderScheduleLimit: ConfigKey<number | 'auto'> = {
   default: 'auto',
-  doc: `${limit.doc} "auto" = as many as the stores can handle, or ${limit.default} with leader-balance = "tikv-6.1".`,
-  parse: (key, value) => (value === 'auto' ? value : toConfigKey(limit).parse(key, value)),
-  show: (value) => value,
+  doc: `${leaderLimitOption.doc} "auto" = as many as the stores can handle, or ${leaderLimitOption.default} with leader-balance = "tikv-6.1".`,
+  parse: (key, value) => (value === 'auto' ? value : toConfigKey(leaderLimitOption).parse(key, value)),
+  format: (value) => value,
 }
 
 /** Config keys of the embedded PD. Names, sections and defaults match PD's config file. */
@@ -23,7 +23,7 @@ export const placementKeys = {
   ...(Object.fromEntries(
     Object.values(placementOptions).map((option) => [option.key, toConfigKey(option as PlacementOption<unknown>)]),
   ) as unknown as { readonly [Name in keyof Options as Options[Name]['key']]: ConfigKey<PlacementConfig[Name]> }),
-  [limit.key]: leaderScheduleLimit,
+  [leaderLimitOption.key]: leaderScheduleLimit,
 }
 
 function toConfigKey<T>(option: PlacementOption<T>): ConfigKey<T> {
@@ -31,10 +31,10 @@ function toConfigKey<T>(option: PlacementOption<T>): ConfigKey<T> {
     default: option.default,
     doc: option.isIgnored ? `Accepted for compatibility with PD; has no effect. ${option.doc}` : option.doc,
     parse(key, value) {
-      const read = option.parse(value)
-      if (read === undefined) throw new ConfigValueError(key, value, option.expected)
-      return read
+      const parsed = option.parse(value)
+      if (parsed === undefined) throw new ConfigValueError(key, value, option.expected)
+      return parsed
     },
-    show: (value) => (option.type === 'duration' ? formatDuration(value as number) : value),
+    format: (value) => (option.type === 'duration' ? formatDuration(value as number) : value),
   }
 }

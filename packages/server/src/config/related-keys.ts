@@ -2,37 +2,41 @@ import { ConfigValueError } from './errors.ts'
 import type { Config, ConfigKeyName } from './keys.ts'
 import { formatSize } from './quantities.ts'
 
-const soft = 'storage.flow-control.soft-pending-compaction-bytes-limit'
-const hard = 'storage.flow-control.hard-pending-compaction-bytes-limit'
+const softLimitKey = 'storage.flow-control.soft-pending-compaction-bytes-limit'
+const hardLimitKey = 'storage.flow-control.hard-pending-compaction-bytes-limit'
 
-const apiVersion = 'storage.api-version'
-const ttl = 'storage.enable-ttl'
-const minBatch = 'causal-ts.renew-batch-min-size'
-const maxBatch = 'causal-ts.renew-batch-max-size'
+const apiVersionKey = 'storage.api-version'
+const enableTtlKey = 'storage.enable-ttl'
+const minBatchSizeKey = 'causal-ts.renew-batch-min-size'
+const maxBatchSizeKey = 'causal-ts.renew-batch-max-size'
 
 /** Returns the defaults that depend on other keys, for keys that were not set explicitly. */
 export function dependentDefaults(config: Config, isSet: (key: ConfigKeyName) => boolean): Partial<Config> {
-  return config[apiVersion] === 2 && !isSet(ttl) ? { [ttl]: true } : {}
+  return config[apiVersionKey] === 2 && !isSet(enableTtlKey) ? { [enableTtlKey]: true } : {}
 }
 
 /** Checks keys whose values depend on each other. @throws ConfigValueError */
 export function checkRelatedKeys(config: Config): void {
-  if (config[soft] > config[hard]) {
+  if (config[softLimitKey] > config[hardLimitKey]) {
     throw new ConfigValueError(
-      soft,
-      formatSize(config[soft]),
-      `at most the value of ${hard}, ${formatSize(config[hard])}`,
+      softLimitKey,
+      formatSize(config[softLimitKey]),
+      `at most the value of ${hardLimitKey}, ${formatSize(config[hardLimitKey])}`,
     )
   }
-  if (config[apiVersion] === 2 && !config[ttl]) {
+  if (config[apiVersionKey] === 2 && !config[enableTtlKey]) {
     throw new ConfigValueError(
-      ttl,
+      enableTtlKey,
       false,
-      `true or no value when ${apiVersion} = 2, because API V2 forces to enable TTL`,
+      `true or no value when ${apiVersionKey} = 2, because API V2 forces to enable TTL`,
     )
   }
-  if (config[minBatch] > config[maxBatch]) {
-    throw new ConfigValueError(minBatch, config[minBatch], `at most the value of ${maxBatch}, ${config[maxBatch]}`)
+  if (config[minBatchSizeKey] > config[maxBatchSizeKey]) {
+    throw new ConfigValueError(
+      minBatchSizeKey,
+      config[minBatchSizeKey],
+      `at most the value of ${maxBatchSizeKey}, ${config[maxBatchSizeKey]}`,
+    )
   }
   if (config['embedded-pd.join'].length > 0 && config['pd.endpoints'].length > 0) {
     throw new ConfigValueError(

@@ -23,9 +23,9 @@ import {
   formatVersion,
   type Marker,
   type MarkerReadResult,
-  markerName,
+  markerFileName,
   readMarker,
-  tempMarkerName,
+  tempMarkerFileName,
   writeMarker,
 } from './marker.ts'
 import { upgradeDirectory } from './upgrade.ts'
@@ -41,14 +41,14 @@ import { upgradeDirectory } from './upgrade.ts'
  * <data-dir>/profiles/    profiles of the process
  * <data-dir>/history      metric history of the last 3 days
  */
-const lockName = 'LOCK'
+const lockFileName = 'LOCK'
 export const engineDirectory = 'kv'
 export const placementDriverDirectory = 'pd'
 export const raftEngineDirectory = 'raft-engine'
 export const levelLogDirectory = 'raft'
 const snapshotDirectory = 'snap'
 const profilesDirectory = 'profiles'
-const historyName = 'history'
+const historyFileName = 'history'
 
 export type RaftLogDirectory = typeof raftEngineDirectory | typeof levelLogDirectory
 
@@ -94,14 +94,14 @@ export interface DataDirectory {
   /** The cluster that the data belongs to; `undefined` until `bindToCluster` is first called. */
   readonly clusterId: ClusterId | undefined
   /** Names of the subdirectories that must exist, according to the marker. */
-  readonly parts: readonly string[]
+  readonly requiredDirectories: readonly string[]
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
-  setRequiredDirectories(parts: readonly string[]): Promise<void>
+  setRequiredDirectories(requiredDirectories: readonly string[]): Promise<void>
   /**
    * Durably records the cluster id, the required subdirectories and the software version in the marker. Call it once
    * the node is fully open.
    */
-  bindToCluster(clusterId: ClusterId, parts: readonly string[]): Promise<void>
+  bindToCluster(clusterId: ClusterId, requiredDirectories: readonly string[]): Promise<void>
   release(): Promise<void>
 }
 
@@ -131,7 +131,7 @@ export async function openDataDirectory(
     await lock.release()
     throw error
   }
-  const write = async (next: Marker) => {
+  const updateMarker = async (next: Marker) => {
     if (encodeMarker(next) === encodeMarker(marker)) return
     marker = next
     await writeMarker(fs, path, marker)
@@ -144,17 +144,17 @@ export async function openDataDirectory(
     levelLogPath: `${path}/${levelLogDirectory}`,
     snapshotPath: `${path}/${snapshotDirectory}`,
     profilesPath: `${path}/${profilesDirectory}`,
-    historyPath: `${path}/${historyName}`,
+    historyPath: `${path}/${historyFileName}`,
     get clusterId() {
       return marker.clusterId
     },
-    get parts() {
+    get requiredDirectories() {
       return marker.parts
     },
-    setRequiredDirectories: (parts) => write({ ...marker, parts }),
-    bindToCluster(clusterId, parts) {
+    setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
+    bindToCluster(clusterId, requiredDirectories) {
       assert(marker.clusterId === undefined || marker.clusterId === clusterId, 'the cluster id was validated earlier')
-      return write({ ...marker, clusterId, parts, lastOpenedBy: options.version })
+      return updateMarker({ ...marker, clusterId, parts: requiredDirectories, lastOpenedBy: options.version })
     },
     release: () => lock.release(),
   }
@@ -172,7 +172,7 @@ export function normalizeDirectoryPath(path: string): string {
 /** @throws DataDirectoryInUseError */
 export async function lockDirectory(fs: FileSystem, path: string): Promise<FileLock> {
   try {
-    return await fs.lock(`${path}/${lockName}`)
+    return await fs.lock(`${path}/${lockFileName}`)
   } catch (cause) {
     if (cause instanceof FileLockedError) throw new DataDirectoryInUseError(path, cause.holder, { cause })
     throw cause
@@ -193,9 +193,14 @@ async function loadOrCreateMarker(
   const { engine, version } = options
   const readResult = await readMarker(fs, path)
   if (readResult === undefined) {
-    const others = (await fs.list(path)).filter((entry) => ![lockName, tempMarkerName].includes(entry.name))
-    if (others.length > 0)
-      throw new ForeignDataDirectoryError(path, `it contains ${others[0]!.name} but no ${markerName} file`)
+    const unexpectedEntries = (await fs.list(path)).filter(
+      (entry) => ![lockFileName, tempMarkerFileName].includes(entry.name),
+    )
+    if (unexpectedEntries.length > 0)
+      throw new ForeignDataDirectoryError(
+        path,
+        `it contains ${unexpectedEntries[0]!.name} but no ${markerFileName} file`,
+      )
     const marker = createMarker(engine, version)
     await writeMarker(fs, path, marker)
     // A new directory is durable only once its parent is synced. This is done even if `path` already existed, because
@@ -223,11 +228,11 @@ async function checkRequiredDirectories(
   { parts, clusterId }: { readonly parts: readonly string[]; readonly clusterId: ClusterId },
 ): Promise<void> {
   const isPdEmbedded = !options.usesExternalPd
-  for (const part of parts) {
-    if (part === placementDriverDirectory && !isPdEmbedded) continue
-    const directory = part === raftEngineDirectory ? raftEnginePath(path, options) : `${path}/${part}`
+  for (const name of parts) {
+    if (name === placementDriverDirectory && !isPdEmbedded) continue
+    const directory = name === raftEngineDirectory ? raftEnginePath(path, options) : `${path}/${name}`
     const isEmpty = await isEmptyOrMissing(fs, directory)
-    if (isEmpty && part === placementDriverDirectory && options.isMultiMemberPd) continue
+    if (isEmpty && name === placementDriverDirectory && options.isMultiMemberPd) continue
     // An engine would treat a missing or empty directory as new and start without data.
     if (isEmpty) throw new DataDirectoryIncompleteError(path, directory, clusterId)
   }
@@ -253,9 +258,13 @@ export function validateMarker(path: string, readResult: MarkerReadResult, repla
     case 'too-new':
       throw new DataDirectoryTooNewError(path, readResult.format, formatVersion, readResult.lastOpenedBy)
     case 'foreign':
-      throw new ForeignDataDirectoryError(path, `its ${markerName} file was not written by StrataKV`)
+      throw new ForeignDataDirectoryError(path, `its ${markerFileName} file was not written by StrataKV`)
     case 'corrupted':
-      throw new MarkerCorruptionError(`${path}/${markerName}`, readResult.reason, encodeMarker(replacement).trimEnd())
+      throw new MarkerCorruptionError(
+        `${path}/${markerFileName}`,
+        readResult.reason,
+        encodeMarker(replacement).trimEnd(),
+      )
   }
 }
 

@@ -5,9 +5,9 @@ import type { ClusterId, FileSystem } from '@stratakv/core'
  * The marker, <data-dir>/STRATAKV, identifies the directory: one line of JSON, replaced atomically. FORMAT.md has the grammar of all
  * formats. Field names and their meanings never change.
  */
-export const markerName = 'STRATAKV'
+export const markerFileName = 'STRATAKV'
 /** A new marker is written to this file, which is then renamed. */
-export const tempMarkerName = `${markerName}.new`
+export const tempMarkerFileName = `${markerFileName}.new`
 const product = 'stratakv'
 /**
  * The current format version. It is incremented when older versions would misread or corrupt what this version writes.
@@ -58,8 +58,8 @@ export function encodeMarker(marker: Marker): string {
     createdBy: marker.createdBy ?? null,
     lastOpenedBy: marker.lastOpenedBy ?? null,
   })
-  const covered = fields.slice(0, -1)
-  return `${covered},"crc32":"${checksumOf(new TextEncoder().encode(covered))}"}\n`
+  const checksummedText = fields.slice(0, -1)
+  return `${checksummedText},"crc32":"${checksumOf(new TextEncoder().encode(checksummedText))}"}\n`
 }
 
 const checksumPattern = /,"crc32":"([0-9a-f]{8})"\}\n$/
@@ -85,28 +85,29 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   }
   if (format >= firstChecksummedFormat && trailer === null)
     return { kind: 'corrupted', reason: 'its checksum is missing' }
-  const writer = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
-  if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: writer }
+  const lastOpenedByVersion = typeof lastOpenedBy === 'string' ? lastOpenedBy : undefined
+  if (format > formatVersion) return { kind: 'too-new', format, lastOpenedBy: lastOpenedByVersion }
   if (typeof engine !== 'string') return { kind: 'corrupted', reason: 'its engine is missing' }
-  const isId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
-  if (format >= 2 && clusterId !== null && !isId) return { kind: 'corrupted', reason: 'its cluster id is not a number' }
+  const hasClusterId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
+  if (format >= 2 && clusterId !== null && !hasClusterId)
+    return { kind: 'corrupted', reason: 'its cluster id is not a number' }
   if (format >= 3 && !isStringArray(parts)) return { kind: 'corrupted', reason: 'its list of parts is invalid' }
   return {
     kind: 'marker',
     marker: {
       format,
       engine,
-      clusterId: isId ? BigInt(clusterId) : undefined,
-      parts: isStringArray(parts) ? parts : isId ? legacyRequiredDirectories : [],
+      clusterId: hasClusterId ? BigInt(clusterId) : undefined,
+      parts: isStringArray(parts) ? parts : hasClusterId ? legacyRequiredDirectories : [],
       createdBy: typeof createdBy === 'string' ? createdBy : undefined,
-      lastOpenedBy: writer,
+      lastOpenedBy: lastOpenedByVersion,
     },
   }
 }
 
 /** Reads the marker of a directory. `undefined` when there is none. */
 export async function readMarker(fs: FileSystem, directory: string): Promise<MarkerReadResult | undefined> {
-  const path = `${directory}/${markerName}`
+  const path = `${directory}/${markerFileName}`
   if ((await fs.stat(path)) === undefined) return undefined
   const file = await fs.open(path, 'read')
   try {
@@ -120,8 +121,8 @@ export async function readMarker(fs: FileSystem, directory: string): Promise<Mar
 
 /** Atomically and durably replaces the marker. */
 export async function writeMarker(fs: FileSystem, directory: string, marker: Marker): Promise<void> {
-  const temporary = `${directory}/${tempMarkerName}`
-  const file = await fs.open(temporary, 'create')
+  const tempPath = `${directory}/${tempMarkerFileName}`
+  const file = await fs.open(tempPath, 'create')
   try {
     await file.truncate(0)
     await file.append([new TextEncoder().encode(encodeMarker(marker))])
@@ -129,7 +130,7 @@ export async function writeMarker(fs: FileSystem, directory: string, marker: Mar
   } finally {
     await file.close()
   }
-  await fs.rename(temporary, `${directory}/${markerName}`)
+  await fs.rename(tempPath, `${directory}/${markerFileName}`)
   await fs.syncDirectory(directory)
 }
 

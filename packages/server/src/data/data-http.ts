@@ -43,23 +43,23 @@ export function createDataHandler(node: ComposedNode): HttpHandler {
 }
 
 async function handleData(node: ComposedNode, request: HttpRequest): Promise<HttpResponse | undefined> {
-  const name = request.path.slice(pathPrefix.length)
-  if (!['keys', 'key', 'value'].includes(name)) return undefined
+  const route = request.path.slice(pathPrefix.length)
+  if (!['keys', 'key', 'value'].includes(route)) return undefined
   const deadline = createDeadline(node.clock, request.signal)
   try {
     const target = parseDataRequest(request.query)
     const client = target.keyspace === undefined ? node : await node.keyspace(target.keyspace)
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      return name === 'key'
+      return route === 'key'
         ? await handleWrite(node, client, target, request, deadline.signal)
         : textResponse(405, 'method not allowed: use GET\n')
     }
-    if (name === 'value') return await handleDownload(client, target, request, deadline.signal)
-    const found =
-      name === 'keys'
+    if (route === 'value') return await handleDownload(client, target, request, deadline.signal)
+    const result =
+      route === 'keys'
         ? await listKeys(client, parseListRequest(request.query), deadline.signal)
         : await describeKey(client, target, parseKey(request.query), deadline.signal)
-    return jsonResponse(200, { ...capabilitiesOf(node), ...found })
+    return jsonResponse(200, { ...capabilitiesOf(node), ...result })
   } catch (error) {
     if (deadline.signal.aborted)
       return textResponse(504, `the stores did not respond within ${requestTimeoutMs / 1000} s\n`)
@@ -69,7 +69,7 @@ async function handleData(node: ComposedNode, request: HttpRequest): Promise<Htt
       return textResponse(502, `${error.message}\n`)
     throw error
   } finally {
-    deadline.end()
+    deadline.cancel()
   }
 }
 
@@ -120,11 +120,11 @@ function parseValue(body: string): Uint8Array {
 function createDeadline(
   clock: Clock,
   clientSignal: AbortSignal | undefined,
-): { readonly signal: AbortSignal; end(): void } {
+): { readonly signal: AbortSignal; cancel(): void } {
   const timeout = new AbortController()
   const timer = clock.after(requestTimeoutMs, () => timeout.abort())
   return {
     signal: clientSignal === undefined ? timeout.signal : AbortSignal.any([timeout.signal, clientSignal]),
-    end: () => timer.cancel(),
+    cancel: () => timer.cancel(),
   }
 }

@@ -63,21 +63,21 @@ export async function listKeys(client: EmbeddedClientApi, request: ListRequest, 
   const pageSize = limit + 1
   assert(pageSize <= maxScanPageSize, 'a key list must fit in one scan page')
   const range = { start, ...(end.length === 0 ? {} : { end }) }
-  const found: Uint8Array[] = []
+  const scannedKeys: Uint8Array[] = []
   for await (const { key } of reader.scan(range, { keyOnly: true, pageSize, signal })) {
-    found.push(key)
-    if (found.length === pageSize) break
+    scannedKeys.push(key)
+    if (scannedKeys.length === pageSize) break
   }
-  const next = found.length > limit ? found.pop()! : undefined
+  const nextKey = scannedKeys.length > limit ? scannedKeys.pop()! : undefined
   const keys: ListedKey[] = []
   let readBytes = 0
-  for (const key of found) {
+  for (const key of scannedKeys) {
     const value = readBytes < maxReadBytes ? await reader.get(key, { signal }) : undefined
     readBytes += value?.length ?? 0
     // A key that was deleted after the scan returned it stays in the list, without a value.
     keys.push({ key: toHex(key), value: toValueReport(value, maxPreviewBytes) })
   }
-  return { keys, next: next === undefined ? null : toHex(next) }
+  return { keys, next: nextKey === undefined ? null : toHex(nextKey) }
 }
 
 /** Returns a key's value, lock and versions. */

@@ -20,7 +20,7 @@ import {
   validateMarker,
 } from '../data-directory/data-directory.ts'
 import { MarkerCorruptionError } from '../data-directory/errors.ts'
-import { formatVersion, type Marker, markerName, readMarker } from '../data-directory/marker.ts'
+import { formatVersion, type Marker, markerFileName, readMarker } from '../data-directory/marker.ts'
 import { type Finding, FindingList } from './finding.ts'
 import { checkLostLogs } from './lost-log-check.ts'
 import { MvccRecordChecker, type RecordCounts } from './mvcc-record-checker.ts'
@@ -109,12 +109,12 @@ export class DirectoryInspection {
   }
 
   async #checkMarker(): Promise<Marker | undefined> {
-    const location = `${this.#path}/${markerName}`
+    const location = `${this.#path}/${markerFileName}`
     const readResult = await readMarker(this.#deps.fs, this.#path)
-    const repairable = { severity: 'error', location, repair: 'rewrite-marker' } as const
+    const findingFields = { severity: 'error', location, repair: 'rewrite-marker' } as const
     const advice = 'restore the file from a backup, or rerun with --repair to rebuild it from kv/ and pd/'
     if (readResult === undefined) {
-      this.#findings.add({ ...repairable, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
+      this.#findings.add({ ...findingFields, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
       return undefined
     }
     let marker: Marker
@@ -122,7 +122,7 @@ export class DirectoryInspection {
       marker = validateMarker(this.#path, readResult, createMarker('level', this.#options.version))
     } catch (error) {
       if (!(error instanceof MarkerCorruptionError)) throw error
-      this.#findings.add({ ...repairable, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
+      this.#findings.add({ ...findingFields, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
       return undefined
     }
     if (marker.format < formatVersion) {
@@ -181,17 +181,17 @@ export class DirectoryInspection {
       onProgress?.({ phase: 'files', done, total }),
     )
     for (const { name, offset, detail, isTail } of corrupted) {
-      const at = { location: `${location}/${name}`, detail: `at byte ${offset} ${detail}` }
+      const findingFields = { location: `${location}/${name}`, detail: `at byte ${offset} ${detail}` }
       if (isTail && name.endsWith('.log')) {
         const advice =
           'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
-        this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...at, advice })
+        this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...findingFields, advice })
       } else {
         this.#findings.add({
           severity: 'error',
           code: 'ENGINE_FILE_CORRUPTED',
-          ...at,
-          advice: name.endsWith('.log') ? `${logAdvice}, ${restoreKvAdvice}` : restoreKvAdvice,
+          ...findingFields,
+          advice: name.endsWith('.log') ? `${corruptedWalAdvice}, ${restoreKvAdvice}` : restoreKvAdvice,
           repair: 'rebuild-engine',
         })
       }
@@ -218,8 +218,8 @@ export class DirectoryInspection {
     } catch (error) {
       // The file check above already read these files successfully. So unless copying them failed, the error means
       // that their contents are corrupted.
-      const isCopying = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
-      if (!(error instanceof StrataError) || isCopying) throw error
+      const isCopyError = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
+      if (!(error instanceof StrataError) || isCopyError) throw error
       this.#findings.add({
         severity: 'error',
         code: 'ENGINE_CANNOT_OPEN',
@@ -238,7 +238,7 @@ export class DirectoryInspection {
 
   #checkClusterIds(ids: DirectoryInfo['clusterIds']): void {
     const { marker, pd, kv } = ids
-    const text = `${markerName} has ${marker ?? 'none'}, pd/ ${pd ?? 'none'}, kv/ ${kv ?? 'none'}`
+    const text = `${markerFileName} has ${marker ?? 'none'}, pd/ ${pd ?? 'none'}, kv/ ${kv ?? 'none'}`
     const finding = {
       severity: 'error',
       code: 'CLUSTER_MISMATCH',
@@ -265,7 +265,7 @@ const restorePdAdvice =
  * Advice for a corrupted LevelDB write-ahead log. After a power failure, a later page of the log may have reached the
  * disk while an earlier page did not. LevelDB still starts, skipping the corrupted part.
  */
-const logAdvice =
+const corruptedWalAdvice =
   'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
 const restoreKvAdvice =
   'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the database from the readable parts. The rest is lost, so review the findings afterwards'

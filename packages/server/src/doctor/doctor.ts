@@ -8,7 +8,7 @@ import {
   validateMarker,
 } from '../data-directory/data-directory.ts'
 import { ForeignDataDirectoryError } from '../data-directory/errors.ts'
-import { markerName, readMarker } from '../data-directory/marker.ts'
+import { markerFileName, readMarker } from '../data-directory/marker.ts'
 import {
   DirectoryInspection,
   type DoctorDeps,
@@ -50,9 +50,9 @@ export async function inspectDataDirectory(deps: DoctorDeps, options: DoctorOpti
   await checkIsDataDirectory(deps.fs, path)
   const lock = await lockDirectory(deps.fs, path)
   try {
-    const first = await new DirectoryInspection(deps, path, options).run()
-    if (!options.repair || !first.findings.some(({ repair }) => repair !== undefined)) return first
-    const repairs = await repairDirectory(deps, path, first, options.version)
+    const initialReport = await new DirectoryInspection(deps, path, options).run()
+    if (!options.repair || !initialReport.findings.some(({ repair }) => repair !== undefined)) return initialReport
+    const repairs = await repairDirectory(deps, path, initialReport, options.version)
     return { ...(await new DirectoryInspection(deps, path, options).run()), repairs }
   } finally {
     await lock.release()
@@ -84,5 +84,5 @@ async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void>
   if (readResult !== undefined) return
   const names = (await fs.list(path)).map(({ name }) => name)
   if (names.includes(engineDirectory) && names.includes(placementDriverDirectory)) return
-  throw new ForeignDataDirectoryError(path, `it contains neither a ${markerName} file nor kv/ and pd/`)
+  throw new ForeignDataDirectoryError(path, `it contains neither a ${markerFileName} file nor kv/ and pd/`)
 }

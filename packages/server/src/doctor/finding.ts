@@ -57,11 +57,11 @@ export class FindingList {
 
   /** The findings, most severe first, plus a summary for each code that has omitted findings. */
   get all(): readonly Finding[] {
-    const rest: Finding[] = []
+    const summaries: Finding[] = []
     for (const [code, count] of this.#counts) {
       if (count <= maxListedPerCode) continue
       const { severity, advice } = this.#findings.find((finding) => finding.code === code)!
-      rest.push({
+      summaries.push({
         severity,
         code,
         location: 'more',
@@ -70,6 +70,6 @@ export class FindingList {
       })
     }
     const rank = { error: 0, warning: 1, info: 2 }
-    return [...this.#findings, ...rest].sort((left, right) => rank[left.severity] - rank[right.severity])
+    return [...this.#findings, ...summaries].sort((left, right) => rank[left.severity] - rank[right.severity])
   }
 }

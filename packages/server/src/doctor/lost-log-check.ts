@@ -76,27 +76,34 @@ const skipLostLogAdvice =
  * continues after that index. The KV engine and the log are first backed up to directories whose names end in
  * `backupSuffix`. Returns one line of text for each action taken.
  */
-export async function skipLostLogs(deps: LostLogDeps, directory: string, stamp: string): Promise<readonly string[]> {
+export async function skipLostLogs(
+  deps: LostLogDeps,
+  directory: string,
+  backupSuffix: string,
+): Promise<readonly string[]> {
   const logDirectory = await findLogDirectory(deps.fs, directory)
   if (logDirectory === undefined) return []
-  const [data, log] = [`${directory}/${engineDirectory}`, `${directory}/${logDirectory}`]
-  const [dataBackup, logBackup] = [`${data}.before-${stamp}`, `${log}.before-${stamp}`]
+  const [enginePath, logPath] = [`${directory}/${engineDirectory}`, `${directory}/${logDirectory}`]
+  const [engineBackupPath, logBackupPath] = [
+    `${enginePath}.before-${backupSuffix}`,
+    `${logPath}.before-${backupSuffix}`,
+  ]
   // If this `--repair` run has also rebuilt the engine, that step already made the backup.
-  if ((await deps.fs.stat(dataBackup)) === undefined) await backUpLevelDatabase(data, dataBackup)
-  await copyDirectory(log, logBackup)
-  const engine = await openLevelEngine({ path: data })
+  if ((await deps.fs.stat(engineBackupPath)) === undefined) await backUpLevelDatabase(enginePath, engineBackupPath)
+  await copyDirectory(logPath, logBackupPath)
+  const engine = await openLevelEngine({ path: enginePath })
   try {
-    const logEngine = await openLog(deps, log, logDirectory)
+    const logEngine = await openLog(deps, logPath, logDirectory)
     try {
       const actions: string[] = []
-      for (const lost of await findLostLogs({ engine, logEngine })) {
-        if (!lost.canReset) continue
-        await resetLostLog({ engine, logEngine }, lost)
+      for (const lostLog of await findLostLogs({ engine, logEngine })) {
+        if (!lostLog.canReset) continue
+        await resetLostLog({ engine, logEngine }, lostLog)
         actions.push(
-          `region ${lost.regionId} resumes after entry ${lost.appliedIndex}, the last one that its data contains`,
+          `region ${lostLog.regionId} resumes after entry ${lostLog.appliedIndex}, the last one that its data contains`,
         )
       }
-      return [...actions, `the old files are in ${dataBackup} and ${logBackup}`]
+      return [...actions, `the old files are in ${engineBackupPath} and ${logBackupPath}`]
     } finally {
       await logEngine.close()
     }

@@ -42,10 +42,10 @@ export class MvccRecordChecker {
   readonly #apiVersion: ApiVersionName
   readonly #findings: FindingList
   readonly #onProgress: (recordCount: number) => void
-  #locks = 0
-  #writes = 0
-  #values = 0
-  #orphans = 0
+  #lockCount = 0
+  #writeCount = 0
+  #valueCount = 0
+  #orphanCount = 0
 
   constructor(
     engine: KvEngine,
@@ -80,19 +80,19 @@ export class MvccRecordChecker {
       /**
        * Maps the `start_ts` of each value that must exist in the default CF to the kind of record that refers to it.
        */
-      const expected = new Map<bigint, string>()
-      if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) expected.set(heldLock.startTs, 'lock')
+      const expectedValues = new Map<bigint, string>()
+      if (heldLock?.kind === 'put' && heldLock.shortValue === undefined) expectedValues.set(heldLock.startTs, 'lock')
       for (; hasKey(write.value, key); write = await writes.next()) {
         const { record } = write.value
-        if (record.kind === 'put' && record.shortValue === undefined) expected.set(record.startTs, 'write record')
+        if (record.kind === 'put' && record.shortValue === undefined) expectedValues.set(record.startTs, 'write record')
       }
       for (; hasKey(value.value, key); value = await values.next()) {
-        if (!expected.delete(value.value.ts)) this.#orphans++
+        if (!expectedValues.delete(value.value.ts)) this.#orphanCount++
       }
-      for (const [startTs, referrer] of expected) this.#findings.add(missingValueFinding(key, startTs, referrer))
+      for (const [startTs, referrer] of expectedValues) this.#findings.add(missingValueFinding(key, startTs, referrer))
     }
-    if (this.#orphans > 0) this.#findings.add(orphanedValuesFinding(this.#orphans))
-    return { locks: this.#locks, writes: this.#writes, values: this.#values }
+    if (this.#orphanCount > 0) this.#findings.add(orphanedValuesFinding(this.#orphanCount))
+    return { locks: this.#lockCount, writes: this.#writeCount, values: this.#valueCount }
   }
 
   /** Yields the entries of a column family. Entries that cannot be decoded are skipped and reported as findings. */
@@ -122,10 +122,10 @@ export class MvccRecordChecker {
   }
 
   #count(cf: 'lock' | 'write' | 'default'): void {
-    if (cf === 'lock') this.#locks++
-    else if (cf === 'write') this.#writes++
-    else this.#values++
-    const total = this.#locks + this.#writes + this.#values
+    if (cf === 'lock') this.#lockCount++
+    else if (cf === 'write') this.#writeCount++
+    else this.#valueCount++
+    const total = this.#lockCount + this.#writeCount + this.#valueCount
     if (total % progressInterval === 0) this.#onProgress(total)
   }
 
@@ -136,7 +136,7 @@ export class MvccRecordChecker {
     const primaryLock = await this.#engine.get('lock', dataKey(primary))
     try {
       if (primaryLock !== undefined && decodeLock(primaryLock).startTs === lock.startTs) return
-      if (await this.#hasWriteOf(primary, lock.startTs)) return
+      if (await this.#hasWriteRecord(primary, lock.startTs)) return
     } catch (error) {
       // A corrupted record of the primary key is reported as a separate finding.
       if (error instanceof MvccCorruptionError) return
@@ -151,7 +151,7 @@ export class MvccRecordChecker {
     })
   }
 
-  async #hasWriteOf(primary: Uint8Array, startTs: bigint): Promise<boolean> {
+  async #hasWriteRecord(primary: Uint8Array, startTs: bigint): Promise<boolean> {
     // Versions are sorted newest first, and a transaction's write record is never older than its `start_ts`, so the
     // scan can stop at `startTs`.
     const cursor = this.#engine.iterate('write', {

@@ -14,11 +14,11 @@ export const restoreLogAdvice =
 export async function checkRaftLog(
   deps: { readonly fs: FileSystem; readonly checksum: Checksum },
   directory: string,
-  parts: readonly string[],
+  subdirectories: readonly string[],
   findings: FindingList,
 ): Promise<void> {
   for (const logDirectory of [raftEngineDirectory, levelLogDirectory]) {
-    if (!parts.includes(logDirectory)) continue
+    if (!subdirectories.includes(logDirectory)) continue
     const location = `${directory}/${logDirectory}`
     if ((await deps.fs.stat(location)) === undefined || (await deps.fs.list(location)).length === 0) {
       const detail = 'the Raft log is missing, including the last acknowledged writes'

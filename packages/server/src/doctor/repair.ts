@@ -5,7 +5,7 @@ import {
   placementDriverDirectory,
   raftEngineDirectory,
 } from '../data-directory/data-directory.ts'
-import { formatVersion, type Marker, markerName, readMarker, writeMarker } from '../data-directory/marker.ts'
+import { formatVersion, type Marker, markerFileName, readMarker, writeMarker } from '../data-directory/marker.ts'
 import type { DoctorDeps, DoctorReport } from './directory-inspection.ts'
 import { skipLostLogs } from './lost-log-check.ts'
 
@@ -20,19 +20,19 @@ export async function repairDirectory(
   version: string,
 ): Promise<readonly string[]> {
   const kinds = new Set(report.findings.map(({ repair }) => repair))
-  const stamp = new Date(deps.clock.unixMs()).toISOString().replaceAll(':', '-')
+  const backupSuffix = new Date(deps.clock.unixMs()).toISOString().replaceAll(':', '-')
   const actions: string[] = []
   if (kinds.has('rebuild-engine')) {
-    const [engine, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${stamp}`]
-    await repairLevelDatabase({ checksum: deps.checksum }, engine, backupPath)
-    actions.push(`${engine} was rebuilt from its readable parts; the old files are in ${backupPath}`)
+    const [enginePath, backupPath] = [`${path}/${engineDirectory}`, `${path}/${engineDirectory}.before-${backupSuffix}`]
+    await repairLevelDatabase({ checksum: deps.checksum }, enginePath, backupPath)
+    actions.push(`${enginePath} was rebuilt from its readable parts; the old files are in ${backupPath}`)
   }
-  if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, stamp)))
+  if (kinds.has('skip-lost-log')) actions.push(...(await skipLostLogs(deps, path, backupSuffix)))
   if (kinds.has('rewrite-marker')) {
-    const backupPath = await backUpMarker(deps, path, stamp)
+    const backupPath = await backUpMarker(deps, path, backupSuffix)
     await writeMarker(deps.fs, path, await rebuildMarker(deps, path, report, version))
     actions.push(
-      `${path}/${markerName} was rewritten${backupPath === undefined ? '' : `; the old file is ${backupPath}`}`,
+      `${path}/${markerFileName} was rewritten${backupPath === undefined ? '' : `; the old file is ${backupPath}`}`,
     )
   }
   return actions
@@ -52,30 +52,31 @@ async function rebuildMarker(deps: DoctorDeps, path: string, report: DoctorRepor
   if (readResult?.kind === 'marker') return { ...readResult.marker, format: formatVersion, clusterId }
   const parts: string[] = []
   for (const directory of [engineDirectory, placementDriverDirectory, raftEngineDirectory, levelLogDirectory]) {
-    const at = `${path}/${directory}`
-    if ((await deps.fs.stat(at)) !== undefined && (await deps.fs.list(at)).length > 0) parts.push(directory)
+    const subdirectoryPath = `${path}/${directory}`
+    if ((await deps.fs.stat(subdirectoryPath)) !== undefined && (await deps.fs.list(subdirectoryPath)).length > 0)
+      parts.push(directory)
   }
   return { format: formatVersion, engine: 'level', clusterId, parts, createdBy: undefined, lastOpenedBy: version }
 }
 
 /** Copies the marker and returns the path of the copy. `undefined` when there is no marker. */
-async function backUpMarker({ fs }: DoctorDeps, path: string, stamp: string): Promise<string | undefined> {
-  if ((await fs.stat(`${path}/${markerName}`)) === undefined) return undefined
-  const backupPath = `${path}/${markerName}.before-${stamp}`
+async function backUpMarker({ fs }: DoctorDeps, path: string, backupSuffix: string): Promise<string | undefined> {
+  if ((await fs.stat(`${path}/${markerFileName}`)) === undefined) return undefined
+  const backupPath = `${path}/${markerFileName}.before-${backupSuffix}`
   // The marker is copied and not renamed, so that the directory is never without one.
-  const from = await fs.open(`${path}/${markerName}`, 'read')
+  const source = await fs.open(`${path}/${markerFileName}`, 'read')
   try {
-    const bytes = new Uint8Array(await from.sizeBytes())
-    await from.readAt(bytes, 0)
-    const to = await fs.open(backupPath, 'create-new')
+    const bytes = new Uint8Array(await source.sizeBytes())
+    await source.readAt(bytes, 0)
+    const destination = await fs.open(backupPath, 'create-new')
     try {
-      await to.append([bytes])
-      await to.sync('all')
+      await destination.append([bytes])
+      await destination.sync('all')
     } finally {
-      await to.close()
+      await destination.close()
     }
   } finally {
-    await from.close()
+    await source.close()
   }
   return backupPath
 }

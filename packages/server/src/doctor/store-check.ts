@@ -89,11 +89,11 @@ export function compareStoreWithPd(
 /** Returns the pairs of overlapping regions that are adjacent in start key order. */
 function findOverlaps(regions: readonly Region[]): [Region, Region][] {
   const sorted = [...regions].sort((left, right) => compareBytes(left.startKey, right.startKey))
-  const found: [Region, Region][] = []
+  const overlaps: [Region, Region][] = []
   for (const [index, right] of sorted.entries()) {
     const left = sorted[index - 1]
     if (left === undefined) continue
-    if (left.endKey.length === 0 || compareBytes(left.endKey, right.startKey) > 0) found.push([left, right])
+    if (left.endKey.length === 0 || compareBytes(left.endKey, right.startKey) > 0) overlaps.push([left, right])
   }
-  return found
+  return overlaps
 }

@@ -11,10 +11,10 @@ export class FaultRuleError extends StrataError {
   /** Description of the values that the field allows. */
   readonly expected: string
   constructor(field: string, got: unknown, expected: string) {
-    const shown = formatValueForError(got)
-    super(`invalid fault rule: ${field} is ${shown}, expected ${expected}`)
+    const formatted = formatValueForError(got)
+    super(`invalid fault rule: ${field} is ${formatted}, expected ${expected}`)
     this.field = field
-    this.got = shown
+    this.got = formatted
     this.expected = expected
   }
 }

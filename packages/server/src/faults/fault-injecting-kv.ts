@@ -30,7 +30,7 @@ import type { DiskFault } from './fault-rule.ts'
 export type PickDiskFault = (operation: 'read' | 'write') => DiskFault | undefined
 
 /** Placeholder file name in injected disk errors. */
-const path = 'engine'
+const placeholderPath = 'engine'
 
 /**
  * Wraps a {@link Kv} and fails its reads and writes with the disk errors that `pickFault` returns. The wrapped Kv never
@@ -50,7 +50,7 @@ export class FaultInjectingKv implements Kv {
   }
 
   /** Accepts writes again after an injected failure, as a restart would after a real one. */
-  heal(): void {
+  clearWriteError(): void {
     this.#writeError = undefined
   }
 
@@ -59,7 +59,7 @@ export class FaultInjectingKv implements Kv {
   }
 
   write(context: KvContext, changes: readonly Modify[], onStage?: (stage: WriteStage) => void): Promise<void> {
-    const failure = this.#writeFailure(context.regionId)
+    const failure = this.#pickWriteError(context.regionId)
     return failure === undefined ? this.#kv.write(context, changes, onStage) : Promise.reject(failure)
   }
 
@@ -67,15 +67,16 @@ export class FaultInjectingKv implements Kv {
    * The error for a write, if any. As in a real store, the first failed write has an unknown outcome, and later writes
    * are rejected.
    */
-  #writeFailure(regionId: RegionId): StrataError | undefined {
+  #pickWriteError(regionId: RegionId): StrataError | undefined {
     const cause = this.#writeError
     if (cause === undefined) {
       const fault = this.#pickFault('write')
       if (fault === undefined) return undefined
-      this.#writeError = fault === 'ENOSPC' ? new NoSpaceError(path) : new FileIoError(path, 'write', fault)
+      this.#writeError =
+        fault === 'ENOSPC' ? new NoSpaceError(placeholderPath) : new FileIoError(placeholderPath, 'write', fault)
       return new WriteOutcomeUnknownError(regionId, 'failure', { cause: this.#writeError })
     }
-    const detail = `${path} rejects writes after a write failure (${cause.message}): remove the fault rule`
+    const detail = `${placeholderPath} rejects writes after a write failure (${cause.message}): remove the fault rule`
     if (cause instanceof NoSpaceError) return new StoreDiskFullError([this.#storeId], detail, { cause })
     return new StoreStoppedError(this.#storeId, { cause: new EnginePoisonedError(detail, { cause }) })
   }
@@ -83,7 +84,7 @@ export class FaultInjectingKv implements Kv {
 
 function maybeFailRead(pickFault: PickDiskFault): void {
   const fault = pickFault('read')
-  if (fault !== undefined) throw new FileIoError(path, 'read', fault)
+  if (fault !== undefined) throw new FileIoError(placeholderPath, 'read', fault)
 }
 
 class FaultInjectingSnapshot implements KvSnapshot {

@@ -87,7 +87,7 @@ export type FaultRule = DelayRule | CallFaultRule | DiskFaultRule
  * Maximum delays. The limit for `burn` is lower, because the rule cannot be removed while the event loop is blocked.
  */
 const maxDelayMs: Readonly<Record<DelayFault, number>> = { delay: 3_600_000, burn: 10_000 }
-const names: readonly string[] = [...delayFaults, ...callFaults, ...regionFaults, ...diskFaults]
+const faultNames: readonly string[] = [...delayFaults, ...callFaults, ...regionFaults, ...diskFaults]
 
 /** True for faults that have a duration. */
 export function isDelayFault(fault: string | undefined): fault is DelayFault {
@@ -110,7 +110,8 @@ export function checkFaultRule(value: unknown): FaultRule {
   }
   const input = value as Readonly<Record<string, unknown>>
   const { fault } = input
-  if (typeof fault !== 'string' || !names.includes(fault)) throw new FaultRuleError('fault', fault, names.join(', '))
+  if (typeof fault !== 'string' || !faultNames.includes(fault))
+    throw new FaultRuleError('fault', fault, faultNames.join(', '))
   const isDisk = (diskFaults as readonly string[]).includes(fault)
   const fields = [
     'fault',

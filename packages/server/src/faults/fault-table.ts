@@ -23,7 +23,7 @@ export interface FaultableMethod {
 }
 
 /** The fault that a rule has chosen for one call. */
-export type CallAction = { readonly ruleId: number } & (
+export type CallFaultAction = { readonly ruleId: number } & (
   | { readonly fault: DelayFault; readonly delayMs: number }
   | { readonly fault: 'undetermined'; readonly isExecuted: boolean }
   | { readonly fault: Exclude<CallFaultRule['fault'], 'undetermined'> }
@@ -73,7 +73,7 @@ export class FaultTable {
   #states: (CallRuleState | DiskRuleState)[] = []
   #nextId = 1
   /** Number of rules added since the last `clear`. It seeds the next rule's RNG. */
-  #ordinal = 0
+  #addedRuleCount = 0
 
   /** @throws FaultRuleError */
   constructor(options: FaultTableOptions) {
@@ -93,14 +93,14 @@ export class FaultTable {
   addAll(input: readonly (FaultRule | string)[]): readonly ActiveFault[] {
     const checked = Array.from(input, (each) => {
       const rule = typeof each === 'string' ? parseFaultRule(each) : checkFaultRule(each)
-      return isDiskRule(rule) ? { rule } : { rule, paths: this.#pathsOf(rule) }
+      return isDiskRule(rule) ? { rule } : { rule, paths: this.#matchingPaths(rule) }
     })
     if (this.#states.length + checked.length > maxRules) {
       throw new FaultRuleError('rule', `${checked.length} more`, `at most ${maxRules} in total`)
     }
     const added = checked.map(({ rule, ...extra }) => {
       const counts = { matchedCount: 0, firedCount: 0 }
-      const random = seededRandom(this.seed).fork(`rule ${++this.#ordinal}`)
+      const random = seededRandom(this.seed).fork(`rule ${++this.#addedRuleCount}`)
       const state = { id: this.#nextId++, text: formatFaultRule(rule), random, ...counts, rule, ...extra }
       return state as CallRuleState | DiskRuleState
     })
@@ -119,7 +119,7 @@ export class FaultTable {
   /** Removes all rules and resets the RNG sequence. */
   clear(): void {
     this.#states = []
-    this.#ordinal = 0
+    this.#addedRuleCount = 0
   }
 
   /** All rules, in evaluation order. */
@@ -136,7 +136,7 @@ export class FaultTable {
    * @param path as in {@link FaultableMethod}
    * @param region the call's region id, if any
    */
-  pickCallFault(path: string, region: number | undefined): CallAction | undefined {
+  pickCallFault(path: string, region: number | undefined): CallFaultAction | undefined {
     for (const state of this.#states) {
       if (!('paths' in state)) continue
       const { rule, paths, id, random } = state
@@ -156,20 +156,23 @@ export class FaultTable {
     return undefined
   }
 
-  #pathsOf(rule: DelayRule | CallFaultRule): ReadonlySet<string> {
+  #matchingPaths(rule: DelayRule | CallFaultRule): ReadonlySet<string> {
     const { method = '*' } = rule
-    const named = this.#methods.filter(({ path }) => matches(method, path))
-    if (named.length === 0) throw new FaultRuleError('method', method, `a method or a pattern${this.#nearest(method)}`)
+    const matchingMethods = this.#methods.filter(({ path }) => matches(method, path))
+    if (matchingMethods.length === 0)
+      throw new FaultRuleError('method', method, `a method or a pattern${this.#suggestMethod(method)}`)
     const targets =
-      isCommandOnly(rule) || rule.region !== undefined ? named.filter(({ isCommand }) => isCommand) : named
+      isCommandOnly(rule) || rule.region !== undefined
+        ? matchingMethods.filter(({ isCommand }) => isCommand)
+        : matchingMethods
     if (targets.length === 0) {
-      const why = isCommandOnly(rule) ? `other calls cannot return ${rule.fault}` : 'other calls have no region'
-      throw new FaultRuleError('method', method, `a command of the store: ${why}`)
+      const reason = isCommandOnly(rule) ? `other calls cannot return ${rule.fault}` : 'other calls have no region'
+      throw new FaultRuleError('method', method, `a command of the store: ${reason}`)
     }
     return new Set(targets.map(({ path }) => path))
   }
 
-  #nearest(method: string): string {
+  #suggestMethod(method: string): string {
     const names = this.#methods.map(({ path }) => nameOf(path))
     const nearest = names.reduce(
       (best, name) => (distance(method, name) < distance(method, best) ? name : best),

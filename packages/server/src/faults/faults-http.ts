@@ -15,20 +15,20 @@ import type { Faults, FrozenPart } from './node-faults.ts'
  */
 export function createFaultsHandler(faults: Faults): HttpHandler {
   return ({ method, path, query, body }) => {
-    const [, root, name, ...more] = path.split('/')
-    if (root !== 'faults' || more.length > 0) return undefined
+    const [, root, name, ...extraSegments] = path.split('/')
+    if (root !== 'faults' || extraSegments.length > 0) return undefined
     if (name === undefined) return handleRules(faults, method, body)
     if (name === 'freeze' || name === 'thaw') {
       if (method !== 'POST') return errorResponse(405, 'method', method, 'POST')
       const part = query.get('part') ?? 'node'
       if (!isPart(part)) return errorResponse(400, 'part', part, '"store", "pd" or "node"')
       faults[name](part)
-      return jsonResponse(200, state(faults))
+      return jsonResponse(200, faultsReport(faults))
     }
     if (method !== 'DELETE') return errorResponse(405, 'method', method, 'DELETE')
     if (!/^\d+$/.test(name) || !faults.remove(Number(name)))
       return errorResponse(404, 'id', name, 'the id of a rule at /faults')
-    return jsonResponse(200, state(faults))
+    return jsonResponse(200, faultsReport(faults))
   }
 }
 
@@ -36,12 +36,12 @@ function handleRules(faults: Faults, method: string, body: string): HttpResponse
   switch (method) {
     case 'GET':
     case 'HEAD':
-      return jsonResponse(200, state(faults))
+      return jsonResponse(200, faultsReport(faults))
     case 'POST':
       return addRules(faults, body)
     case 'DELETE':
       faults.clear()
-      return jsonResponse(200, state(faults))
+      return jsonResponse(200, faultsReport(faults))
     default:
       return errorResponse(405, 'method', method, 'GET, POST or DELETE')
   }
@@ -64,7 +64,7 @@ function addRules(faults: Faults, body: string): HttpResponse {
   }
 }
 
-function state(faults: Faults) {
+function faultsReport(faults: Faults) {
   return { seed: faults.seed, frozen: faults.frozen, rules: faults.list() }
 }
 

@@ -1,7 +1,7 @@
 /** Blocks callers while it is frozen. */
 export class FreezeGate {
   #thawed: Promise<void> | undefined
-  #open: (() => void) | undefined
+  #resolveThawed: (() => void) | undefined
   #isClosed = false
 
   get isFrozen(): boolean {
@@ -11,13 +11,13 @@ export class FreezeGate {
   freeze(): void {
     if (this.#isClosed || this.#thawed !== undefined) return
     this.#thawed = new Promise((resolve) => {
-      this.#open = resolve
+      this.#resolveThawed = resolve
     })
   }
 
   thaw(): void {
-    this.#open?.()
-    this.#open = undefined
+    this.#resolveThawed?.()
+    this.#resolveThawed = undefined
     this.#thawed = undefined
   }
 

@@ -2,7 +2,7 @@ import { type Counter, checkArgument, is, type Kv, type StoreId, type Telemetry 
 import type { Logger } from '../log/logger.ts'
 import { FaultInjectingKv } from './fault-injecting-kv.ts'
 import type { FaultRule } from './fault-rule.ts'
-import { type ActiveFault, type CallAction, type FaultableMethod, FaultTable } from './fault-table.ts'
+import { type ActiveFault, type CallFaultAction, type FaultableMethod, FaultTable } from './fault-table.ts'
 import { FreezeGate } from './freeze-gate.ts'
 
 /** Fault injection options of a node. */
@@ -63,7 +63,7 @@ export class NodeFaults implements Faults {
   readonly gates: Readonly<Record<'store' | 'pd', FreezeGate>> = { store: new FreezeGate(), pd: new FreezeGate() }
   readonly #table: FaultTable
   readonly #logger: Logger
-  readonly #injected: Counter
+  readonly #injectedCounter: Counter
   #kv: FaultInjectingKv | undefined
   #isClosed = false
 
@@ -71,7 +71,7 @@ export class NodeFaults implements Faults {
     this.seed = options.seed
     this.#table = new FaultTable(options)
     this.#logger = deps.logger
-    this.#injected = deps.telemetry.counter({
+    this.#injectedCounter = deps.telemetry.counter({
       name: 'stratakv_faults_injected_total',
       help: 'Injected faults, by fault and by method or disk operation.',
       labels: ['fault', 'method'],
@@ -90,13 +90,13 @@ export class NodeFaults implements Faults {
   remove(id: number): boolean {
     checkArgument('id', id, is.number(0))
     const isFound = this.#table.remove(id)
-    if (!this.#table.hasDiskRules) this.#kv?.heal()
+    if (!this.#table.hasDiskRules) this.#kv?.clearWriteError()
     return isFound
   }
 
   clear(): void {
     this.#table.clear()
-    this.#kv?.heal()
+    this.#kv?.clearWriteError()
     this.thaw()
   }
 
@@ -131,7 +131,7 @@ export class NodeFaults implements Faults {
    * @param path such as `tikvpb.Tikv/KvGet`
    * @param region the call's region id, if any
    */
-  pickCallFault(path: string, region: number | undefined): CallAction | undefined {
+  pickCallFault(path: string, region: number | undefined): CallFaultAction | undefined {
     const action = this.#isClosed ? undefined : this.#table.pickCallFault(path, region)
     if (action !== undefined) this.#record(action.fault, path.slice(path.indexOf('/') + 1))
     return action
@@ -144,7 +144,7 @@ export class NodeFaults implements Faults {
   }
 
   #record(fault: string, method: string): void {
-    this.#injected.add(1, fault, method)
+    this.#injectedCounter.add(1, fault, method)
     this.#logger.debug('fault injected', { fault, method })
   }
 }

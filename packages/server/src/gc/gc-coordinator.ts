@@ -78,8 +78,8 @@ const recheckIntervalMs = 60_000
 export class GcCoordinator {
   readonly #deps: GcCoordinatorDeps
   readonly #options: GcCoordinatorOptions
-  readonly #runs: Counter
-  readonly #stages: Histogram
+  readonly #runCounter: Counter
+  readonly #stageDuration: Histogram
   readonly #abort = new AbortController()
   /** The GC safe point that this coordinator last read or set. */
   #lastSafePoint: Timestamp | undefined
@@ -88,12 +88,12 @@ export class GcCoordinator {
   constructor(deps: GcCoordinatorDeps, options: GcCoordinatorOptions) {
     this.#deps = deps
     this.#options = options
-    this.#runs = deps.telemetry.counter({
+    this.#runCounter = deps.telemetry.counter({
       name: 'tidb_tikvclient_gc_worker_actions_total',
       help: 'GC runs by outcome',
       labels: ['type'],
     })
-    this.#stages = deps.telemetry.histogram({
+    this.#stageDuration = deps.telemetry.histogram({
       name: 'tidb_tikvclient_gc_seconds',
       help: 'Duration of the stages of a GC run',
       labels: ['stage'],
@@ -122,44 +122,49 @@ export class GcCoordinator {
     // that the safe point has advanced since this coordinator last saw it.
     const isAdvancedExternally = this.#lastSafePoint !== undefined && current > this.#lastSafePoint
     this.#lastSafePoint = current
-    if (isAdvancedExternally || (await this.#isExternal())) return { type: 'external', safePoint: current }
+    if (isAdvancedExternally || (await this.#isExternallyManaged())) return { type: 'external', safePoint: current }
     const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
     if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
-    const { removedCount, oldestAliveStartTs } = await this.#resolve(target)
+    const { removedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
     const isBlockedByTxn = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
     const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
     if (candidate <= current)
       return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
     // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
     // cannot be undone.
-    if (await this.#isExternal()) return { type: 'external', safePoint: current }
+    if (await this.#isExternallyManaged()) return { type: 'external', safePoint: current }
     // `gc_worker` is the service id that TiDB uses. After this call, PD ignores attempts to set a service safe point
     // below that of `gc_worker`.
-    const lowest = await placementDriver.updateServiceSafePoint('gc_worker', candidate, Number.POSITIVE_INFINITY)
-    const safePoint = lowest.safePoint < candidate ? lowest.safePoint : candidate
-    if (safePoint <= current) return { type: 'blocked', safePoint: current, blockedBy: `service ${lowest.serviceId}` }
+    const minServiceSafePoint = await placementDriver.updateServiceSafePoint(
+      'gc_worker',
+      candidate,
+      Number.POSITIVE_INFINITY,
+    )
+    const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
+    if (safePoint <= current)
+      return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
     await placementDriver.advanceTxnSafePoint(safePoint)
-    await this.#pause(safePointCacheIntervalMs)
+    await this.#sleep(safePointCacheIntervalMs)
     this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
     if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
     return { type: 'advanced', safePoint, resolvedLockCount: removedCount }
   }
 
-  async #isExternal(): Promise<boolean> {
+  async #isExternallyManaged(): Promise<boolean> {
     return ((await this.#deps.records?.read(externalGcRecord)) ?? []).length > 0
   }
 
   #scheduleRun(delayMs: number): void {
     if (this.#abort.signal.aborted) return
     this.#timer = this.#deps.clock.after(delayMs, () => {
-      void this.#attempt().then((nextMs) => this.#scheduleRun(nextMs))
+      void this.#tick().then((nextMs) => this.#scheduleRun(nextMs))
     })
   }
 
   /**
    * Runs GC if this store is the GC leader, and logs the result. Returns the delay until the next run in milliseconds.
    */
-  async #attempt(): Promise<number> {
+  async #tick(): Promise<number> {
     const { logger, isGcLeader } = this.#deps
     const { runIntervalMs } = this.#options
     if (!isGcLeader()) {
@@ -170,13 +175,13 @@ export class GcCoordinator {
     }
     try {
       const outcome = await this.run()
-      this.#runs.add(1, outcome.type)
+      this.#runCounter.add(1, outcome.type)
       this.#logOutcome(outcome)
       return runIntervalMs
     } catch (error) {
       if (this.#abort.signal.aborted) return runIntervalMs
       const nextMs = Math.min(recheckIntervalMs, runIntervalMs)
-      this.#runs.add(1, 'failed')
+      this.#runCounter.add(1, 'failed')
       logger.warn('failed to advance the GC safe point', { error: String(error), retryInMs: nextMs })
       return nextMs
     }
@@ -185,32 +190,32 @@ export class GcCoordinator {
   #logOutcome(outcome: GcRunResult): void {
     const { logger } = this.#deps
     const safePointTime = new Date(physicalMs(outcome.safePoint)).toISOString()
-    const safePoint = { safePoint: outcome.safePoint, safePointTime }
+    const safePointFields = { safePoint: outcome.safePoint, safePointTime }
     if (outcome.type === 'advanced') {
       logger.info('advanced the GC safe point', {
-        ...safePoint,
+        ...safePointFields,
         resolvedLocks: outcome.resolvedLockCount,
       })
     } else if (outcome.type === 'external') {
       logger.info(
         'an application manages the GC safe point: DELETE /pd/api/v1/gc/external resumes built-in GC',
-        safePoint,
+        safePointFields,
       )
     } else if (outcome.blockedBy !== 'gc.life-time') {
-      logger.warn('GC safe point is blocked', { ...safePoint, blockedBy: outcome.blockedBy })
+      logger.warn('GC safe point is blocked', { ...safePointFields, blockedBy: outcome.blockedBy })
     }
   }
 
-  async #resolve(target: Timestamp): Promise<ResolvedLocks> {
+  async #resolveLocks(target: Timestamp): Promise<ResolvedLocks> {
     const { clock, resolveLocksBefore } = this.#deps
     const startedAt = clock.now()
     const resolved = await resolveLocksBefore(target, { signal: this.#abort.signal })
-    this.#stages.observe((clock.now() - startedAt) / 1000, 'resolve_locks')
+    this.#stageDuration.observe((clock.now() - startedAt) / 1000, 'resolve_locks')
     return resolved
   }
 
   /** Sleeps. @throws the abort reason if the coordinator is closed meanwhile */
-  async #pause(delayMs: number): Promise<void> {
+  async #sleep(delayMs: number): Promise<void> {
     const { signal } = this.#abort
     signal.throwIfAborted()
     await new Promise<void>((resolve) => {

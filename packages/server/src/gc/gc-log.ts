@@ -9,7 +9,7 @@ export function logGcEvent(
   event: GcEvent,
 ): void {
   if (event.type === 'safe-point-unknown') {
-    pdLog.failed('failed to read the GC safe point', event.error)
+    pdLog.recordFailure('failed to read the GC safe point', event.error)
     return
   }
   const { safePoint } = event

@@ -19,10 +19,10 @@ export function commandMetrics(before: CommandCounts, after: CommandCounts, seco
   for (const [kind, { bounds, counts }] of after.durations) {
     if (!isCommand(kind)) continue
     const previous = before.durations.get(kind)?.counts
-    const added = counts.map((count, bucket) => count - (previous?.[bucket] ?? 0))
-    const count = added.reduce((sum, each) => sum + each, 0)
+    const bucketDeltas = counts.map((count, bucket) => count - (previous?.[bucket] ?? 0))
+    const count = bucketDeltas.reduce((sum, each) => sum + each, 0)
     metrics.set(`rate:${kind}`, count / seconds)
-    if (count > 0) metrics.set(`p99_ms:${kind}`, quantile(0.99, bounds, added) * 1000)
+    if (count > 0) metrics.set(`p99_ms:${kind}`, quantile(0.99, bounds, bucketDeltas) * 1000)
   }
   for (const [kind, count] of after.failures) {
     metrics.set(`failures:${kind}`, (count - (before.failures.get(kind) ?? 0)) / seconds)

@@ -49,8 +49,8 @@ function encodeHistory(content: HistoryContent): Uint8Array {
 
 function decodeHistory(bytes: Uint8Array): HistoryContent | undefined {
   const body = bytes.subarray(checksumBytes)
-  const isComplete = body.length > 0 && new DataView(bytes.buffer).getUint32(0, true) === crc32(body)
-  if (!isComplete) return undefined
+  const isChecksumValid = body.length > 0 && new DataView(bytes.buffer).getUint32(0, true) === crc32(body)
+  if (!isChecksumValid) return undefined
   const content = deserialize(body) as HistoryContent & { readonly format: number }
   return content.format === format ? content : undefined
 }

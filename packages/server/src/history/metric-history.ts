@@ -1,9 +1,9 @@
 import { type MetricRange, MetricRing, type MetricValues, type RingContent } from './metric-ring.ts'
 
 export const shortIntervalMs = 10_000
-const shortCount = 1080
+const shortIntervalCount = 1080
 const longIntervalMs = 5 * 60_000
-const longCount = 864
+const longIntervalCount = 864
 /** Maximum number of time series. With this many, the history uses 750 KB. A busy node has about 50 series. */
 const maxSeries = 96
 
@@ -18,15 +18,15 @@ export interface HistoryContent {
 
 /** Stores metrics at 10-second resolution for 3 hours, and at 5-minute resolution for 3 days. */
 export class MetricHistory {
-  readonly #short = new MetricRing({ intervalMs: shortIntervalMs, intervalCount: shortCount, maxSeries })
-  readonly #long = new MetricRing({ intervalMs: longIntervalMs, intervalCount: longCount, maxSeries })
+  readonly #short = new MetricRing({ intervalMs: shortIntervalMs, intervalCount: shortIntervalCount, maxSeries })
+  readonly #long = new MetricRing({ intervalMs: longIntervalMs, intervalCount: longIntervalCount, maxSeries })
 
   /** Records the metrics of the short interval that contains `unixMs`. */
   add(unixMs: number, metrics: MetricValues): void {
     this.#short.set(unixMs, metrics)
     const start = Math.floor(unixMs / longIntervalMs) * longIntervalMs
-    const parts = [...this.#short.read(start, unixMs).metrics]
-    this.#long.set(unixMs, new Map(parts.map(([name, values]) => [name, aggregate(name, values)])))
+    const shortSeries = [...this.#short.read(start, unixMs).metrics]
+    this.#long.set(unixMs, new Map(shortSeries.map(([name, values]) => [name, aggregate(name, values)])))
   }
 
   /**
@@ -34,7 +34,7 @@ export class MetricHistory {
    * 3 hours.
    */
   read(from: number, to: number, now: number): MetricRange {
-    const ring = from >= now - shortIntervalMs * shortCount ? this.#short : this.#long
+    const ring = from >= now - shortIntervalMs * shortIntervalCount ? this.#short : this.#long
     return ring.read(from, to)
   }
 

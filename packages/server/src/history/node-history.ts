@@ -1,5 +1,5 @@
 import type { Clock, DiskSpace, Timer } from '@stratakv/core'
-import type { LoopDelay } from '../loop-delay.ts'
+import type { LoopDelayMonitor } from '../loop-delay.ts'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
 import { type CommandCounts, commandMetrics } from './command-metrics.ts'
 import { type MetricHistory, shortIntervalMs } from './metric-history.ts'
@@ -24,9 +24,9 @@ export interface ProcessUsage {
 
 export interface NodeHistoryDeps {
   readonly clock: Clock
-  readonly telemetry: Pick<PrometheusTelemetry, 'distributions' | 'numbers'>
+  readonly telemetry: Pick<PrometheusTelemetry, 'distributions' | 'scalarValues'>
   /** Closed with the history. */
-  readonly loopDelay: LoopDelay
+  readonly loopDelay: LoopDelayMonitor
   readonly processUsage: () => ProcessUsage
   readonly store: () => StoreSample
   /** Receives the samples. */
@@ -36,12 +36,12 @@ export interface NodeHistoryDeps {
 /** Samples a node's key metrics into a history every 10 seconds. */
 export class NodeHistory {
   readonly #deps: NodeHistoryDeps
-  #before: CounterSample
+  #previousSample: CounterSample
   #timer: Timer | undefined
 
   constructor(deps: NodeHistoryDeps) {
     this.#deps = deps
-    this.#before = this.#read()
+    this.#previousSample = this.#sampleCounters()
     this.#schedule()
   }
 
@@ -60,21 +60,21 @@ export class NodeHistory {
     const unixMs = this.#deps.clock.unixMs()
     const end = (Math.floor(unixMs / shortIntervalMs) + 1) * shortIntervalMs
     this.#timer = this.#deps.clock.after(end - unixMs, () => {
-      const after = this.#read()
+      const after = this.#sampleCounters()
       // A timer can fire slightly early in wall-clock time, so the interval is identified by its midpoint.
-      this.#deps.metrics.add(end - shortIntervalMs / 2, this.#metricsSince(this.#before, after))
-      this.#before = after
+      this.#deps.metrics.add(end - shortIntervalMs / 2, this.#metricsSince(this.#previousSample, after))
+      this.#previousSample = after
       this.#schedule()
     })
   }
 
-  #read(): CounterSample {
+  #sampleCounters(): CounterSample {
     const { clock, telemetry, processUsage } = this.#deps
     return {
       at: clock.now(),
       commands: {
         durations: telemetry.distributions('tikv_grpc_msg_duration_seconds'),
-        failures: telemetry.numbers('tikv_grpc_msg_fail_total'),
+        failures: telemetry.scalarValues('tikv_grpc_msg_fail_total'),
       },
       process: processUsage(),
     }

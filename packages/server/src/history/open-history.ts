@@ -1,6 +1,6 @@
 import type { FileSystem, HttpHandler } from '@stratakv/core'
 import type { ComposedNode } from '../composed-node.ts'
-import { systemLoopDelay } from '../loop-delay.ts'
+import { createLoopDelayMonitor } from '../loop-delay.ts'
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
 import { createHistoryHandler } from './history-http.ts'
 import { HistoryPersister } from './history-persister.ts'
@@ -38,7 +38,7 @@ export async function openHistory(
     metrics,
     clock,
     telemetry,
-    loopDelay: systemLoopDelay(),
+    loopDelay: createLoopDelayMonitor(),
     processUsage,
     store: () => ({
       regionCount: node.regions.length,

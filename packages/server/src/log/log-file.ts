@@ -132,8 +132,8 @@ export function expiredBackups(
     .sort((left, right) => (left.stamp < right.stamp ? 1 : -1))
   return backups
     .filter(
-      ({ stamp }, age) =>
-        (maxBackupCount > 0 && age >= maxBackupCount) ||
+      ({ stamp }, index) =>
+        (maxBackupCount > 0 && index >= maxBackupCount) ||
         (maxDays > 0 && parseFileTimestamp(stamp) < unixMs - maxDays * dayMs),
     )
     .map(({ name }) => name)

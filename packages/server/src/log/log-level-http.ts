@@ -8,11 +8,11 @@ import { type Logger, type LogLevel, logLevels } from './logger.ts'
 export function withPdLogLevelHandler(logger: Logger, next: HttpHandler): HttpHandler {
   return (request) => {
     const { method, path, body } = request
-    const isLog = path === '/pd/api/v1/admin/log'
+    const isAdminLogPath = path === '/pd/api/v1/admin/log'
     const requested = method === 'POST' && path === '/pd/api/v1/config' ? logLevelOption(tryParseJson(body)) : undefined
-    if (!isLog && requested === undefined) return next(request)
+    if (!isAdminLogPath && requested === undefined) return next(request)
     if (method !== 'POST') return jsonResponse(405, `method ${method} is not allowed here`)
-    const level = logLevels.find((each) => each === (isLog ? tryParseJson(body) : requested))
+    const level = logLevels.find((each) => each === (isAdminLogPath ? tryParseJson(body) : requested))
     if (level === undefined) return jsonResponse(400, `log level must be one of ${logLevels.join(', ')}`)
     if (logger.setLevel === undefined)
       return jsonResponse(501, 'the log level is controlled by the embedding application')

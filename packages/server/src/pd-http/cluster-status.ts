@@ -17,7 +17,7 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
   checkArgument('pd', pd, validPdHttp)
   checkArgument('unixSeconds', unixSeconds, is.number(0))
   const regionCount = async (check: string) => (await pd.get<PdRegions>(`/regions/check/${check}`)).count
-  const [members, stores, stats, missing, pending, down, names, running, finished] = await Promise.all([
+  const [members, stores, stats, missing, pending, down, schedulerNames, running, finished] = await Promise.all([
     pd.get<MembersResponse>('/members'),
     pd.get<PdStores>('/stores'),
     pd.get<{ readonly count: number }>('/stats/region'),
@@ -30,7 +30,7 @@ export async function fetchClusterStatus(pd: PdHttpClient, unixSeconds: number):
     undefinedIfRejected(pd.get<readonly string[] | null>(`/operators/records?from=${unixSeconds - rateWindowSeconds}`)),
   ])
   const operatorCounts = countByReason(running ?? [])
-  const schedulers = (names ?? []).map(async (name): Promise<SchedulerStatus> => {
+  const schedulers = (schedulerNames ?? []).map(async (name): Promise<SchedulerStatus> => {
     // PD has had this endpoint since 6.3, and only for some schedulers.
     const diagnosis = await undefinedIfRejected(pd.get<Diagnosis>(`/schedulers/diagnostic/${name}`))
     const reason = name.replace(/-scheduler$/, '')
@@ -125,8 +125,8 @@ function finishTimes(finished: readonly string[], reason: string): number[] {
     .filter((operator) => operator.startsWith(`${reason} `) && operator.includes(') finished'))
     .flatMap((operator) => {
       // The time is in RFC 3339 format or in Go's default format: `2026-12-23 13:06:02.825898336 +0000 UTC m=+0.5`.
-      const found = /\(finishAt:(\S+?)[T ]([\d:]+(?:\.\d{1,3})?)\d* ?(Z|[+-]\d\d:?\d\d)/.exec(operator)
-      return found === null ? [] : [Date.parse(`${found[1]}T${found[2]}${found[3]!.replace(/(\d\d)(\d\d)$/, '$1:$2')}`)]
+      const match = /\(finishAt:(\S+?)[T ]([\d:]+(?:\.\d{1,3})?)\d* ?(Z|[+-]\d\d:?\d\d)/.exec(operator)
+      return match === null ? [] : [Date.parse(`${match[1]}T${match[2]}${match[3]!.replace(/(\d\d)(\d\d)$/, '$1:$2')}`)]
     })
 }
 

@@ -23,7 +23,7 @@ export interface HttpRequestOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-const validCall = is.object<HttpRequestOptions>({
+const validRequestOptions = is.object<HttpRequestOptions>({
   method: is.nonEmptyString,
   address: is.nonEmptyString,
   path: is.string,
@@ -48,7 +48,7 @@ export interface HttpReply {
  * response arrives
  */
 export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpReply> {
-  checkArgument('call', call, validCall)
+  checkArgument('call', call, validRequestOptions)
   const { address, security, path, body, json } = call
   const read = (file: string | undefined) => (file === undefined ? undefined : readFile(file))
   const [ca, cert, key] = await Promise.all([security?.caPath, security?.certPath, security?.keyPath].map(read))
@@ -57,10 +57,10 @@ export async function sendHttpRequest(call: HttpRequestOptions): Promise<HttpRep
   const options = { method, timeout, signal, headers, ca, cert, key }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const request = security === undefined ? requestHttp : requestHttps
-    const sent = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)
-    sent.on('timeout', () => sent.destroy(new Error('request timed out')))
-    sent.on('error', reject)
-    sent.end(json ?? (body === undefined ? undefined : JSON.stringify(body)))
+    const clientRequest = request(`${security === undefined ? 'http' : 'https'}://${address}${path}`, options, resolve)
+    clientRequest.on('timeout', () => clientRequest.destroy(new Error('request timed out')))
+    clientRequest.on('error', reject)
+    clientRequest.end(json ?? (body === undefined ? undefined : JSON.stringify(body)))
   })
   const chunks: Buffer[] = []
   for await (const chunk of response) chunks.push(chunk as Buffer)

@@ -18,7 +18,7 @@ export interface StoreDrain {
 const validStore = is.having({ store: is.having({ id: is.integer(1) }) })
 
 const labelName = 'stratakv-drain'
-const scheduler = 'evict-leader-scheduler'
+const schedulerName = 'evict-leader-scheduler'
 
 /** Returns a store's active drain, if any. */
 export function getStoreDrain(pdStore: PdStore): StoreDrain | undefined {
@@ -49,7 +49,7 @@ export class StoreDrainClient {
     checkArgument('storeId', storeId, is.integer(1))
     try {
       const settings = await this.#pd.get<{ readonly 'store-id-ranges'?: Readonly<Record<string, unknown>> } | null>(
-        `/scheduler-config/${scheduler}/list`,
+        `/scheduler-config/${schedulerName}/list`,
       )
       return settings?.['store-id-ranges']?.[storeId] !== undefined
     } catch (error) {
@@ -73,7 +73,7 @@ export class StoreDrainClient {
     await this.#setLabel(store.id, `${store.start_timestamp ?? 0}-${timeoutSeconds}-${unixSeconds}`)
     // With `until-restart`, StrataKV's PD ends the eviction itself when the store restarts, even if the store ignores
     // the label. Upstream PD ignores `until-restart`.
-    await this.#pd.change('POST', '/schedulers', { name: scheduler, store_id: store.id, 'until-restart': true })
+    await this.#pd.change('POST', '/schedulers', { name: schedulerName, store_id: store.id, 'until-restart': true })
   }
 
   /**
@@ -82,7 +82,7 @@ export class StoreDrainClient {
   async end(storeId: number, signal?: AbortSignal): Promise<void> {
     checkArgument('storeId', storeId, is.integer(1))
     try {
-      await this.#pd.change('DELETE', `/schedulers/${scheduler}-${storeId}`, undefined, signal)
+      await this.#pd.change('DELETE', `/schedulers/${schedulerName}-${storeId}`, undefined, signal)
     } catch (error) {
       if (!(error instanceof PdHttpStatusError && error.status === 404)) throw error
     }

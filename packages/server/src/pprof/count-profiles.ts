@@ -2,7 +2,7 @@ import { type Profile, ProfileBuilder, type SampleType } from '@stratakv/profile
 import type { PrometheusTelemetry } from '../prometheus-telemetry.ts'
 
 /** Histograms of wait times, each with the resource that is waited for. Some are labeled by command. */
-const waits: readonly (readonly [metric: string, cause: string])[] = [
+const waitMetrics: readonly (readonly [metric: string, cause: string])[] = [
   ['tikv_scheduler_latch_wait_duration_seconds', 'latches'],
   ['tikv_lock_manager_waiter_lifetime_duration', 'pessimistic locks'],
   ['tikv_scheduler_throttle_duration_seconds', 'flow control'],
@@ -18,7 +18,7 @@ const contentions: SampleType = { type: 'contentions', unit: 'count' }
  */
 export function buildWaitProfile(telemetry: Pick<PrometheusTelemetry, 'distributions'>, unixMs: number): Profile {
   const builder = new ProfileBuilder([contentions, { type: 'delay', unit: 'nanoseconds' }])
-  for (const [metric, cause] of waits) {
+  for (const [metric, cause] of waitMetrics) {
     for (const [command, { counts, sum }] of telemetry.distributions(metric)) {
       if (sum === 0) continue
       const stack = [command, cause]
@@ -27,7 +27,7 @@ export function buildWaitProfile(telemetry: Pick<PrometheusTelemetry, 'distribut
           return builder.stack(caller, builder.frame({ name, file: '', line: 0 }))
         }, 0)
       // Skip the first bucket, which mostly counts commands that did not wait at all.
-      const count = counts.subarray(1).reduce((all, each) => all + each, 0)
+      const count = counts.subarray(1).reduce((total, bucketCount) => total + bucketCount, 0)
       builder.add(stack, [count, sum * 1e9])
     }
   }

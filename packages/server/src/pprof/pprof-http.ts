@@ -39,14 +39,14 @@ interface PprofContext extends PprofHttpDeps {
 interface PprofRoute {
   /** Shown on the index page. */
   readonly description: string
-  readonly handle: (call: PprofContext) => MaybePromise<HttpResponse>
+  readonly handle: (context: PprofContext) => MaybePromise<HttpResponse>
 }
 
 const defaultSeconds = 10
 /** Captures are capped at this duration, because clients and proxies time out idle connections. */
 const maxSeconds = 60
 
-const paths: Readonly<Record<string, PprofRoute>> = {
+const routes: Readonly<Record<string, PprofRoute>> = {
   profile: { description: `CPU profile, default ?seconds=${defaultSeconds}`, handle: handleCpu },
   heap: { description: 'allocation sites of live objects', handle: handleHeap },
   allocs: { description: 'the same as heap', handle: handleHeap },
@@ -55,10 +55,10 @@ const paths: Readonly<Record<string, PprofRoute>> = {
   heap_deactivate: { description: 'no effect', handle: handleHeapToggle },
   goroutine: {
     description: 'active resources such as sockets and timers; as text with ?debug=1',
-    handle: handleActivity,
+    handle: handleGoroutine,
   },
-  mutex: { description: 'command wait times', handle: handleWaits },
-  block: { description: 'the same as mutex', handle: handleWaits },
+  mutex: { description: 'command wait times', handle: handleMutex },
+  block: { description: 'the same as mutex', handle: handleMutex },
   cmdline: { description: 'the command line of the process', handle: () => textResponse(200, process.argv.join('\0')) },
 }
 
@@ -74,7 +74,7 @@ export function createPprofHandler(deps: PprofHttpDeps, { defaultFormat }: Pprof
       return { ...textResponse(301, 'see pprof/\n'), headers: { location: 'pprof/' } }
     }
     const [, name] = /^\/debug\/pprof\/(\w*)$/.exec(request.path) ?? []
-    if (name === undefined || (name !== '' && !Object.hasOwn(paths, name))) return undefined
+    if (name === undefined || (name !== '' && !Object.hasOwn(routes, name))) return undefined
     if (request.method !== 'GET' && request.method !== 'HEAD') return pprofError(405, 'method not allowed: use GET')
     if (name === '') return indexResponse()
     const profiler = deps.profiler()
@@ -85,7 +85,7 @@ export function createPprofHandler(deps: PprofHttpDeps, { defaultFormat }: Pprof
       )
     }
     const handle = async () =>
-      paths[name]!.handle({ ...deps, activeProfiler: await profiler.get(), request, defaultFormat })
+      routes[name]!.handle({ ...deps, activeProfiler: await profiler.get(), request, defaultFormat })
     return handle().catch((error) => {
       if (error instanceof StrataError) return pprofError(503, error.message)
       throw error
@@ -101,7 +101,7 @@ export function pprofError(status: number, text: string): HttpResponse {
 }
 
 function indexResponse(): HttpResponse {
-  const rows = Object.entries(paths).map(
+  const rows = Object.entries(routes).map(
     ([name, { description }]) => `<li><a href="${name}">${name}</a>: ${description}</li>\n`,
   )
   const body = `<!doctype html>\n<html lang="en">\n<title>Profiles</title>\n<ul>\n${rows.join('')}</ul>\n</html>\n`
@@ -150,7 +150,7 @@ function handleHeapToggle(): HttpResponse {
   return textResponse(200, 'heap profiles are stored continuously, unless continuous-profiling.enable is false\n')
 }
 
-async function handleActivity({ request, activeProfiler, clock }: PprofContext): Promise<HttpResponse> {
+async function handleGoroutine({ request, activeProfiler, clock }: PprofContext): Promise<HttpResponse> {
   if ((request.query.get('debug') ?? '0') !== '0') {
     return textResponse(200, new TextDecoder().decode(await activeProfiler.capture('activity', 0)))
   }
@@ -161,7 +161,7 @@ async function handleActivity({ request, activeProfiler, clock }: PprofContext):
   return profileResponse(data, negotiateProfileFormat(request.headers, 'pprof'), description)
 }
 
-async function handleWaits({ request, telemetry, clock }: PprofContext): Promise<HttpResponse> {
+async function handleMutex({ request, telemetry, clock }: PprofContext): Promise<HttpResponse> {
   const { encodeProfile } = await import('@stratakv/profiler/stacks')
   const { buildWaitProfile } = await import('./count-profiles.ts')
   const data = await encodeProfile(buildWaitProfile(telemetry, clock.unixMs()))

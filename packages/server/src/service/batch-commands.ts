@@ -104,7 +104,7 @@ class BatchSession {
    * Commands that arrived under backpressure. The stream is paused then, so only messages already in flight add to this
    * queue.
    */
-  readonly #waiting: QueuedCommand[] = []
+  readonly #queued: QueuedCommand[] = []
   #inFlight = 0
   #isFlushScheduled = false
   /** True while reading from the stream is paused. */
@@ -125,7 +125,7 @@ class BatchSession {
     this.#stream = stream
     // Every waiting command may listen for the abort signal, and Node.js warns above ten listeners.
     setMaxListeners(0, stream.signal)
-    stream.signal.addEventListener('abort', () => this.#dropWaiting())
+    stream.signal.addEventListener('abort', () => this.#dropQueued())
   }
 
   receive(message: BatchCommandsRequest): void {
@@ -153,7 +153,7 @@ class BatchSession {
         this.#fail(new RpcStatusError(rpcStatus.invalidArgument, 'request ids must be less than 2^53 - 1'))
         break
       }
-      if (this.#isBlocked) this.#waiting.push({ request, requestId, receivedAt, retained: retained.retain() })
+      if (this.#isBlocked) this.#queued.push({ request, requestId, receivedAt, retained: retained.retain() })
       else this.#run(request, requestId, receivedAt, retained)
     }
     retained.release()
@@ -223,12 +223,12 @@ class BatchSession {
     this.#isClosed = true
     this.#responses = []
     this.#requestIds = []
-    this.#dropWaiting()
+    this.#dropQueued()
     this.#stream.fail(error)
   }
 
-  #dropWaiting(): void {
-    for (const { retained } of this.#waiting.splice(0)) retained.release()
+  #dropQueued(): void {
+    for (const { retained } of this.#queued.splice(0)) retained.release()
   }
 
   #respond(requestId: number, response: BatchCommandsResponse_Response): void {
@@ -287,8 +287,8 @@ class BatchSession {
 
   onDrain(): void {
     this.#isBlocked = false
-    while (!this.#isBlocked && this.#waiting.length > 0) {
-      const { request, requestId, receivedAt, retained } = this.#waiting.shift()!
+    while (!this.#isBlocked && this.#queued.length > 0) {
+      const { request, requestId, receivedAt, retained } = this.#queued.shift()!
       this.#run(request, requestId, receivedAt, retained)
       retained.release()
     }

@@ -2,7 +2,7 @@ import type { LeaderView, ReadState, ResolvedRegion } from '@stratakv/change-fee
 import type { PlacementDriver, Region, RegionId, Rpc, StoreId, Term } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import { CheckLeaderRequest, LeaderInfo } from '@stratakv/proto/kvrpcpb'
-import { isMajority } from '@stratakv/raftstore'
+import { formsQuorum } from '@stratakv/raftstore'
 
 export interface CheckLeaderClientDeps {
   readonly storeId: StoreId
@@ -44,7 +44,7 @@ export class CheckLeaderClient {
           const pending = unconfirmed.get(id)
           if (pending === undefined) continue
           pending.acks.add(storeId)
-          if (!isMajority(pending.region, (peer) => pending.acks.has(peer.storeId))) continue
+          if (!formsQuorum(pending.region, (peer) => pending.acks.has(peer.storeId))) continue
           unconfirmed.delete(id)
           confirmed.add(id)
         }
@@ -106,8 +106,8 @@ export class CheckLeaderClient {
   }
 
   async #addressOf(storeId: StoreId): Promise<string | undefined> {
-    const known = this.#addresses.get(storeId)
-    if (known !== undefined) return known
+    const cached = this.#addresses.get(storeId)
+    if (cached !== undefined) return cached
     const address = (await this.#deps.placementDriver.store(storeId))?.address
     if (address !== undefined) this.#addresses.set(storeId, address)
     return address

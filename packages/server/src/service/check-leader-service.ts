@@ -26,12 +26,12 @@ export function checkLeaderService({ store, safe }: CheckLeaderServiceDeps): rea
     unary(tikvMethods.getStoreSafeTS, ({ keyRange }) => {
       // As in TiKV, replicas without a safe timestamp are skipped. A stale read on such a replica fails and is retried
       // on the leader.
-      const known = store
+      const safeTimestamps = store
         .views()
         .filter(({ region }) => overlaps(region, keyRange))
         .map(({ region }) => safeTsOf(region.id))
         .filter((safeTs) => safeTs > 0n)
-      return StoreSafeTSResponse.create({ safeTs: known.reduce(minTimestamp, known[0] ?? 0n) })
+      return StoreSafeTSResponse.create({ safeTs: safeTimestamps.reduce(minTimestamp, safeTimestamps[0] ?? 0n) })
     }),
   ]
 }
@@ -40,15 +40,15 @@ function matchesLeaderInfo(
   { peerId, term, regionEpoch }: LeaderInfo,
   { region: { epoch }, ...view }: ReplicaView,
 ): boolean {
-  const hasEpoch = regionEpoch?.version === epoch.version && regionEpoch.confVer === epoch.confVer
-  return hasEpoch && view.term === term && view.leader?.id === peerId
+  const isSameEpoch = regionEpoch?.version === epoch.version && regionEpoch.confVer === epoch.confVer
+  return isSameEpoch && view.term === term && view.leader?.id === peerId
 }
 
 /** The bounds are encoded keys, because they are compared with region boundaries. */
 function overlaps({ startKey, endKey }: Region, range: KeyRange | undefined): boolean {
   if (range === undefined) return true
-  const beginsBefore = range.endKey.length === 0 || compareBytes(startKey, range.endKey) < 0
-  return beginsBefore && (endKey.length === 0 || compareBytes(range.startKey, endKey) < 0)
+  const startsBeforeRangeEnd = range.endKey.length === 0 || compareBytes(startKey, range.endKey) < 0
+  return startsBeforeRangeEnd && (endKey.length === 0 || compareBytes(range.startKey, endKey) < 0)
 }
 
 function minTimestamp(left: Timestamp, right: Timestamp): Timestamp {

@@ -37,10 +37,10 @@ export function requestFromMessage({
 }
 
 /** As in TiKV, the edge that closes the cycle is sent separately from the wait chain. */
-export function deadlockToMessage({ heldKeyHash, chain }: Deadlock): deadlock.DeadlockResponse {
+export function deadlockToMessage({ deadlockKeyHash, chain }: Deadlock): deadlock.DeadlockResponse {
   return deadlock.DeadlockResponse.create({
     entry: edgeToMessage(chain.at(-1)!),
-    deadlockKeyHash: heldKeyHash,
+    deadlockKeyHash,
     waitChain: chain.slice(0, -1).map(edgeToMessage),
   })
 }
@@ -49,5 +49,5 @@ export function deadlockToMessage({ heldKeyHash, chain }: Deadlock): deadlock.De
 export function deadlockFromMessage(message: deadlock.DeadlockResponse): Deadlock | undefined {
   const { entry, deadlockKeyHash, waitChain } = message
   if (entry === undefined) return undefined
-  return { heldKeyHash: deadlockKeyHash, chain: [...waitChain, entry].map(edgeFromMessage) }
+  return { deadlockKeyHash, chain: [...waitChain, entry].map(edgeFromMessage) }
 }

@@ -12,7 +12,7 @@ import { deadlockToMessage, edgeToMessage, requestFromMessage } from './deadlock
 export function deadlockService(
   clock: Clock,
   detector: DeadlockDetector,
-  waits: WaiterManager,
+  waiterManager: WaiterManager,
 ): readonly MethodBinding[] {
   return [
     streaming(deadlockMethods.detect, (stream) => {
@@ -35,8 +35,8 @@ export function deadlockService(
           stream.fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
           return
         }
-        const found = detector.serve(request)
-        if (found !== undefined) stream.write(deadlockToMessage(found))
+        const detectedDeadlock = detector.serve(request)
+        if (detectedDeadlock !== undefined) stream.write(deadlockToMessage(detectedDeadlock))
       })
     }),
     unary(deadlockMethods.getWaitForEntries, () =>
@@ -44,7 +44,7 @@ export function deadlockService(
     ),
     unary(tikvMethods.getLockWaitInfo, () =>
       kvrpcpb.GetLockWaitInfoResponse.create({
-        entries: waits.activeWaits.map(({ edge, startedAt }) => ({
+        entries: waiterManager.activeWaits.map(({ edge, startedAt }) => ({
           ...edgeToMessage(edge),
           waitTime: Math.round(clock.now() - startedAt),
         })),

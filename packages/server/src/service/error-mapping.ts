@@ -95,5 +95,5 @@ const internalErrors = [
 
 /** True for errors caused by the disk, data corruption or a bug. No request, however malformed, can cause them. */
 function isInternalError(error: unknown): boolean {
-  return !(error instanceof StrataError) || internalErrors.some((kind) => error instanceof kind)
+  return !(error instanceof StrataError) || internalErrors.some((errorClass) => error instanceof errorClass)
 }

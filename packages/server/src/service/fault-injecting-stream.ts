@@ -1,14 +1,14 @@
 import type { RpcStatusError, RpcStream } from '@stratakv/core'
-import type { CallAction } from '../faults/fault-table.ts'
+import type { CallFaultAction } from '../faults/fault-table.ts'
 import type { FreezeGate } from '../faults/freeze-gate.ts'
 
 /** Applies fault rules to each message that the client sends. */
 export interface StreamRules {
-  pickFault(): CallAction | undefined
+  pickFault(): CallFaultAction | undefined
   delay(delayMs: number): Promise<void>
   /** Busy-loops on the CPU. */
   burn(burnMs: number): void
-  toRpcError(action: CallAction): RpcStatusError
+  toRpcError(action: CallFaultAction): RpcStatusError
 }
 
 export interface FaultInjectingStreamDeps {
@@ -80,20 +80,20 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
 
   write(message: Res): boolean {
     if (this.#dropsOutgoing) return true
-    if (!this.#isHeld) return this.#stream.write(message)
-    this.#hold(() => this.#stream.write(message))
+    if (!this.#shouldBuffer) return this.#stream.write(message)
+    this.#bufferOutgoing(() => this.#stream.write(message))
     return false
   }
 
   end(): void {
     if (this.#dropsOutgoing) return
-    if (this.#isHeld) this.#hold(() => this.#stream.end())
+    if (this.#shouldBuffer) this.#bufferOutgoing(() => this.#stream.end())
     else this.#stream.end()
   }
 
   fail(error: RpcStatusError): void {
     if (this.#dropsOutgoing) return
-    if (this.#isHeld) this.#hold(() => this.#stream.fail(error))
+    if (this.#shouldBuffer) this.#bufferOutgoing(() => this.#stream.fail(error))
     else this.#stream.fail(error)
   }
 
@@ -113,15 +113,15 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
   }
 
   /** True while messages must wait in the outbox: the stream is frozen, or earlier messages are still waiting there. */
-  get #isHeld(): boolean {
+  get #shouldBuffer(): boolean {
     return this.#gate.isFrozen || this.#outbox.length > 0
   }
 
-  #hold(send: () => void): void {
+  #bufferOutgoing(send: () => void): void {
     this.#outbox.push(send)
     if (this.#outbox.length > 1) return
     void this.#gate.whenThawed().then(() => {
-      for (const each of this.#outbox.splice(0)) each()
+      for (const bufferedSend of this.#outbox.splice(0)) bufferedSend()
       this.#notifyDrain()
     })
   }
@@ -139,10 +139,10 @@ export class FaultInjectingStream<Req, Res> implements RpcStream<Req, Res> {
     if (this.#isPumping) return
     this.#isPumping = true
     while (this.#inbox.length > 0 && !this.#isPaused) {
-      const held = this.#gate.isFrozen ? this.#gate.whenThawed() : this.#inbox.shift()!()
-      if (held === undefined) continue
+      const unblocked = this.#gate.isFrozen ? this.#gate.whenThawed() : this.#inbox.shift()!()
+      if (unblocked === undefined) continue
       this.#stream.pause()
-      held.then(() => {
+      unblocked.then(() => {
         this.#isPumping = false
         this.#pump()
         this.#resumeTransport()

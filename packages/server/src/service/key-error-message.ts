@@ -95,15 +95,15 @@ export function keyErrorToMessage(error: unknown): kvrpcpb.KeyError {
       deadlock: kvrpcpb.Deadlock.create({
         lockTs: error.lockTs,
         lockKey: error.key,
-        deadlockKeyHash: error.heldKeyHash,
-        waitChain: error.chain.map(waitToMessage),
+        deadlockKeyHash: error.deadlockKeyHash,
+        waitChain: error.chain.map(waitForEdgeToMessage),
       }),
     })
   }
   return kvrpcpb.KeyError.create({ abort: formatDebugString(error) })
 }
 
-function waitToMessage({ startTs, waitsForTs, key, keyHash, tag }: WaitForEdge): WaitForEntry {
+function waitForEdgeToMessage({ startTs, waitsForTs, key, keyHash, tag }: WaitForEdge): WaitForEntry {
   return WaitForEntry.create({ txn: startTs, waitForTxn: waitsForTs, key, keyHash, resourceGroupTag: tag })
 }
 

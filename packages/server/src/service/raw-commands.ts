@@ -1,7 +1,7 @@
 import { chain, type MaybePromise } from '@stratakv/core'
 import type * as errorpb from '@stratakv/proto/errorpb'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import type { RawPair, RawRequests } from '@stratakv/storage'
+import type { RawPair, RawRequestHandler } from '@stratakv/storage'
 import { UnsupportedFieldError } from '../unsupported-field.ts'
 import {
   createCommandRunner,
@@ -15,11 +15,11 @@ import { rawReadContext, requestContext } from './request-context.ts'
 /** Error responses for a raw response with a list of pairs. TiKV puts the error in a single pair without a key. */
 function pairErrorResponses<Res extends { regionError: errorpb.Error | undefined }>(
   empty: () => Res,
-  list: 'kvs' | 'pairs',
+  listField: 'kvs' | 'pairs',
 ): ErrorResponses<Res> {
   return {
     region: (regionError) => ({ ...empty(), regionError }),
-    command: (error) => ({ ...empty(), [list]: [kvrpcpb.KvPair.create({ error: keyErrorToMessage(error) })] }),
+    command: (error) => ({ ...empty(), [listField]: [kvrpcpb.KvPair.create({ error: keyErrorToMessage(error) })] }),
   }
 }
 
@@ -41,7 +41,7 @@ function pairsToMessages(pairs: readonly RawPair[]): kvrpcpb.KvPair[] {
 }
 
 /** Creates the handlers of the raw commands of tikvpb.Tikv. Each maps a request message to a response message. */
-export function createRawCommands(raw: RawRequests, onInternalError: InternalErrorHandler) {
+export function createRawCommands(raw: RawRequestHandler, onInternalError: InternalErrorHandler) {
   const runCommand = createCommandRunner(onInternalError)
   return {
     rawGet: (request: kvrpcpb.RawGetRequest): MaybePromise<kvrpcpb.RawGetResponse> =>

@@ -27,8 +27,11 @@ export function readIndexCommand(readIndex: ReadIndex, onInternalError: Internal
   const runCommand = createCommandRunner(onInternalError)
   return (request: ReadIndexRequest): MaybePromise<ReadIndexResponse> =>
     runCommand(errorResponses, async () => {
-      const encoded = (key: Uint8Array) => (key.length === 0 ? key : encodeKey(key))
-      const ranges = request.ranges.map(({ startKey, endKey }) => ({ start: encoded(startKey), end: encoded(endKey) }))
+      const encodeBound = (key: Uint8Array) => (key.length === 0 ? key : encodeKey(key))
+      const ranges = request.ranges.map(({ startKey, endKey }) => ({
+        start: encodeBound(startKey),
+        end: encodeBound(endKey),
+      }))
       const index = await readIndex(requestContext(request.context).kv, { readTs: request.startTs, ranges })
       return ReadIndexResponse.create({ readIndex: index })
     })

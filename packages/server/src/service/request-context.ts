@@ -4,7 +4,7 @@ import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import type { ReadContext, RequestContext } from '@stratakv/storage'
 import { enumValue, UnsupportedFieldError } from '../unsupported-field.ts'
 
-const isolationOf: Record<number, IsolationLevel> = {
+const isolationLevels: Record<number, IsolationLevel> = {
   [kvrpcpb.IsolationLevel.SI]: 'si',
   [kvrpcpb.IsolationLevel.RC]: 'rc',
   [kvrpcpb.IsolationLevel.RCCheckTS]: 'rc-check-ts',
@@ -63,7 +63,7 @@ export function readContext(context: kvrpcpb.Context = emptyContext, readTs: Tim
   }
   return {
     ...rawReadContext(context),
-    isolation: enumValue('isolation_level', context.isolationLevel, isolationOf),
+    isolation: enumValue('isolation_level', context.isolationLevel, isolationLevels),
     resolvedLocks: context.resolvedLocks,
     committedLocks: context.committedLocks,
   }

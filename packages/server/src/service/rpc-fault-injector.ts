@@ -15,7 +15,7 @@ import {
 import { pdMethods, tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
 import { burnCpu } from '../faults/cpu-burn.ts'
-import type { CallAction, FaultableMethod } from '../faults/fault-table.ts'
+import type { CallFaultAction, FaultableMethod } from '../faults/fault-table.ts'
 import type { FreezeGate } from '../faults/freeze-gate.ts'
 import type { NodeFaults } from '../faults/node-faults.ts'
 import type { Command } from './commands.ts'
@@ -152,10 +152,10 @@ export function withFreezeGate<Parameters extends unknown[], Res>(
   gate: FreezeGate,
   handle: (...parameters: Parameters) => MaybePromise<Res>,
 ): (...parameters: Parameters) => MaybePromise<Res> {
-  const holdResponse = (result: Res): MaybePromise<Res> =>
+  const waitIfFrozen = (result: Res): MaybePromise<Res> =>
     gate.isFrozen ? gate.whenThawed().then(() => result) : result
   return (...parameters) => {
-    const run = () => chain(handle(...parameters), holdResponse)
+    const run = () => chain(handle(...parameters), waitIfFrozen)
     return gate.isFrozen ? gate.whenThawed().then(run) : run()
   }
 }
@@ -164,7 +164,7 @@ function contextOf(request: unknown): Context | undefined {
   return (request as { readonly context?: Context }).context
 }
 
-function toRpcError(action: CallAction): RpcStatusError {
+function toRpcError(action: CallFaultAction): RpcStatusError {
   return action.fault === 'undetermined'
     ? new RpcStatusError(rpcStatus.unknown, `fault rule ${action.ruleId}: the outcome is undetermined`)
     : new RpcStatusError(rpcStatus.unavailable, `fault rule ${action.ruleId}: the store is unavailable`)

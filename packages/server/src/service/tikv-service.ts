@@ -75,19 +75,19 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
   const withMetrics = <Req, Res>(name: string, command: Command<Req, Res>): Command<Req, Res> => {
     return (request, call) => {
       const startedAt = clock.now()
-      const finish = (response: Res): Res => {
+      const onSuccess = (response: Res): Res => {
         metrics.observe(name, startedAt, request)
         return response
       }
-      const failed = (error: unknown): never => {
+      const onFailure = (error: unknown): never => {
         metrics.recordFailure(name)
         throw error
       }
       try {
         const result = command(request, call)
-        return isPromise(result) ? result.then(finish, failed) : finish(result)
+        return isPromise(result) ? result.then(onSuccess, onFailure) : onSuccess(result)
       } catch (error) {
-        return failed(error)
+        return onFailure(error)
       }
     }
   }
@@ -131,7 +131,7 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
     rawDeleteRange: { run: withChecks(tikvMethods.rawDeleteRange, raw.rawDeleteRange) },
     empty: { run: ({ testId }: { testId: number }) => BatchCommandsEmptyResponse.create({ testId }) },
   }
-  const batchSize = (name: string, help: string) => telemetry.histogram({ name, help, buckets: batchBuckets })
+  const batchSizeHistogram = (name: string, help: string) => telemetry.histogram({ name, help, buckets: batchBuckets })
   return [
     bind(tikvMethods.kvGet, 'get', txn.kvGet),
     bind(tikvMethods.kvScan, 'scan', txn.kvScan),
@@ -172,11 +172,11 @@ export function tikvService(deps: TikvServiceDeps): readonly MethodBinding[] {
           commands: batched,
           metrics,
           clock,
-          requestBatchSize: batchSize(
+          requestBatchSize: batchSizeHistogram(
             'tikv_server_grpc_req_batch_size',
             'Commands in one BatchCommands request message.',
           ),
-          responseBatchSize: batchSize(
+          responseBatchSize: batchSizeHistogram(
             'tikv_server_grpc_resp_batch_size',
             'Responses in one BatchCommands response message.',
           ),

@@ -153,7 +153,7 @@ export function createTxnCommands(storage: Storage, onInternalError: InternalErr
       runCommand(prewriteErrors, async () => {
         const { locked, minCommitTs, onePhaseCommitTs } = await storage.execute(
           prewriteCommand(toPrewriteRequest(request)),
-          { ...requestContext(request.context), checkedKeys: request.mutations.map(({ key }) => key) },
+          { ...requestContext(request.context), keysToCheck: request.mutations.map(({ key }) => key) },
         )
         return kvrpcpb.PrewriteResponse.create({
           errors: locked.map(keyErrorToMessage),
@@ -276,15 +276,15 @@ export function createTxnCommands(storage: Storage, onInternalError: InternalErr
     ): MaybePromise<kvrpcpb.CheckSecondaryLocksResponse> =>
       runCommand(checkSecondaryLocksErrors, async () => {
         const context = requestContext(request.context)
-        const found = await storage.execute(
+        const status = await storage.execute(
           checkSecondaryLocksCommand({ context, keys: request.keys, startTs: request.startVersion }),
           context,
         )
-        if (found.type === 'locked') {
-          return kvrpcpb.CheckSecondaryLocksResponse.create({ locks: found.locks.map(lockInfoToMessage) })
+        if (status.type === 'locked') {
+          return kvrpcpb.CheckSecondaryLocksResponse.create({ locks: status.locks.map(lockInfoToMessage) })
         }
         return kvrpcpb.CheckSecondaryLocksResponse.create(
-          found.type === 'committed' ? { commitTs: found.commitTs } : {},
+          status.type === 'committed' ? { commitTs: status.commitTs } : {},
         )
       }),
 

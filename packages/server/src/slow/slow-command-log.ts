@@ -74,7 +74,7 @@ function pushBounded<T>(list: T[], item: T): void {
  */
 export function joinWaitTimes(commands: readonly SlowCommand[], writes: readonly SlowWrite[]): readonly SlowCommand[] {
   const unmatched = new Set(writes)
-  const found = commands.map((command) => {
+  const joined = commands.map((command) => {
     const end = command.startedAt + command.durationMs + toleranceMs
     let match: SlowWrite | undefined
     for (const write of unmatched) {
@@ -86,5 +86,5 @@ export function joinWaitTimes(commands: readonly SlowCommand[], writes: readonly
     unmatched.delete(match)
     return { ...command, waits: match.waits }
   })
-  return [...found, ...unmatched].sort((one, other) => one.startedAt - other.startedAt)
+  return [...joined, ...unmatched].sort((one, other) => one.startedAt - other.startedAt)
 }

@@ -38,7 +38,7 @@ export interface SlowLogService {
 
 /** Serves recent slow commands and event loop stalls at `GET /slow`. Monitors the event loop until `close`. */
 export function openSlowLog({ clock, liveConfig, slowCommands }: ComposedNode): SlowLogService {
-  const stalls = new LoopStallMonitor(clock, liveConfig)
+  const stallMonitor = new LoopStallMonitor(clock, liveConfig)
   return {
     http({ method, path }) {
       if (path !== '/slow') return undefined
@@ -46,23 +46,23 @@ export function openSlowLog({ clock, liveConfig, slowCommands }: ComposedNode): 
       const report: SlowReport = {
         command_threshold_ms: slowCommands.thresholdMs,
         commands: slowCommands.list().map((command) => commandReport(slowCommands, command)),
-        stall_threshold_ms: stalls.thresholdMs,
-        stalls: stalls
+        stall_threshold_ms: stallMonitor.thresholdMs,
+        stalls: stallMonitor
           .list()
           .map(({ unixMs, durationMs }) => ({ unix_ms: unixMs, duration_ms: Math.round(durationMs) })),
       }
       return jsonResponse(200, report)
     },
-    close: () => stalls.close(),
+    close: () => stallMonitor.close(),
   }
 }
 
 function commandReport(
-  slow: SlowCommandLog,
+  slowLog: SlowCommandLog,
   { name, regionId, startedAt, durationMs, waits }: SlowCommand,
 ): SlowCommandReport {
   return {
-    unix_ms: slow.toUnixMs(startedAt),
+    unix_ms: slowLog.toUnixMs(startedAt),
     command: name,
     region_id: regionId,
     duration_ms: roundToTenth(durationMs),
@@ -74,7 +74,7 @@ function commandReport(
             snapshot_ms: roundToTenth(waits.snapshotMs),
             read_ms: roundToTenth(waits.readMs),
             flow_control_ms: roundToTenth(waits.flowControlMs),
-            log_ms: roundToTenth(waits.logMs),
+            log_ms: roundToTenth(waits.raftMs),
           },
   }
 }

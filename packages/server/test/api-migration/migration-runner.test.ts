@@ -45,7 +45,7 @@ class SampleStore implements MigratingStore {
     return this.#left > 0 ? 'worked' : 'idle'
   }
 
-  done(): readonly KeyRange[] {
+  completedRanges(): readonly KeyRange[] {
     return this.#left > 0 ? [] : [halves[this.id - 1]!]
   }
 

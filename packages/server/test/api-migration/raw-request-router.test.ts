@@ -1,12 +1,12 @@
 import { enterPhase, initialMigrationState, type MigrationPhase } from '@stratakv/api-v2'
 import { sleep } from '@stratakv/core'
-import type { RawRequests, RequestContext } from '@stratakv/storage'
+import type { RawRequestHandler, RequestContext } from '@stratakv/storage'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
 import { RawRequestRouter } from '../../src/api-migration/raw-request-router.ts'
 
 /** A raw handler stub whose `get` returns this string. */
-const respondingWith = (text: string) => ({ get: () => new TextEncoder().encode(text) }) as unknown as RawRequests
+const respondingWith = (text: string) => ({ get: () => new TextEncoder().encode(text) }) as unknown as RawRequestHandler
 
 const handlers = {
   v1: respondingWith('v1'),
@@ -35,7 +35,7 @@ it.each<[MigrationPhase, string, string]>([
 
 it('waits for a request that began two states ago', async () => {
   const clock = simulatedClock()
-  const slow = { get: () => sleep(clock, 1000) } as unknown as RawRequests
+  const slow = { get: () => sleep(clock, 1000) } as unknown as RawRequestHandler
   const gate = new RawRequestRouter({ clock, handlers: { ...handlers, v1WithoutCopies: slow } })
   await gate.enter(enterPhase(initialMigrationState, 'copying'))
   const events: string[] = []

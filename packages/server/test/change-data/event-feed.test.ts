@@ -87,7 +87,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
   const clock = simulatedClock()
   const requests: SubscriptionRequest[] = []
   const subscriptions: Subscription[] = []
-  const memory = new ByteQuota(memoryBytes)
+  const memoryQuota = new ByteQuota(memoryBytes)
   const capture: Pick<ChangeCapture, 'subscribe'> = {
     subscribe(request, queue) {
       requests.push(request)
@@ -103,9 +103,9 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
       clusterId,
       apiVersion: () => apiVersion,
       capture,
-      memory,
-      onEnded: (_region, error) => problems.push(error.name),
-      onWaiting() {},
+      memoryQuota,
+      onSubscriptionError: (_region, error) => problems.push(error.name),
+      onResolvedTsRequested() {},
     },
     stream,
     isMultiplexed,
@@ -113,7 +113,7 @@ function opened({ apiVersion = v1(), isMultiplexed = false, memoryBytes = 1 << 2
   const migrate = () => {
     apiVersion = v2()
   }
-  return { migrate, stream, clock, requests, subscriptions, memory, feed, problems }
+  return { migrate, stream, clock, requests, subscriptions, memory: memoryQuota, feed, problems }
 }
 
 const row = (key: string, value = 'v'): ChangeRow => ({

@@ -11,8 +11,8 @@ describe('resolved-ts advancement', () => {
     for (let now = 0; times.length < 9; ) {
       now = schedule.nextAt(1)
       times.push(now)
-      schedule.onStepStart()
-      schedule.onStepEnd(now)
+      schedule.onAdvanceStart()
+      schedule.onAdvanceEnd(now)
     }
     expect(times).toEqual([5, 15, 35, 75, 155, 315, 635, 1275, 2275])
   })
@@ -31,7 +31,7 @@ describe('resolved-ts advancement', () => {
     const steps = new ResolvedTsAdvancer(clock, {
       idleIntervalMs: 1000,
       regionCount: () => 1,
-      step() {
+      advance() {
         begunAt.push(clock.now())
         return new Promise((resolve) => {
           end = resolve

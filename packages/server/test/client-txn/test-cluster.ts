@@ -19,7 +19,7 @@ import { type RpcServer, startRpcServer } from '@stratakv/grpc'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
 import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { createDeadlockDetector, createWaiterManager, inProcessDeadlockLink } from '@stratakv/pessimistic-lock'
+import { createDeadlockDetector, createWaiterManager, inProcessDeadlockClient } from '@stratakv/pessimistic-lock'
 import { tikvMethods } from '@stratakv/proto'
 import type { PrewriteRequest } from '@stratakv/proto/kvrpcpb'
 import { completeConfig, silentLogger } from '@stratakv/server'
@@ -87,7 +87,7 @@ export async function openTestCluster(
   const config = completeConfig({ 'storage.engine': 'memory' })
   const maxEntryBytes = config['raftstore.raft-entry-max-size']
   const kv = new SplittingKv(placementDriver, { engine, storeId, regions: [region], maxEntryBytes })
-  const detector = createDeadlockDetector({ clock, link: inProcessDeadlockLink([]), telemetry })
+  const detector = createDeadlockDetector({ clock, client: inProcessDeadlockClient([]), telemetry })
   const lockWaits = createWaiterManager({ clock, detector, telemetry })
   const storage = new Storage(
     {
@@ -105,8 +105,8 @@ export async function openTestCluster(
   )
   kv.observe(storage.observer)
   kv.observe(detector.observer)
-  kv.onRegionsChanged = () => storage.awaitMaxTs()
-  await storage.awaitMaxTs()
+  kv.onRegionsChanged = () => storage.awaitMaxTsSync()
+  await storage.awaitMaxTsSync()
   const clusterId = await placementDriver.clusterId()
   const splitRegion = () => Promise.reject(new Error('regions are split by kv.splitAt here'))
   const readIndex = () => Promise.reject(new Error('regions have no log here'))

@@ -52,7 +52,7 @@ describe('a FaultInjectingKv', () => {
       next.write = undefined
       await expect(kv.write(context, [put])).rejects.toBeInstanceOf(later)
       expect(await read(kv)).toEqual(value)
-      kv.heal()
+      kv.clearWriteError()
       await kv.write(context, [{ type: 'delete', cf: 'default', key }])
       expect(await read(kv)).toBeUndefined()
     })

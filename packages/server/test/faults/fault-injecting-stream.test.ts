@@ -1,7 +1,7 @@
 import { RpcStatusError, type RpcStream, rpcStatus } from '@stratakv/core'
 import { flushPromises, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { CallAction } from '../../src/faults/fault-table.ts'
+import type { CallFaultAction } from '../../src/faults/fault-table.ts'
 import { FreezeGate } from '../../src/faults/freeze-gate.ts'
 import { FaultInjectingStream, type StreamRules } from '../../src/service/fault-injecting-stream.ts'
 
@@ -40,7 +40,7 @@ class Script implements RpcStream<number, number> {
   }
 }
 
-function played(...actions: (CallAction | undefined)[]) {
+function played(...actions: (CallFaultAction | undefined)[]) {
   const clock = simulatedClock()
   const gate = new FreezeGate()
   const script = new Script()

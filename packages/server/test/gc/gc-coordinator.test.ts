@@ -82,10 +82,10 @@ describe('a run', () => {
 
   it('stops below a service safe point, and continues once it is removed', async () => {
     const backup = aimAt(-5 * minute)
-    await pd.gc.updateService('backup', backup, 3600n)
+    await pd.gc.updateServiceSafePoint('backup', backup, 3600n)
     expect(await run()).toMatchObject({ type: 'advanced', safePoint: backup })
     expect(await run()).toEqual({ type: 'blocked', safePoint: backup, blockedBy: 'service backup' })
-    await pd.gc.updateService('backup', backup, 0n)
+    await pd.gc.updateServiceSafePoint('backup', backup, 0n)
     expect(await run()).toMatchObject({ type: 'advanced', safePoint: aimAt(safePointCacheIntervalMs) })
   })
 
@@ -99,7 +99,7 @@ describe('a run', () => {
   it('yields when another process has advanced the safe point since the last run', async () => {
     await run()
     const theirs = aimAt(0) + 1n
-    await pd.gc.updateService('gc_worker', theirs, neverExpires)
+    await pd.gc.updateServiceSafePoint('gc_worker', theirs, neverExpires)
     await pd.updateGcSafePoint(theirs)
     await clock.advance(10 * minute)
     expect(await run()).toEqual({ type: 'external', safePoint: theirs })

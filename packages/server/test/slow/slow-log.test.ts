@@ -8,10 +8,10 @@ import { joinWaitTimes, SlowCommandLog } from '../../src/slow/slow-command-log.t
 import type { SlowReport } from '../../src/slow/slow-http.ts'
 import { rawPut, serveTestNode } from '../support/test-node.ts'
 
-const waits = { latchesMs: 0, snapshotMs: 0, readMs: 0, flowControlMs: 0, logMs: 5 }
+const waits = { latchesMs: 0, snapshotMs: 0, readMs: 0, flowControlMs: 0, raftMs: 5 }
 
 function write(startedAt: number, durationMs: number, regionId = 1): SlowWrite {
-  return { name: 'raw_put', regionId, startedAt, durationMs, waits: { ...waits, logMs: durationMs } }
+  return { name: 'raw_put', regionId, startedAt, durationMs, waits: { ...waits, raftMs: durationMs } }
 }
 
 describe('joinWaitTimes', () => {
@@ -22,7 +22,7 @@ describe('joinWaitTimes', () => {
       { name: 'kv_get', regionId: 1, startedAt: 400, durationMs: 300 },
     ]
     const found = joinWaitTimes(commands, [write(2, 250, 2), write(1, 200)])
-    expect(found.map((command) => command.waits?.logMs)).toEqual([200, 250, undefined])
+    expect(found.map((command) => command.waits?.raftMs)).toEqual([200, 250, undefined])
   })
 
   it('lists a write of the embedded client on its own', () => {

@@ -109,8 +109,8 @@ export function pessimisticLockCommand(
       }
       const { locks, results } = batch
       const locked = { type: 'locked', results } as const
-      const triesMemory = options.pipelined && options.inMemory && memoryLocks.supports.holds
-      if (triesMemory && memoryLocks.acquire(locks) === 'acquired') return finalResult([], locked)
+      const useInMemoryLocks = options.pipelined && options.inMemory && memoryLocks.supports.holds
+      if (useInMemoryLocks && memoryLocks.acquire(locks) === 'acquired') return finalResult([], locked)
       const txn = new MvccTxn(request.startTs)
       const yielder = new CommandYielder(env.clock)
       for (const { key, lock } of locks) {
@@ -119,7 +119,7 @@ export function pessimisticLockCommand(
       }
       const result = finalResult(txn.changes, locked)
       // As in TiKV, a lock that could not be kept in memory is acknowledged only when it is applied.
-      return options.pipelined && !triesMemory ? { ...result, respondAt: 'proposed' } : result
+      return options.pipelined && !useInMemoryLocks ? { ...result, respondAt: 'proposed' } : result
     },
   })
 }
@@ -137,7 +137,7 @@ export function errorAfterWait(
     case 'released':
       return new WriteConflictError(startTs, waitResult.lockTs, waitResult.commitTs, key, primary)
     case 'deadlock':
-      return new DeadlockError(startTs, lockTs, key, waitResult.heldKeyHash, waitResult.chain)
+      return new DeadlockError(startTs, lockTs, key, waitResult.deadlockKeyHash, waitResult.chain)
   }
 }
 
@@ -193,7 +193,7 @@ function* acquireLocks(
 function deduplicateLocks(locks: readonly MemoryLockEntry[]): readonly MemoryLockEntry[] {
   if (locks.length < 2) return locks
   const sorted = [...locks].sort((left, right) => compareBytes(left.key, right.key))
-  return sorted.filter(({ key }, at) => at === 0 || compareBytes(key, sorted[at - 1]!.key) !== 0)
+  return sorted.filter(({ key }, index) => index === 0 || compareBytes(key, sorted[index - 1]!.key) !== 0)
 }
 
 /**

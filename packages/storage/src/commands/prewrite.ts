@@ -13,7 +13,6 @@ import {
   appendTs,
   assertionLevelCheck,
   type CommitKind,
-  type CommitTimestamps,
   CommitTsTooLargeError,
   encodeKey,
   hashKey,
@@ -32,6 +31,7 @@ import {
   type PrewriteProperties,
   prewriteKey,
   type Steps,
+  type TxnConcurrencyControl,
   WriteConflictError,
   wait,
 } from '@stratakv/mvcc'
@@ -152,7 +152,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
     ({
       kind,
       key,
-      value = noValue,
+      value = emptyValue,
       assertion = 'none',
       isPessimisticLock = false,
       checksConstraints,
@@ -194,14 +194,14 @@ function commitWaitTs(request: PrewriteRequest, commitTs: Timestamp): Timestamp 
   return commitTs > requestMinCommitTs(request) ? commitTs - 1n : 0n
 }
 
-const noValue = new Uint8Array(0)
+const emptyValue = new Uint8Array(0)
 
 function isPessimistic({ forUpdateTs = 0n }: PrewriteRequest): boolean {
   return forUpdateTs !== 0n
 }
 
 /** Runs one prewrite request, key by key, and keeps track of whether async commit and one-phase commit are still possible. */
-class Prewriter implements CommitTimestamps {
+class Prewriter implements TxnConcurrencyControl {
   private readonly request: PrewriteRequest
   private readonly mutations: readonly KeyMutation[]
   private readonly env: CommandEnv
@@ -210,7 +210,7 @@ class Prewriter implements CommitTimestamps {
   /** Hashes of the keys in `guards`, to avoid a quadratic search of the list. */
   private readonly guardHashes = new Set<number>()
   private secondaries: readonly Uint8Array[] | undefined
-  private triesOnePhase: boolean
+  private tryOnePhase: boolean
   /** Highest `minCommitTs` of the keys so far; 0 after the request has fallen back to two-phase commit. */
   private minCommitTs: Timestamp = 0n
   /**
@@ -227,7 +227,7 @@ class Prewriter implements CommitTimestamps {
     this.env = env
     this.txn = new MvccTxn(request.startTs)
     this.secondaries = request.asyncCommitSecondaries
-    this.triesOnePhase = request.tryOnePhase ?? false
+    this.tryOnePhase = request.tryOnePhase ?? false
   }
 
   *processWrite(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
@@ -243,8 +243,8 @@ class Prewriter implements CommitTimestamps {
     }
     // After an idle period, the store's upper bound on max_ts is stale. Refreshing the bound from PD is cheaper than
     // falling back to two-phase commit.
-    const isRequested = this.triesOnePhase || this.secondaries !== undefined
-    if (isRequested && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.bound.refresh())
+    const isAsyncOrOnePhase = this.tryOnePhase || this.secondaries !== undefined
+    if (isAsyncOrOnePhase && this.maxTs() >= this.maxCommitTs()) yield* wait(this.env.concurrency.maxTsBound.refresh())
     this.checkMaxTsSynced()
     // If start_ts is below the safe point, GC may have removed a conflicting write record or this transaction's
     // rollback record.
@@ -278,7 +278,7 @@ class Prewriter implements CommitTimestamps {
   }
 
   private *prewriteAll(reader: MvccReader): Steps<WriteResult<PrewriteResponse>> {
-    const mode = yield* this.mode(reader)
+    const mode = yield* this.resolveMode(reader)
     const locked: KeyIsLockedError[] = []
     let lockedBytes = 0
     let failedAssertion: AssertionFailedError | undefined
@@ -312,9 +312,9 @@ class Prewriter implements CommitTimestamps {
   }
 
   private *awaitFallbackTs(): Steps<void> {
-    const { bound } = this.env.concurrency
+    const { maxTsBound } = this.env.concurrency
     const timestamp = commitWaitTs(this.request, this.minCommitTsBeforeFallback)
-    if (bound.isIssued(timestamp) || (yield* wait(bound.awaitIssued(timestamp)))) return
+    if (maxTsBound.isIssued(timestamp) || (yield* wait(maxTsBound.awaitIssued(timestamp)))) return
     throw new MaxTimestampNotSyncedError(this.request.context.kv.regionId)
   }
 
@@ -335,7 +335,7 @@ class Prewriter implements CommitTimestamps {
   }
 
   private checkMaxTsSynced(): void {
-    if (this.secondaries === undefined && !this.triesOnePhase) return
+    if (this.secondaries === undefined && !this.tryOnePhase) return
     const { regionId } = this.request.context.kv
     if (!this.env.concurrency.isMaxTsSynced(regionId)) throw new MaxTimestampNotSyncedError(regionId)
   }
@@ -345,8 +345,8 @@ class Prewriter implements CommitTimestamps {
     this.minCommitTsBeforeFallback ||= this.minCommitTs
     this.minCommitTs = 0n
     this.secondaries = undefined
-    this.triesOnePhase = false
-    this.txn.putDeferred()
+    this.tryOnePhase = false
+    this.txn.putDeferredLocks()
   }
 
   /**
@@ -355,26 +355,26 @@ class Prewriter implements CommitTimestamps {
    */
   private maxCommitTs(): Timestamp {
     const { maxCommitTs = 0n } = this.request
-    const storeLimit = maxTimestampOf(requestMinCommitTs(this.request), this.env.concurrency.bound.limit)
+    const storeLimit = maxTimestampOf(requestMinCommitTs(this.request), this.env.concurrency.maxTsBound.limit)
     return maxCommitTs !== 0n && maxCommitTs < storeLimit ? maxCommitTs : storeLimit
   }
 
   private buildWriteResult(): WriteResult<PrewriteResponse> {
-    const { bound } = this.env.concurrency
+    const { maxTsBound } = this.env.concurrency
     // Start the TSO request for the commit wait now. It overlaps with replication, so it normally completes before the
     // write does.
-    if (!bound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void bound.refresh()
-    if (this.triesOnePhase) this.txn.commitDeferred(this.minCommitTs)
+    if (!maxTsBound.isIssued(commitWaitTs(this.request, this.minCommitTs))) void maxTsBound.refresh()
+    if (this.tryOnePhase) this.txn.commitDeferred(this.minCommitTs)
     return {
       changes: this.txn.changes,
       response: {
         locked: [],
         minCommitTs: this.secondaries === undefined ? 0n : this.minCommitTs,
-        onePhaseCommitTs: this.triesOnePhase ? this.minCommitTs : 0n,
+        onePhaseCommitTs: this.tryOnePhase ? this.minCommitTs : 0n,
       },
       keyGuards: this.guards,
       // A one-phase commit removes its pessimistic locks.
-      ...(this.triesOnePhase && {
+      ...(this.tryOnePhase && {
         released: [{ startTs: this.txn.startTs, commitTs: this.minCommitTs, changes: this.txn.changes }],
         addsData: this.mutations.some(({ kind }) => kind === 'put' || kind === 'insert'),
       }),
@@ -393,11 +393,11 @@ class Prewriter implements CommitTimestamps {
     return { changes: [], response, keyGuards: this.guards }
   }
 
-  private *mode(reader: MvccReader): Steps<PrewriteProperties['mode']> {
+  private *resolveMode(reader: MvccReader): Steps<PrewriteProperties['mode']> {
     const { forUpdateTs = 0n, isRetryRequest = false, skipConstraintCheck = false } = this.request
     if (isPessimistic(this.request)) return { type: 'pessimistic', forUpdateTs, isRetryRequest }
-    const skips = skipConstraintCheck || (yield* this.rangeHasNoWrites(reader))
-    return { type: 'optimistic', skipsConstraintCheck: skips }
+    const shouldSkipCheck = skipConstraintCheck || (yield* this.rangeHasNoWrites(reader))
+    return { type: 'optimistic', skipsConstraintCheck: shouldSkipCheck }
   }
 
   private *rangeHasNoWrites(reader: MvccReader): Steps<boolean> {
@@ -420,7 +420,7 @@ class Prewriter implements CommitTimestamps {
 
   private commitKind(): CommitKind {
     const maxCommitTs = this.maxCommitTs()
-    if (this.triesOnePhase) return { type: 'one-phase', maxCommitTs }
+    if (this.tryOnePhase) return { type: 'one-phase', maxCommitTs }
     return this.secondaries === undefined ? { type: 'two-phase' } : { type: 'async', maxCommitTs }
   }
 }

@@ -36,7 +36,7 @@ export interface ScannedLock {
 }
 
 /** Specifies which locks of a region a command resolves, and how. */
-export interface ScanAndResolveLocks {
+export interface ScanAndResolveLocksSpec {
   readonly name: string
   readonly kv: KvContext
   /** Throws when the request is invalid. */
@@ -55,7 +55,7 @@ const noKeys: readonly Uint8Array[] = []
  * next `resolveBatchLockCount` locks. The following rounds latch these keys, read them again and resolve the locks.
  * After an error, locks resolved in earlier rounds stay resolved.
  */
-export function scanAndResolveLocksCommand(spec: ScanAndResolveLocks): WriteCommand<void> {
+export function scanAndResolveLocksCommand(spec: ScanAndResolveLocksSpec): WriteCommand<void> {
   return new ScanAndResolveLocksCommand(spec)
 }
 
@@ -67,7 +67,7 @@ class ScanAndResolveLocksCommand implements WriteCommand<void> {
   readonly purpose = 'release'
   readonly isHighPriority = true
   latchKeys: readonly Uint8Array[] = noKeys
-  private readonly spec: ScanAndResolveLocks
+  private readonly spec: ScanAndResolveLocksSpec
   /** The current batch of locks, in key order. Their keys are latched. */
   private batch: readonly ScannedLock[] = []
   private resolvedCount = 0
@@ -75,7 +75,7 @@ class ScanAndResolveLocksCommand implements WriteCommand<void> {
   private nextScanKey: Uint8Array = new Uint8Array(0)
   private scanHasMore = true
 
-  constructor(spec: ScanAndResolveLocks) {
+  constructor(spec: ScanAndResolveLocksSpec) {
     this.name = spec.name
     this.kv = spec.kv
     this.spec = spec

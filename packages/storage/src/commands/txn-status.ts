@@ -76,13 +76,14 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
       // The response counts as a read at each of these timestamps, so any `min_commit_ts` calculated later must be
       // above them.
       for (const timestamp of [lockTs, callerStartTs, currentTs]) env.concurrency.updateMaxTs(timestamp)
-      const { bound } = env.concurrency
-      const isAhead = () => [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > bound.limit)
-      const mayPush = callerStartTs !== 0n && callerStartTs !== maxTimestamp
-      if (mayPush && isAhead()) yield* wait(bound.refresh())
+      const { maxTsBound } = env.concurrency
+      const exceedsMaxTsLimit = () =>
+        [callerStartTs, currentTs].some((ts) => ts !== maxTimestamp && ts > maxTsBound.limit)
+      const mayPushMinCommitTs = callerStartTs !== 0n && callerStartTs !== maxTimestamp
+      if (mayPushMinCommitTs && exceedsMaxTsLimit()) yield* wait(maxTsBound.refresh())
       // A reader with a future timestamp must wait for the lock. Pushing `minCommitTs` into the future would prevent
       // the transaction from committing.
-      const effectiveRequest = mayPush && isAhead() ? { ...request, callerStartTs: 0n } : request
+      const effectiveRequest = mayPushMinCommitTs && exceedsMaxTsLimit() ? { ...request, callerStartTs: 0n } : request
       const txn = new MvccTxn(lockTs)
       const status = yield* checkTxnStatus(reader, txn, key, effectiveRequest)
       return resultWithReleasedLocks(txn, 0n, status)

@@ -66,7 +66,7 @@ export class GarbageCollector {
   readonly #options: GarbageCollectorOptions
   readonly #signal: AbortSignal
   readonly #slice: TimeSlice
-  readonly #versions: Counter
+  readonly #versionCounter: Counter
 
   /** Aborting `signal` makes a running `collect` call reject. */
   constructor(deps: GarbageCollectorDeps, options: GarbageCollectorOptions, signal: AbortSignal) {
@@ -74,7 +74,7 @@ export class GarbageCollector {
     this.#options = options
     this.#signal = signal
     this.#slice = startTimeSlice('gc', { signal }, { clock: deps.clock }, options.sliceMs)
-    this.#versions = deps.telemetry.counter({
+    this.#versionCounter = deps.telemetry.counter({
       name: 'tikv_gcworker_gc_keys',
       help: 'Number of versions scanned and deleted by GC',
       labels: ['cf', 'tag'],
@@ -83,22 +83,22 @@ export class GarbageCollector {
 
   /** Runs GC on the first batch of keys in `[start, end)`. The bounds are encoded keys; an empty `end` is unbounded. */
   async collect(strategy: GcStrategy, start: Uint8Array, end: Uint8Array): Promise<GcBatchResult> {
-    const region = firstRegionAfter(start, this.#deps.leaderRegions())
+    const region = firstRegionAtOrAfter(start, this.#deps.leaderRegions())
     if (region === undefined || !isBefore(region.startKey, end)) return { next: undefined, deletedCount: 0 }
-    const from = compareBytes(region.startKey, start) > 0 ? region.startKey : start
-    const until = isBefore(region.endKey, end) && region.endKey.length > 0 ? region.endKey : end
+    const scanStart = compareBytes(region.startKey, start) > 0 ? region.startKey : start
+    const scanEnd = isBefore(region.endKey, end) && region.endKey.length > 0 ? region.endKey : end
     try {
-      const { keys, next } = await this.#find(strategy, region, from, until)
-      const deletedCount = await this.#remove(strategy, region, keys)
-      return { next: next ?? resumeKey(until, end), deletedCount }
+      const { keys, next } = await this.#findGarbage(strategy, region, scanStart, scanEnd)
+      const deletedCount = await this.#deleteGarbage(strategy, region, keys)
+      return { next: next ?? resumeKey(scanEnd, end), deletedCount }
     } catch (error) {
       if (!isLeadershipLost(error)) throw error
-      return { next: resumeKey(until, end), deletedCount: 0 }
+      return { next: resumeKey(scanEnd, end), deletedCount: 0 }
     }
   }
 
   /** Finds the next batch of keys with garbage, and the key at which to resume the scan. */
-  async #find(strategy: GcStrategy, region: Region, start: Uint8Array, end: Uint8Array): Promise<GarbagePage> {
+  async #findGarbage(strategy: GcStrategy, region: Region, start: Uint8Array, end: Uint8Array): Promise<GarbagePage> {
     const keys: Uint8Array[] = []
     let next: Uint8Array | undefined = start
     while (next !== undefined && keys.length < this.#options.batchKeyCount) {
@@ -114,27 +114,27 @@ export class GarbageCollector {
     return { keys, next }
   }
 
-  async #remove(strategy: GcStrategy, region: Region, keys: readonly Uint8Array[]): Promise<number> {
+  async #deleteGarbage(strategy: GcStrategy, region: Region, keys: readonly Uint8Array[]): Promise<number> {
     const { maxWriteBytes, sliceMs } = this.#options
-    let total = 0
-    for (let done = 0; done < keys.length; ) {
-      const command = strategy.remove({ regionId: region.id, keys: keys.slice(done), maxWriteBytes, sliceMs })
+    let deletedCount = 0
+    for (let processedCount = 0; processedCount < keys.length; ) {
+      const command = strategy.remove({ regionId: region.id, keys: keys.slice(processedCount), maxWriteBytes, sliceMs })
       const outcome = await this.#deps.storage.execute(command, { signal: this.#signal })
-      done += outcome.completedCount
-      total += outcome.deletedCount
-      this.#versions.add(outcome.foundCount, strategy.name, 'found')
-      this.#versions.add(outcome.deletedCount, strategy.name, 'deleted')
+      processedCount += outcome.completedCount
+      deletedCount += outcome.deletedCount
+      this.#versionCounter.add(outcome.foundCount, strategy.name, 'found')
+      this.#versionCounter.add(outcome.deletedCount, strategy.name, 'deleted')
       if (this.#slice.isExhausted()) await this.#slice.pause()
     }
-    return total
+    return deletedCount
   }
 }
 
 /**
  * The key at which to resume after GC has processed all keys below `processedEnd`; `undefined` at the end of the range.
  */
-function resumeKey(done: Uint8Array, end: Uint8Array): Uint8Array | undefined {
-  return done.length === 0 || !isBefore(done, end) ? undefined : done
+function resumeKey(processedEnd: Uint8Array, end: Uint8Array): Uint8Array | undefined {
+  return processedEnd.length === 0 || !isBefore(processedEnd, end) ? undefined : processedEnd
 }
 
 /** True when `key` is below `end`, which is unbounded when empty. */
@@ -148,7 +148,7 @@ function isLeadershipLost(error: unknown): boolean {
 }
 
 /** The region that contains `start`, or else the next one. */
-function firstRegionAfter(start: Uint8Array, regions: readonly Region[]): Region | undefined {
+function firstRegionAtOrAfter(start: Uint8Array, regions: readonly Region[]): Region | undefined {
   let first: Region | undefined
   for (const region of regions) {
     if (!isBefore(start, region.endKey)) continue

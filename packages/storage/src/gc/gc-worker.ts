@@ -88,9 +88,9 @@ const gcWorkerOptionsCheck = is.object<GcWorkerOptions>({
 export class GcWorker {
   readonly #deps: GcWorkerDeps
   readonly #options: GcWorkerOptions
-  readonly #safePoint: Gauge
-  readonly #state: Gauge
-  readonly #stop = new AbortController()
+  readonly #safePointGauge: Gauge
+  readonly #stateGauge: Gauge
+  readonly #abortController = new AbortController()
   readonly #collector: GarbageCollector
   /** Highest safe point that PD has returned. */
   #latestSafePoint: Timestamp | undefined
@@ -109,16 +109,16 @@ export class GcWorker {
     this.#deps = deps
     this.#options = options
     const { telemetry } = deps
-    this.#safePoint = telemetry.gauge({
+    this.#safePointGauge = telemetry.gauge({
       name: 'tikv_gcworker_autogc_safe_point',
       help: 'Safe point of the last GC round',
     })
-    this.#state = telemetry.gauge({
+    this.#stateGauge = telemetry.gauge({
       name: 'tikv_gcworker_autogc_status',
       help: '1 for the current state of the GC worker',
       labels: ['state'],
     })
-    this.#collector = new GarbageCollector(deps, options, this.#stop.signal)
+    this.#collector = new GarbageCollector(deps, options, this.#abortController.signal)
   }
 
   /** Starts to poll the safe point. Call this once. */
@@ -134,14 +134,14 @@ export class GcWorker {
    * request to it can take many seconds to fail. Idempotent.
    */
   async close(): Promise<void> {
-    this.#stop.abort()
+    this.#abortController.abort()
     this.#timer?.cancel()
     await this.#runningRound
   }
 
   #poll(): void {
     void this.#checkSafePoint().then(() => {
-      if (!this.#stop.signal.aborted)
+      if (!this.#abortController.signal.aborted)
         this.#timer = this.#deps.clock.after(this.#options.pollIntervalMs, () => this.#poll())
     })
   }
@@ -153,9 +153,9 @@ export class GcWorker {
       // Ignore a safe point that moves backwards. (TiKV panics.)
       if (previous === undefined || safePoint > previous) this.#latestSafePoint = safePoint
     } catch (error) {
-      if (!this.#stop.signal.aborted) this.#deps.onEvent({ type: 'safe-point-unknown', error })
+      if (!this.#abortController.signal.aborted) this.#deps.onEvent({ type: 'safe-point-unknown', error })
     }
-    if (this.#stop.signal.aborted || previous === undefined) return
+    if (this.#abortController.signal.aborted || previous === undefined) return
     this.#scheduleRound(previous)
     if (this.#round !== undefined) this.#runningRound ??= this.#run(this.#round)
   }
@@ -186,10 +186,10 @@ export class GcWorker {
         deletedCount += await this.#step(round)
       }
       this.#round = undefined
-      this.#safePoint.set(Number(round.safePoint))
+      this.#safePointGauge.set(Number(round.safePoint))
       onEvent({ type: 'finished', safePoint: round.safePoint, deletedCount, durationMs: clock.now() - startedAt })
     } catch (error) {
-      if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', safePoint: round.safePoint, error })
+      if (!this.#abortController.signal.aborted) onEvent({ type: 'interrupted', safePoint: round.safePoint, error })
     } finally {
       this.#runningRound = undefined
       this.#reportState('idle')
@@ -202,11 +202,11 @@ export class GcWorker {
    */
   async #step(round: GcRound): Promise<number> {
     const { start, end } = round.remaining
-    const { strategy, limit } = this.#strategyAt(start, round.safePoint)
-    const isLimited = limit.length > 0 && isBefore(limit, end)
-    const { next, deletedCount } = await this.#collector.collect(strategy, start, isLimited ? limit : end)
+    const { strategy, limit: strategyEnd } = this.#strategyAt(start, round.safePoint)
+    const strategyEndsFirst = strategyEnd.length > 0 && isBefore(strategyEnd, end)
+    const { next, deletedCount } = await this.#collector.collect(strategy, start, strategyEndsFirst ? strategyEnd : end)
     if (next !== undefined) round.moveTo(next)
-    else if (isLimited) round.moveTo(limit)
+    else if (strategyEndsFirst) round.moveTo(strategyEnd)
     else round.finishPass()
     return deletedCount
   }
@@ -226,6 +226,6 @@ export class GcWorker {
   }
 
   #reportState(state: 'idle' | 'working'): void {
-    for (const each of ['idle', 'working']) this.#state.set(each === state ? 1 : 0, each)
+    for (const label of ['idle', 'working']) this.#stateGauge.set(label === state ? 1 : 0, label)
   }
 }

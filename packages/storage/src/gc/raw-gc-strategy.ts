@@ -57,20 +57,20 @@ function* removeVersions(
   const cursor = snapshot.iterate('default', { lowerBound: keys[0]!, upperBound: versionsEnd(keys.at(-1)!) })
   try {
     for (const key of keys) {
-      const sought = cursor.seek(appendTs(key, safePoint))
-      if (isPromise(sought)) yield* awaitPromise(sought)
-      let deadNewestKey: Uint8Array | undefined
+      const seekResult = cursor.seek(appendTs(key, safePoint))
+      if (isPromise(seekResult)) yield* awaitPromise(seekResult)
+      let obsoleteNewestKey: Uint8Array | undefined
       for (let isNewest = true; cursor.valid && isVersionOf(cursor.key, key); isNewest = false) {
         // The next command resumes at this key. The newest version has not been deleted yet, so that command will
         // again treat the remaining versions as older ones and delete them.
         if (writeBytes >= maxWriteBytes) return result()
         foundCount++
         if (!isNewest) remove(cursor.key)
-        else if (!isLive(cursor.value)) deadNewestKey = cursor.key
+        else if (!isLive(cursor.value)) obsoleteNewestKey = cursor.key
         const moved = cursor.next()
         if (isPromise(moved)) yield* awaitPromise(moved)
       }
-      if (deadNewestKey !== undefined) remove(deadNewestKey)
+      if (obsoleteNewestKey !== undefined) remove(obsoleteNewestKey)
       completedCount++
       if (writeBytes >= maxWriteBytes || clock.now() >= deadline) break
     }

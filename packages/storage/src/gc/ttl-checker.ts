@@ -45,9 +45,9 @@ const ttlCheckerDepsCheck = is.object<TtlCheckerDeps>({
  */
 export class TtlChecker {
   readonly #deps: TtlCheckerDeps
-  readonly #stop = new AbortController()
+  readonly #abortController = new AbortController()
   readonly #collector: GarbageCollector
-  readonly #expired: Counter
+  readonly #expiredCounter: Counter
   #intervalMs: number
   /** When the wait for the next check began. */
   #waitStartedAt: Instant = 0
@@ -64,11 +64,11 @@ export class TtlChecker {
     )
     this.#deps = deps
     this.#intervalMs = intervalMs
-    this.#expired = deps.telemetry.counter({
+    this.#expiredCounter = deps.telemetry.counter({
       name: 'tikv_ttl_expire_kv_count_total',
       help: 'Number of expired values deleted',
     })
-    this.#collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, this.#stop.signal)
+    this.#collector = new GarbageCollector(deps, defaultGarbageCollectorOptions, this.#abortController.signal)
   }
 
   start(): void {
@@ -87,7 +87,7 @@ export class TtlChecker {
 
   /** Resolves when the last write of a running check has completed. Idempotent. */
   async close(): Promise<void> {
-    this.#stop.abort()
+    this.#abortController.abort()
     this.#timer?.cancel()
     this.#timer = undefined
     await this.#runningCheck
@@ -111,14 +111,14 @@ export class TtlChecker {
         for (let from: Uint8Array | undefined = emptyBytes; from !== undefined; ) {
           const batch = await this.#collector.collect(strategy, from, emptyBytes)
           deletedCount += batch.deletedCount
-          this.#expired.add(batch.deletedCount)
+          this.#expiredCounter.add(batch.deletedCount)
           from = batch.next
         }
       }
       onEvent({ type: 'finished', deletedCount, durationMs: clock.now() - startedAt })
     } catch (error) {
-      if (!this.#stop.signal.aborted) onEvent({ type: 'interrupted', error })
+      if (!this.#abortController.signal.aborted) onEvent({ type: 'interrupted', error })
     }
-    if (!this.#stop.signal.aborted) this.#scheduleCheck(this.#intervalMs)
+    if (!this.#abortController.signal.aborted) this.#scheduleCheck(this.#intervalMs)
   }
 }

@@ -50,13 +50,13 @@ export class ApiMigration {
     this.#deps = deps
   }
 
-  async readView(): Promise<MigrationView> {
+  async readStatus(): Promise<MigrationView> {
     const { records, placementDriver } = this.#deps
-    const found = await records.read(migrationRecordPrefix)
-    const text = found.find(({ name }) => name === migrationStateName)?.text
+    const migrationRecords = await records.read(migrationRecordPrefix)
+    const text = migrationRecords.find(({ name }) => name === migrationStateName)?.text
     const state = text === undefined ? initialMigrationState : parseMigrationState(text)
     const reports = new Map<StoreId, StoreReport>()
-    for (const record of found) {
+    for (const record of migrationRecords) {
       const id = storeIdOfReport(record.name)
       if (id !== undefined) reports.set(id, JSON.parse(record.text))
     }
@@ -66,7 +66,7 @@ export class ApiMigration {
 
   /** Starts or resumes the migration. Resolves once both V1 and V2 clients are served. @throws MigrationRejectedError */
   async begin(signal?: AbortSignal): Promise<void> {
-    const { state } = await this.readView()
+    const { state } = await this.readStatus()
     if (state.phase === 'none') {
       await this.#deps.enforceBoundaries(true)
       await this.#transition('none', 'preparing')
@@ -77,19 +77,17 @@ export class ApiMigration {
       throw new MigrationRejectedError('the migration did not start', [reached.note ?? 'it was rolled back'])
     }
     // A store that has not seen the new phase yet would reject API V2 clients.
-    while (laggingStores(await this.readView()).length > 0) await this.#wait(signal)
+    while (laggingStores(await this.readStatus()).length > 0) await this.#wait(signal)
   }
 
   /** Resolves when every key has been copied. */
   async awaitCopied(signal?: AbortSignal): Promise<void> {
     for (;;) {
-      const readView = await this.readView()
+      const view = await this.readStatus()
       const isCopied =
-        readView.state.phase === 'copying' &&
-        laggingStores(readView).length === 0 &&
-        pendingRanges(readView).length === 0
-      if (isCopied || isCommitted(readView.state)) return
-      this.#reportProgress(readView)
+        view.state.phase === 'copying' && laggingStores(view).length === 0 && pendingRanges(view).length === 0
+      if (isCopied || isCommitted(view.state)) return
+      this.#reportProgress(view)
       await this.#wait(signal)
     }
   }
@@ -100,19 +98,19 @@ export class ApiMigration {
    * @throws MigrationRejectedError listing the blockers, including the addresses of clients that still use API V1
    */
   async commit(signal?: AbortSignal): Promise<void> {
-    let readView = await this.readView()
-    while (readView.state.phase === 'copying') {
+    let view = await this.readStatus()
+    while (view.state.phase === 'copying') {
       // Copying can take hours, so fail now if there are blockers that it will not resolve.
-      throwIfBlocked(persistentBlockers(readView))
+      throwIfBlocked(persistentBlockers(view))
       // A store that restarts verifies its keys again, so ranges that were already copied can become pending again.
       await this.awaitCopied(signal)
       await this.#awaitReports(signal)
-      readView = await this.readView()
-      if (pendingRanges(readView).length === 0) break
+      view = await this.readStatus()
+      if (pendingRanges(view).length === 0) break
     }
-    if (isCommitted(readView.state)) return
-    if (readView.state.phase !== 'stopping') {
-      throwIfBlocked(commitBlockers(readView))
+    if (isCommitted(view.state)) return
+    if (view.state.phase !== 'stopping') {
+      throwIfBlocked(commitBlockers(view))
       await this.#transition('copying', 'stopping')
     }
     const state = await this.#awaitPhase(['committed', 'finished', 'copying', 'returning', 'none'], signal)
@@ -130,7 +128,7 @@ export class ApiMigration {
    * @throws MigrationRejectedError if the migration is already committed
    */
   async rollBack(signal?: AbortSignal): Promise<void> {
-    const { state } = await this.readView()
+    const { state } = await this.readStatus()
     if (isCommitted(state)) {
       throw new MigrationRejectedError('cannot roll back the migration', ['it is already committed'])
     }
@@ -153,9 +151,9 @@ export class ApiMigration {
       new Map((await records.read(migrationRecordPrefix)).map((record) => [record.name, record.revision]))
     const before = await revisions()
     for (;;) {
-      const now = await revisions()
-      const { state, storeIds } = await this.readView()
-      const pending = storeIds.filter((id) => now.get(storeReportName(id)) === before.get(storeReportName(id)))
+      const current = await revisions()
+      const { state, storeIds } = await this.readStatus()
+      const pending = storeIds.filter((id) => current.get(storeReportName(id)) === before.get(storeReportName(id)))
       if (state.phase !== 'copying' || pending.length === 0) return
       this.#deps.onProgress(`${state.phase}, waiting for store ${pending.join(', ')}`)
       await this.#wait(signal)
@@ -165,22 +163,22 @@ export class ApiMigration {
   /** @throws MigrationRejectedError if the migration is in a different phase or is changed concurrently */
   async #transition(from: MigrationPhase, to: MigrationPhase): Promise<void> {
     const { records } = this.#deps
-    const found = (await records.read(migrationStateName)).find(({ name }) => name === migrationStateName)
-    const state = found === undefined ? initialMigrationState : parseMigrationState(found.text)
-    const isChanged =
+    const stateRecord = (await records.read(migrationStateName)).find(({ name }) => name === migrationStateName)
+    const state = stateRecord === undefined ? initialMigrationState : parseMigrationState(stateRecord.text)
+    const isUpdated =
       state.phase === from &&
-      (await records.replace(migrationStateName, found?.revision ?? 0, JSON.stringify(enterPhase(state, to))))
+      (await records.replace(migrationStateName, stateRecord?.revision ?? 0, JSON.stringify(enterPhase(state, to))))
     // The update may have been applied even though its response was lost.
-    if (!isChanged && (await this.readView()).state.phase !== to) {
+    if (!isUpdated && (await this.readStatus()).state.phase !== to) {
       throw new MigrationRejectedError('the migration state changed concurrently', ['run the command again'])
     }
   }
 
   async #awaitPhase(phases: readonly MigrationPhase[], signal: AbortSignal | undefined): Promise<MigrationState> {
     for (;;) {
-      const readView = await this.readView()
-      if (phases.includes(readView.state.phase)) return readView.state
-      this.#reportProgress(readView)
+      const view = await this.readStatus()
+      if (phases.includes(view.state.phase)) return view.state
+      this.#reportProgress(view)
       await this.#wait(signal)
     }
   }
@@ -190,9 +188,9 @@ export class ApiMigration {
     await sleep(this.#deps.clock, pollIntervalMs)
   }
 
-  #reportProgress(readView: MigrationView): void {
-    const { state, reports } = readView
-    const lagging = laggingStores(readView)
+  #reportProgress(view: MigrationView): void {
+    const { state, reports } = view
+    const lagging = laggingStores(view)
     const currentReports = [...reports.values()].filter(({ step }) => step === state.step)
     const sum = (field: 'comparedCount' | 'waitingCount') =>
       currentReports.reduce((total, report) => total + report[field], 0)

@@ -11,8 +11,8 @@ const checksumPattern = /,"sha256":"([0-9a-f]{64})"\}\n$/
  * that precedes this field.
  */
 export function encodeChecksummedJson(fields: object): string {
-  const covered = JSON.stringify(fields).slice(0, -1)
-  return `${covered},"sha256":"${sha256(new TextEncoder().encode(covered))}"}\n`
+  const payload = JSON.stringify(fields).slice(0, -1)
+  return `${payload},"sha256":"${sha256(new TextEncoder().encode(payload))}"}\n`
 }
 
 /** Verifies the checksum and returns the fields. Detects any modified byte. @throws BackupCorruptedError */
@@ -51,8 +51,8 @@ export async function writeChecksummedJson(
   name: string,
   fields: object,
 ): Promise<void> {
-  const temporary = `${directory}/${name}.new`
-  const file = await fs.open(temporary, 'create')
+  const tempPath = `${directory}/${name}.new`
+  const file = await fs.open(tempPath, 'create')
   try {
     await file.truncate(0)
     await file.append([new TextEncoder().encode(encodeChecksummedJson(fields))])
@@ -60,7 +60,7 @@ export async function writeChecksummedJson(
   } finally {
     await file.close()
   }
-  await fs.rename(temporary, `${directory}/${name}`)
+  await fs.rename(tempPath, `${directory}/${name}`)
   await fs.syncDirectory(directory)
 }
 

@@ -60,8 +60,8 @@ export class ClientCluster implements Cluster {
     return this.#client.timestamp()
   }
 
-  async updateServiceSafePoint(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
-    const { safePoint } = await this.#placementDriver.updateServiceSafePoint(name, ts, ttlSeconds)
+  async updateServiceSafePoint(serviceId: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp> {
+    const { safePoint } = await this.#placementDriver.updateServiceSafePoint(serviceId, ts, ttlSeconds)
     // Some clusters ignore service safe points. For those, only the GC safe point shows how far GC has advanced.
     const gcSafePoint = await this.#placementDriver.gcSafePoint()
     if (gcSafePoint > safePoint) return gcSafePoint
@@ -77,7 +77,7 @@ export class ClientCluster implements Cluster {
   async *#scanBatches({ mode, range, ts }: ScanRequest): AsyncGenerator<readonly Pair[], void, void> {
     let batch: Pair[] = []
     let batchBytes = 0
-    for await (const pair of await this.#pairs(mode, range, ts)) {
+    for await (const pair of await this.#scanPairs(mode, range, ts)) {
       batch.push(pair)
       batchBytes += pair.key.length + pair.value.length
       if (batch.length < scanPageSize && batchBytes < maxBatchBytes) continue
@@ -111,7 +111,7 @@ export class ClientCluster implements Cluster {
     })
   }
 
-  async #pairs(mode: BackupMode, range: KeyRange, ts: Timestamp): Promise<AsyncIterable<Pair>> {
+  async #scanPairs(mode: BackupMode, range: KeyRange, ts: Timestamp): Promise<AsyncIterable<Pair>> {
     if (mode === 'raw') return this.#client.raw.scan(range, { pageSize: scanPageSize })
     const snapshot = await this.#client.snapshot({ at: ts })
     return snapshot.scan(range, { pageSize: scanPageSize })

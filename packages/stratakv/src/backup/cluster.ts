@@ -29,7 +29,7 @@ export interface Cluster {
    * unique to the backup, and a TTL of 0 removes the service safe point. Resolves to the cluster's effective safe
    * point. If that is greater than `ts`, the versions may already have been garbage-collected.
    */
-  updateServiceSafePoint(name: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
+  updateServiceSafePoint(serviceId: string, ts: Timestamp, ttlSeconds: number): Promise<Timestamp>
   /** Reads pairs in ascending key order, in batches of any size. The caller may retain the buffers. */
   scan(request: ScanRequest): AsyncIterable<readonly Pair[]>
   /** Durably writes all pairs that have not expired. Must be idempotent. */

@@ -12,10 +12,10 @@ const magic = Uint8Array.of(0x53, 0x54, 0x52, 0x41, 0x54, 0x41, 0x42, 0x4b)
 const dataFormatVersion = 2
 export const fileHeaderBytes = 24
 export const blockHeaderBytes = 18
-const pairsBlock = 0x01
+const blockTypePairs = 0x01
 /** Like `blockTypePairs`, but each pair has an expiry time before its key. */
-const expiringPairsBlock = 0x02
-const endBlock = 0xff
+const blockTypeExpiringPairs = 0x02
+const blockTypeEnd = 0xff
 const codecNone = 0
 const codecDeflate = 1
 /**
@@ -29,7 +29,7 @@ interface PairEncoding {
   readonly canExpire: boolean
 }
 
-const plainPairs: PairEncoding = { canExpire: false }
+const defaultPairEncoding: PairEncoding = { canExpire: false }
 
 const deflate = promisify(deflateRaw)
 const inflate = promisify(inflateRaw)
@@ -75,22 +75,22 @@ export function checkFileHeader(checksum: Checksum, path: string, header: Uint8A
 }
 
 /** Encodes the pairs of a block, uncompressed, into a new array. */
-export function encodePairs(pairs: readonly Pair[], { canExpire }: PairEncoding = plainPairs): Uint8Array {
+export function encodePairs(pairs: readonly Pair[], { canExpire }: PairEncoding = defaultPairEncoding): Uint8Array {
   let length = canExpire ? expiryBytes * pairs.length : 0
   for (const pair of pairs) length += pairBytes(pair)
   const uncompressed = new Uint8Array(length)
-  let at = 0
+  let offset = 0
   const view = new DataView(uncompressed.buffer)
   for (const { key, value, expiresAt = 0 } of pairs) {
-    at = putVarint(uncompressed, at, key.length)
-    at = putVarint(uncompressed, at, value.length)
+    offset = putVarint(uncompressed, offset, key.length)
+    offset = putVarint(uncompressed, offset, value.length)
     if (canExpire) {
-      view.setBigUint64(at, BigInt(expiresAt), true)
-      at += expiryBytes
+      view.setBigUint64(offset, BigInt(expiresAt), true)
+      offset += expiryBytes
     }
-    uncompressed.set(key, at)
-    uncompressed.set(value, at + key.length)
-    at += key.length + value.length
+    uncompressed.set(key, offset)
+    uncompressed.set(value, offset + key.length)
+    offset += key.length + value.length
   }
   return uncompressed
 }
@@ -110,7 +110,7 @@ export async function encodeBlock(
   const compressed = options.compress ? await deflate(uncompressed, { level: deflateLevel }) : uncompressed
   const isCompressed = compressed.length < uncompressed.length
   return frameBlock(checksum, {
-    type: canExpire ? expiringPairsBlock : pairsBlock,
+    type: canExpire ? blockTypeExpiringPairs : blockTypePairs,
     codec: isCompressed ? codecDeflate : codecNone,
     count: pairs.length,
     uncompressedBytes: uncompressed.length,
@@ -121,7 +121,7 @@ export async function encodeBlock(
 /** Encodes the end block. A file without one is incomplete. @param blockCount number of preceding blocks */
 export function encodeEndBlock(checksum: Checksum, blockCount: number): Uint8Array[] {
   return frameBlock(checksum, {
-    type: endBlock,
+    type: blockTypeEnd,
     codec: codecNone,
     count: blockCount,
     uncompressedBytes: 0,
@@ -149,67 +149,69 @@ function frameBlock(checksum: Checksum, block: BlockHeader & { readonly stored: 
 }
 
 /** A decoded block header. */
-export interface BlockFrame extends BlockHeader {
+export interface DecodedBlockHeader extends BlockHeader {
   readonly isEnd: boolean
   readonly storedBytes: number
   readonly crc: number
 }
 
 /** Decodes a block header and validates its lengths. Does not verify the checksum. @throws BackupCorruptedError */
-export function decodeBlockHeader(path: string, offset: number, header: Uint8Array): BlockFrame {
+export function decodeBlockHeader(path: string, offset: number, header: Uint8Array): DecodedBlockHeader {
   if (header.length < blockHeaderBytes) throw new BackupCorruptedError(path, offset, 'truncated block header')
   const view = new DataView(header.buffer, header.byteOffset, header.byteLength)
-  const frame = {
+  const blockHeader = {
     type: header[0]!,
     codec: header[1]!,
     count: view.getUint32(2, true),
     uncompressedBytes: view.getUint32(6, true),
     storedBytes: view.getUint32(10, true),
     crc: view.getUint32(14, true),
-    isEnd: header[0] === endBlock,
+    isEnd: header[0] === blockTypeEnd,
   }
-  if (frame.storedBytes > maxBlockBytes || frame.uncompressedBytes > maxBlockBytes) {
+  if (blockHeader.storedBytes > maxBlockBytes || blockHeader.uncompressedBytes > maxBlockBytes) {
     throw new BackupCorruptedError(
       path,
       offset,
-      `block of ${Math.max(frame.storedBytes, frame.uncompressedBytes)} bytes exceeds the size limit`,
+      `block of ${Math.max(blockHeader.storedBytes, blockHeader.uncompressedBytes)} bytes exceeds the size limit`,
     )
   }
-  return frame
+  return blockHeader
 }
 
 /** Verifies a block and returns its pairs, which are views into the block's buffer. @throws BackupCorruptedError */
 export async function decodeBlock(
   checksum: Checksum,
-  at: { readonly path: string; readonly offset: number },
+  location: { readonly path: string; readonly offset: number },
   header: Uint8Array,
   stored: Uint8Array,
 ): Promise<Pair[]> {
   const corruptionError = (reason: string, cause?: unknown) =>
-    new BackupCorruptedError(at.path, at.offset, reason, { cause })
-  const frame = decodeBlockHeader(at.path, at.offset, header)
-  if (stored.length < frame.storedBytes) throw corruptionError('truncated block')
-  if (frame.crc !== checksum.crc32c(stored, checksum.crc32c(header.subarray(0, 14)))) {
+    new BackupCorruptedError(location.path, location.offset, reason, { cause })
+  const blockHeader = decodeBlockHeader(location.path, location.offset, header)
+  if (stored.length < blockHeader.storedBytes) throw corruptionError('truncated block')
+  if (blockHeader.crc !== checksum.crc32c(stored, checksum.crc32c(header.subarray(0, 14)))) {
     throw corruptionError('block checksum mismatch')
   }
-  if (frame.isEnd) return []
-  if (frame.type !== pairsBlock && frame.type !== expiringPairsBlock)
-    throw corruptionError(`unknown block type ${frame.type}`)
-  const uncompressed = await decompress(frame, stored, corruptionError)
-  if (uncompressed.length !== frame.uncompressedBytes)
-    throw corruptionError(`block has ${uncompressed.length} bytes, expected ${frame.uncompressedBytes}`)
-  return decodePairs(uncompressed, frame.count, corruptionError, { canExpire: frame.type === expiringPairsBlock })
+  if (blockHeader.isEnd) return []
+  if (blockHeader.type !== blockTypePairs && blockHeader.type !== blockTypeExpiringPairs)
+    throw corruptionError(`unknown block type ${blockHeader.type}`)
+  const uncompressed = await decompress(blockHeader, stored, corruptionError)
+  if (uncompressed.length !== blockHeader.uncompressedBytes)
+    throw corruptionError(`block has ${uncompressed.length} bytes, expected ${blockHeader.uncompressedBytes}`)
+  return decodePairs(uncompressed, blockHeader.count, corruptionError, {
+    canExpire: blockHeader.type === blockTypeExpiringPairs,
+  })
 }
 
 async function decompress(
-  frame: BlockFrame,
+  blockHeader: DecodedBlockHeader,
   stored: Uint8Array,
   corruptionError: (reason: string, cause?: unknown) => BackupCorruptedError,
 ): Promise<Uint8Array> {
-  if (frame.codec === codecNone) return stored
-  if (frame.codec !== codecDeflate) throw corruptionError(`unknown block codec ${frame.codec}`)
+  if (blockHeader.codec === codecNone) return stored
+  if (blockHeader.codec !== codecDeflate) throw corruptionError(`unknown block codec ${blockHeader.codec}`)
   try {
-    return await inflate(stored, { maxOutputLength: Math.max(1, frame.uncompressedBytes) })
+    return await inflate(stored, { maxOutputLength: Math.max(1, blockHeader.uncompressedBytes) })
   } catch (cause) {
     throw corruptionError('failed to decompress block', cause)
   }
@@ -223,35 +225,35 @@ export function decodePairs(
   uncompressed: Uint8Array,
   count: number,
   corruptionError: (reason: string) => BackupCorruptedError,
-  { canExpire }: PairEncoding = plainPairs,
+  { canExpire }: PairEncoding = defaultPairEncoding,
 ): Pair[] {
   const pairs: Pair[] = []
   const view = new DataView(uncompressed.buffer, uncompressed.byteOffset, uncompressed.byteLength)
-  let at = 0
+  let offset = 0
   const cursor = new VarintCursor()
-  const length = (): number => {
-    const value = cursor.reset(uncompressed, at, uncompressed.length).next()
+  const readLength = (): number => {
+    const value = cursor.reset(uncompressed, offset, uncompressed.length).next()
     if (value === varintTruncated) throw corruptionError('truncated pair')
     if (value < 0 || value >= 2 ** 28) throw corruptionError('key or value length exceeds 2^28')
-    at = cursor.at
+    offset = cursor.at
     return value
   }
-  while (at < uncompressed.length) {
-    const keyLength = length()
-    const valueLength = length()
+  while (offset < uncompressed.length) {
+    const keyLength = readLength()
+    const valueLength = readLength()
     let expiresAt = 0
     if (canExpire) {
-      if (at + expiryBytes > uncompressed.length) throw corruptionError('truncated pair')
-      expiresAt = Number(view.getBigUint64(at, true))
+      if (offset + expiryBytes > uncompressed.length) throw corruptionError('truncated pair')
+      expiresAt = Number(view.getBigUint64(offset, true))
       if (!Number.isSafeInteger(expiresAt)) throw corruptionError('expiry time out of range')
-      at += expiryBytes
+      offset += expiryBytes
     }
-    const keyEnd = at + keyLength
+    const keyEnd = offset + keyLength
     const valueEnd = keyEnd + valueLength
     if (valueEnd > uncompressed.length) throw corruptionError('truncated pair')
-    const pair = { key: uncompressed.subarray(at, keyEnd), value: uncompressed.subarray(keyEnd, valueEnd) }
+    const pair = { key: uncompressed.subarray(offset, keyEnd), value: uncompressed.subarray(keyEnd, valueEnd) }
     pairs.push(expiresAt === 0 ? pair : { ...pair, expiresAt })
-    at = valueEnd
+    offset = valueEnd
   }
   if (pairs.length !== count) throw corruptionError(`block has ${pairs.length} pairs, expected ${count}`)
   return pairs

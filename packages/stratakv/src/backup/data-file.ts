@@ -144,8 +144,8 @@ export async function* readDataFile(
     const checksummer = new PairChecksummer(checksum)
     let offset = 0
     const readBytes = async (length: number): Promise<Uint8Array> => {
-      const target = new Uint8Array(Math.min(length, Math.max(0, sizeBytes - offset)))
-      const bytes = target.subarray(0, await file.readAt(target, offset))
+      const buffer = new Uint8Array(Math.min(length, Math.max(0, sizeBytes - offset)))
+      const bytes = buffer.subarray(0, await file.readAt(buffer, offset))
       hash.update(bytes)
       offset += bytes.length
       return bytes
@@ -154,17 +154,18 @@ export async function* readDataFile(
     let firstKey: Uint8Array | undefined
     let lastKey: Uint8Array | undefined
     for (let blockCount = 0; ; blockCount++) {
-      const at = { path, offset }
+      const location = { path, offset }
       const header = await readBytes(blockHeaderBytes)
-      const frame = decodeBlockHeader(path, at.offset, header)
-      const pairs = await decodeBlock(checksum, at, header, await readBytes(frame.storedBytes))
-      if (frame.isEnd) {
-        if (frame.count !== blockCount) throw new BackupCorruptedError(path, at.offset, 'blocks are missing')
+      const blockHeader = decodeBlockHeader(path, location.offset, header)
+      const pairs = await decodeBlock(checksum, location, header, await readBytes(blockHeader.storedBytes))
+      if (blockHeader.isEnd) {
+        if (blockHeader.count !== blockCount)
+          throw new BackupCorruptedError(path, location.offset, 'blocks are missing')
         break
       }
       for (const pair of pairs) {
         if (lastKey !== undefined && compareBytes(pair.key, lastKey) <= 0) {
-          throw new BackupCorruptedError(path, at.offset, 'keys are out of order')
+          throw new BackupCorruptedError(path, location.offset, 'keys are out of order')
         }
         firstKey ??= pair.key
         lastKey = pair.key

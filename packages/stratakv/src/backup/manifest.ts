@@ -92,8 +92,8 @@ export function writeManifest(fs: FileSystem, directory: string, name: string, m
     createdBy: manifest.createdBy,
     startedAtMs: manifest.startedAtMs,
     sum: checksumToJson(totalChecksum(manifest)),
-    files: manifest.files.map(({ name: file, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
-      name: file,
+    files: manifest.files.map(({ name: fileName, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
+      name: fileName,
       sizeBytes,
       sha256,
       firstKey: toHex(firstKey),
@@ -124,7 +124,7 @@ export async function readCompleteManifest(fs: FileSystem, directory: string): P
 export function decodeManifest(path: string, fields: Record<string, unknown>): Manifest {
   const reader = new FieldReader(path, fields)
   if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
-  const format = reader.count('format')
+  const format = reader.unsignedInteger('format')
   if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
   const mode = reader.string('mode')
   if (mode !== 'txn' && mode !== 'raw') throw reader.invalidField('mode')
@@ -136,11 +136,11 @@ export function decodeManifest(path: string, fields: Record<string, unknown>): M
     mode,
     apiVersion,
     keyspace: format === 1 ? '' : reader.string('keyspace'),
-    clusterId: reader.decimal('clusterId'),
-    ts: reader.decimal('ts'),
+    clusterId: reader.bigint('clusterId'),
+    ts: reader.bigint('ts'),
     range: { start: reader.hex('start'), end: reader.hex('end') },
     createdBy: reader.string('createdBy'),
-    startedAtMs: reader.count('startedAtMs'),
+    startedAtMs: reader.unsignedInteger('startedAtMs'),
     files: fields.files.map((file: unknown, index) => decodeFile(path, file, index)),
   }
 }
@@ -150,14 +150,18 @@ function decodeFile(path: string, file: unknown, index: number): DataFileEntry {
   const name = reader.string('name')
   // The name becomes part of a file path, so accept only the name that is expected at this index.
   if (name !== dataFileName(index + 1)) throw reader.invalidField('name')
-  const sum = new FieldReader(path, asObject(path, reader.fields.sum))
+  const sumReader = new FieldReader(path, asObject(path, reader.fields.sum))
   return {
     name,
-    sizeBytes: reader.count('sizeBytes'),
+    sizeBytes: reader.unsignedInteger('sizeBytes'),
     sha256: reader.string('sha256'),
     firstKey: reader.hex('firstKey'),
     lastKey: reader.hex('lastKey'),
-    sum: { count: sum.count('count'), bytes: sum.count('bytes'), crc64Xor: sum.decimal('crc64Xor') },
+    sum: {
+      count: sumReader.unsignedInteger('count'),
+      bytes: sumReader.unsignedInteger('bytes'),
+      crc64Xor: sumReader.bigint('crc64Xor'),
+    },
   }
 }
 
@@ -187,16 +191,16 @@ export class FieldReader {
     return value
   }
 
-  count(name: string): number {
+  unsignedInteger(name: string): number {
     const value = this.fields[name]
     if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) throw this.invalidField(name)
     return value
   }
 
-  decimal(name: string): bigint {
-    const string = this.string(name)
-    if (!/^\d{1,20}$/.test(string)) throw this.invalidField(name)
-    return BigInt(string)
+  bigint(name: string): bigint {
+    const text = this.string(name)
+    if (!/^\d{1,20}$/.test(text)) throw this.invalidField(name)
+    return BigInt(text)
   }
 
   hex(name: string): Uint8Array {

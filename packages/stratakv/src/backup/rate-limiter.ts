@@ -19,8 +19,8 @@ export class RateLimiter {
 
   /** Consumes `bytes` and returns how long to wait before sending them, in milliseconds. */
   consume(bytes: number, now: Instant): number {
-    const from = Math.max(this.#nextFreeAt, now - this.#burstMs)
-    this.#nextFreeAt = from + bytes / this.#bytesPerMs
-    return Math.max(0, from - now)
+    const sendAt = Math.max(this.#nextFreeAt, now - this.#burstMs)
+    this.#nextFreeAt = sendAt + bytes / this.#bytesPerMs
+    return Math.max(0, sendAt - now)
   }
 }

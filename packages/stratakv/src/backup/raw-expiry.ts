@@ -8,7 +8,7 @@ export interface ExpiryClient {
 }
 
 /** Maximum number of concurrent TTL requests. */
-const maxCallsInFlight = 64
+const maxConcurrentRequests = 64
 /**
  * Maximum number of read attempts for a key that keeps changing. After the last attempt, the latest value is paired
  * with the latest TTL.
@@ -23,30 +23,30 @@ const maxAttempts = 4
  * Expired or deleted pairs are omitted.
  */
 export async function withExpiry({ raw, timestamp }: ExpiryClient, pairs: readonly Pair[]): Promise<Pair[]> {
-  const found: (Pair | undefined)[] = [...pairs]
+  const results: (Pair | undefined)[] = [...pairs]
   let pending = [...pairs.keys()]
   for (let attempt = 1; pending.length > 0; attempt++) {
     const nowSeconds = unixSeconds(await timestamp())
     await forEachConcurrently(pending, async (index) => {
-      const { key, value } = found[index]!
+      const { key, value } = results[index]!
       const ttlSeconds = await raw.getKeyTtl(key)
-      if (ttlSeconds === undefined) found[index] = undefined
-      else found[index] = ttlSeconds === 0 ? { key, value } : { key, value, expiresAt: nowSeconds + ttlSeconds }
+      if (ttlSeconds === undefined) results[index] = undefined
+      else results[index] = ttlSeconds === 0 ? { key, value } : { key, value, expiresAt: nowSeconds + ttlSeconds }
     })
-    pending = pending.filter((index) => found[index] !== undefined)
-    const values = await raw.batchGet(pending.map((index) => found[index]!.key))
+    pending = pending.filter((index) => results[index] !== undefined)
+    const values = await raw.batchGet(pending.map((index) => results[index]!.key))
     const changed: number[] = []
     for (const [position, index] of pending.entries()) {
       const value = values[position]
-      const before = found[index]!
-      if (value !== undefined && equalBytes(value, before.value)) continue
-      found[index] = value && { ...before, value }
+      const previous = results[index]!
+      if (value !== undefined && equalBytes(value, previous.value)) continue
+      results[index] = value && { ...previous, value }
       if (value !== undefined) changed.push(index)
     }
     if (attempt === maxAttempts) break
     pending = changed
   }
-  return found.filter((pair) => pair !== undefined)
+  return results.filter((pair) => pair !== undefined)
 }
 
 export function unixSeconds(timestamp: Timestamp): number {
@@ -58,5 +58,5 @@ async function forEachConcurrently(indexes: readonly number[], work: (index: num
   const worker = async () => {
     while (next < indexes.length) await work(indexes[next++]!)
   }
-  await Promise.all(Array.from({ length: Math.min(maxCallsInFlight, indexes.length) }, worker))
+  await Promise.all(Array.from({ length: Math.min(maxConcurrentRequests, indexes.length) }, worker))
 }

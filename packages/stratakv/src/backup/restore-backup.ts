@@ -84,7 +84,7 @@ export async function restoreBackup(deps: RestoreDeps, options: RestoreOptions):
  * Maximum assumed clock skew between PD and the stores. A pair that is due to expire within this many seconds by PD's
  * clock may already have expired on its store.
  */
-const maxClockDriftSeconds = 60
+const maxClockSkewSeconds = 60
 
 class RestoreTask {
   readonly #deps: RestoreDeps
@@ -104,14 +104,14 @@ class RestoreTask {
   }
 
   async run(): Promise<void> {
-    const written = await this.#journal.read()
-    if (written === undefined) {
+    const checkpointKey = await this.#journal.read()
+    if (checkpointKey === undefined) {
       if (!this.#options.overwrite) await this.#checkEmpty()
       // The journal is created before the first write. A resumed restore finds the journal and skips the check above,
       // because the range may already hold data from the interrupted run.
       await this.#journal.write(emptyBytes)
     }
-    await this.#writeAll(written ?? emptyBytes)
+    await this.#writeAll(checkpointKey ?? emptyBytes)
     try {
       if (this.#options.compare) await this.#compare()
     } catch (error) {
@@ -134,7 +134,7 @@ class RestoreTask {
     const meter = new ProgressMeter(this.#deps, 'restoring', totalChecksum(this.#manifest).bytes)
     let batch: Pair[] = []
     let batchBytes = 0
-    let unjournaledBytes = 0
+    let bytesSinceCheckpoint = 0
     for await (const pairs of readPairs(this.#deps, directory, this.#manifest, from)) {
       this.#options.signal?.throwIfAborted()
       for (const pair of pairs) {
@@ -144,15 +144,15 @@ class RestoreTask {
         if (batchBytes < this.#options.maxBatchBytes && batch.length < this.#options.maxBatchCount) continue
         await this.#submit(batch, batchBytes)
         meter.add(batch.length, batchBytes)
-        unjournaledBytes += batchBytes
+        bytesSinceCheckpoint += batchBytes
         const lastKey = pair.key
         batch = []
         batchBytes = 0
-        if (unjournaledBytes < this.#options.checkpointIntervalBytes) continue
+        if (bytesSinceCheckpoint < this.#options.checkpointIntervalBytes) continue
         // Writes are concurrent, so a key can only be checkpointed once all writes up to it have completed.
         await this.#drain()
         await this.#journal.write(lastKey)
-        unjournaledBytes = 0
+        bytesSinceCheckpoint = 0
       }
     }
     if (batch.length > 0) {
@@ -196,26 +196,26 @@ class RestoreTask {
     const meter = new ProgressMeter(this.#deps, 'comparing', totalChecksum(this.#manifest).bytes)
     const actual = flattenBatches(this.#scanTarget())
     try {
-      let found = await actual.next()
+      let current = await actual.next()
       for await (const pairs of readPairs(this.#deps, this.#options.directory, this.#manifest)) {
         this.#options.signal?.throwIfAborted()
         for (const expected of pairs) {
-          while (!found.done && compareBytes(found.value.key, expected.key) < 0) {
-            if (!this.#options.overwrite) throw new RestoreMismatchError(found.value.key, 'extra')
-            found = await actual.next()
+          while (!current.done && compareBytes(current.value.key, expected.key) < 0) {
+            if (!this.#options.overwrite) throw new RestoreMismatchError(current.value.key, 'extra')
+            current = await actual.next()
           }
-          if (found.done || compareBytes(found.value.key, expected.key) > 0) {
+          if (current.done || compareBytes(current.value.key, expected.key) > 0) {
             if (await this.#mayHaveExpired(expected)) continue
             throw new RestoreMismatchError(expected.key, 'missing')
           }
-          if (compareBytes(found.value.value, expected.value) !== 0) {
+          if (compareBytes(current.value.value, expected.value) !== 0) {
             throw new RestoreMismatchError(expected.key, 'different')
           }
           meter.add(1, expected.key.length + expected.value.length)
-          found = await actual.next()
+          current = await actual.next()
         }
       }
-      if (!found.done && !this.#options.overwrite) throw new RestoreMismatchError(found.value.key, 'extra')
+      if (!current.done && !this.#options.overwrite) throw new RestoreMismatchError(current.value.key, 'extra')
     } finally {
       await actual.return()
     }
@@ -226,7 +226,7 @@ class RestoreTask {
   async #mayHaveExpired({ expiresAt = 0 }: Pair): Promise<boolean> {
     if (expiresAt === 0) return false
     const nowSeconds = physicalMs(await this.#deps.cluster.timestamp()) / 1000
-    return expiresAt <= nowSeconds + maxClockDriftSeconds
+    return expiresAt <= nowSeconds + maxClockSkewSeconds
   }
 
   async *#scanTarget(): AsyncGenerator<readonly Pair[], void, void> {
@@ -271,10 +271,10 @@ class RestoreJournal {
    * Records that all pairs up to and including `checkpointKey` have been restored. The record is durable when the
    * promise resolves.
    */
-  write(written: Uint8Array): Promise<void> {
+  write(checkpointKey: Uint8Array): Promise<void> {
     return writeChecksummedJson(this.#fs, this.#directory, this.#name, {
       backup: this.#backupId,
-      written: toHex(written),
+      written: toHex(checkpointKey),
     })
   }
 

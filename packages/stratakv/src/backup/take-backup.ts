@@ -117,8 +117,8 @@ async function findInterruptedBackup(deps: BackupDeps, options: BackupOptions): 
     if (unexpectedName !== undefined) throw new BackupDirectoryError(directory, `it contains ${unexpectedName}`)
     return undefined
   }
-  const requireSame = (what: string, found: string, requested: string) => {
-    if (found !== requested) throw new BackupResumeError(directory, what, found, requested)
+  const requireSame = (option: string, original: string, requested: string) => {
+    if (original !== requested) throw new BackupResumeError(directory, option, original, requested)
   }
   requireSame('cluster', interrupted.clusterId.toString(), cluster.clusterId.toString())
   requireSame('mode', interrupted.mode, mode)

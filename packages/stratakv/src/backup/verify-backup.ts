@@ -43,14 +43,14 @@ export async function* readPairs(
   manifest: Manifest,
   from?: Uint8Array,
 ): AsyncGenerator<readonly Pair[], void, void> {
-  let previous: Uint8Array | undefined
+  let previousLastKey: Uint8Array | undefined
   for (const [index, entry] of manifest.files.entries()) {
     // The manifest is checksummed, so its key ranges can be trusted to check the order of the files. `readDataFile`
     // then checks that each file matches its manifest entry.
-    if (previous !== undefined && compareBytes(entry.firstKey, previous) <= 0) {
+    if (previousLastKey !== undefined && compareBytes(entry.firstKey, previousLastKey) <= 0) {
       throw new BackupCorruptedError(`${directory}/${manifestFileName}`, 0, `${entry.name} overlaps the previous file`)
     }
-    previous = entry.lastKey
+    previousLastKey = entry.lastKey
     if (from !== undefined && compareBytes(entry.lastKey, from) < 0) continue
     yield* readDataFile(deps, directory, entry, index + 1)
   }

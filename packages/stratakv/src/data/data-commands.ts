@@ -8,7 +8,7 @@ import { getKeyFormat, type KeyFormat } from './key-format.ts'
 /** Dependencies of the data commands, for a single `stratakv` invocation or a whole shell session. */
 export interface DataDeps {
   /** Calls `work` with a client for the cluster, keyspace and key mode that the flags of `command` select. */
-  run(command: Command, work: (keys: DataClient) => Promise<void>): Promise<void>
+  run(command: Command, work: (client: DataClient) => Promise<void>): Promise<void>
   print(line: string): void
   /** Prints a message that is not part of the result. */
   printNotice(line: string): void
@@ -58,12 +58,12 @@ export function dataCommands(deps: DataDeps): Command[] {
       .argument('<key>', keyHelp)
       .option('--at <time>', 'read at this time or TSO timestamp (transactional keys only)')
       .action((key: string, flags: FormatFlags & { at?: string }, command: Command) =>
-        run(command, async (keys) => {
-          const text = getKeyFormat(flags.hex ?? false)
-          const at = flags.at === undefined ? undefined : parseAtFlag(keys, flags.at)
-          const value = await keys.get(text.parse(key), at)
-          if (value === undefined) throw new KeyNotFoundError(key, keys.mode)
-          print(flags.json ? JSON.stringify({ key, value: text.format(value) }) : text.format(value))
+        run(command, async (client) => {
+          const keyFormat = getKeyFormat(flags.hex ?? false)
+          const at = flags.at === undefined ? undefined : parseAtFlag(client, flags.at)
+          const value = await client.get(keyFormat.parse(key), at)
+          if (value === undefined) throw new KeyNotFoundError(key, client.mode)
+          print(flags.json ? JSON.stringify({ key, value: keyFormat.format(value) }) : keyFormat.format(value))
         }),
       ),
     createCommand('put', 'Write the value of a key.')
@@ -71,21 +71,21 @@ export function dataCommands(deps: DataDeps): Command[] {
       .argument('<value>', 'the new value')
       .option('--ttl <duration>', 'time to live, such as 1h (raw keys only)')
       .action((key: string, value: string, flags: FormatFlags & { ttl?: string }, command: Command) =>
-        run(command, async (keys) => {
-          const text = getKeyFormat(flags.hex ?? false)
-          if (flags.ttl !== undefined && keys.mode === 'txn')
+        run(command, async (client) => {
+          const keyFormat = getKeyFormat(flags.hex ?? false)
+          if (flags.ttl !== undefined && client.mode === 'txn')
             throw new FlagConflictError('--ttl is only supported for raw keys')
           const ttlSeconds = flags.ttl === undefined ? 0 : parseSecondsFlag('--ttl', flags.ttl)
-          await keys.put(text.parse(key), text.parse(value), ttlSeconds)
+          await client.put(keyFormat.parse(key), keyFormat.parse(value), ttlSeconds)
         }),
       ),
     createCommand('delete', 'Delete keys. Missing keys are ignored.')
       .argument('<key...>', keyHelp)
       .action((keyArgs: string[], flags: FormatFlags, command: Command) =>
-        run(command, async (keys) => {
+        run(command, async (client) => {
           // Parse all keys first, so that an invalid one does not leave the deletion half done.
           const parsedKeys = keyArgs.map(getKeyFormat(flags.hex ?? false).parse)
-          for (const key of parsedKeys) await keys.delete(key)
+          for (const key of parsedKeys) await client.delete(key)
         }),
       ),
     createCommand('scan', 'Print keys and their values in order.')
@@ -97,7 +97,7 @@ export function dataCommands(deps: DataDeps): Command[] {
       .option('--keys-only', 'omit the values')
       .option('--at <time>', 'read at this time or TSO timestamp (transactional keys only)')
       .action((prefix: string | undefined, flags: ScanFlags, command: Command) =>
-        run(command, (keys) => scan(deps, keys, prefix, flags)),
+        run(command, (client) => scan(deps, client, prefix, flags)),
       ),
   ]
 }
@@ -106,17 +106,22 @@ const keyHelp = 'a string; escape binary bytes as \\x00'
 
 async function scan(
   { print, printNotice }: DataDeps,
-  keys: DataClient,
+  client: DataClient,
   prefix: string | undefined,
   flags: ScanFlags,
 ): Promise<void> {
   const { hex = false, json, keysOnly = false, reverse = false } = flags
-  const text = getKeyFormat(hex)
+  const keyFormat = getKeyFormat(hex)
   const limit = parseCountFlag('--limit', flags.limit, maxScanLimit)
-  const at = flags.at === undefined ? undefined : parseAtFlag(keys, flags.at)
+  const at = flags.at === undefined ? undefined : parseAtFlag(client, flags.at)
   let count = 0
-  for await (const { key, value } of keys.scan(toScanRange(text, prefix, flags), { limit, reverse, keysOnly, at })) {
-    const pair = [text.format(key), ...(keysOnly ? [] : [text.format(value)])]
+  for await (const { key, value } of client.scan(toScanRange(keyFormat, prefix, flags), {
+    limit,
+    reverse,
+    keysOnly,
+    at,
+  })) {
+    const pair = [keyFormat.format(key), ...(keysOnly ? [] : [keyFormat.format(value)])]
     print(json ? JSON.stringify({ key: pair[0], value: pair[1] }) : pair.join('\t'))
     count++
   }
@@ -124,19 +129,19 @@ async function scan(
 }
 
 /** @throws FlagConflictError, InvalidEscapeError, FlagValueError */
-function toScanRange(text: KeyFormat, prefix: string | undefined, { start, end }: ScanFlags): KeyRangeInput {
+function toScanRange(keyFormat: KeyFormat, prefix: string | undefined, { start, end }: ScanFlags): KeyRangeInput {
   if (prefix === undefined) {
     return {
-      ...(start === undefined ? {} : { start: text.parse(start) }),
-      ...(end === undefined ? {} : { end: text.parse(end) }),
+      ...(start === undefined ? {} : { start: keyFormat.parse(start) }),
+      ...(end === undefined ? {} : { end: keyFormat.parse(end) }),
     }
   }
   if (start !== undefined || end !== undefined)
     throw new FlagConflictError('a prefix cannot be combined with --start or --end')
-  return { prefix: text.parse(prefix) }
+  return { prefix: keyFormat.parse(prefix) }
 }
 
-function parseAtFlag(keys: DataClient, text: string): bigint {
-  if (keys.mode === 'raw') throw new FlagConflictError('--at is only supported for transactional keys')
+function parseAtFlag(client: DataClient, text: string): bigint {
+  if (client.mode === 'raw') throw new FlagConflictError('--at is only supported for transactional keys')
   return parseTimestampFlag(text)
 }

@@ -45,11 +45,11 @@ const minOtherStores = 2
 /** Evicts the leaders from a store before it is stopped, and waits for it to recover. */
 export class StoreDrainer {
   readonly #deps: StoreDrainerDeps
-  readonly #drains: StoreDrainClient
+  readonly #drainClient: StoreDrainClient
 
   constructor(deps: StoreDrainerDeps) {
     this.#deps = deps
-    this.#drains = new StoreDrainClient(deps.pd)
+    this.#drainClient = new StoreDrainClient(deps.pd)
   }
 
   /**
@@ -57,7 +57,7 @@ export class StoreDrainer {
    * @throws UnknownStoreError, and any `PdHttpClient` error
    */
   async findStore(idOrAddress: string): Promise<PdStore> {
-    const stores = await this.#stores()
+    const stores = await this.#listStores()
     const found = stores.find(({ store }) => String(store.id) === idOrAddress || store.address === idOrAddress)
     if (found === undefined) throw new UnknownStoreError(idOrAddress, stores)
     return found
@@ -72,22 +72,24 @@ export class StoreDrainer {
     const { id, state_name } = target.store
     if (state_name !== 'Up')
       throw new UndrainableStoreError(`store ${id} is ${state_name}: only a running store can be drained`)
-    const otherCount = (await this.#stores()).filter(({ store }) => store.id !== id && store.state_name === 'Up').length
+    const otherCount = (await this.#listStores()).filter(
+      ({ store }) => store.id !== id && store.state_name === 'Up',
+    ).length
     if (otherCount < minOtherStores) {
       const others = otherCount === 0 ? 'no other store is' : 'only one other store is'
       throw new UndrainableStoreError(
         `${others} running: regions would lose quorum without store ${id}. Start more stores first`,
       )
     }
-    if (getStoreDrain(target) === undefined && (await this.#drains.isEvicted(id))) return 'already-evicted'
-    await this.#drains.begin(target, durationSeconds, Math.floor(this.#deps.clock.unixMs() / 1000))
+    if (getStoreDrain(target) === undefined && (await this.#drainClient.isEvicted(id))) return 'already-evicted'
+    await this.#drainClient.begin(target, durationSeconds, Math.floor(this.#deps.clock.unixMs() / 1000))
     return 'drained'
   }
 
   /** Ends the drain. Returns false if the store was not drained. */
   async end({ store }: PdStore): Promise<boolean> {
-    if (getStoreDrain(await this.#store(store.id)) === undefined) return false
-    await this.#drains.end(store.id)
+    if (getStoreDrain(await this.#getStore(store.id)) === undefined) return false
+    await this.#drainClient.end(store.id)
     return true
   }
 
@@ -97,11 +99,11 @@ export class StoreDrainer {
    */
   async awaitStoppable({ store: { id, start_timestamp } }: PdStore, timeoutMs: number): Promise<void> {
     await this.#pollUntil(`store ${id} cannot be stopped yet`, timeoutMs, async () => {
-      const { store, status } = await this.#store(id)
+      const { store, status } = await this.#getStore(id)
       if (store.start_timestamp !== start_timestamp)
         throw new DrainWaitError(`store ${id} restarted in the meantime, so it is no longer drained`)
       if (status.leader_count) return `${pluralize(status.leader_count, 'leader')} left`
-      const upStores = (await this.#stores())
+      const upStores = (await this.#listStores())
         .filter(({ store }) => store.state_name === 'Up')
         .map(({ store }) => store.id)
       const atRisk = regionsAtRisk(await this.#listRegionsOnStore(id), id, new Set(upStores))
@@ -118,24 +120,26 @@ export class StoreDrainer {
    */
   async awaitRecovered({ store: { id } }: PdStore, timeoutMs: number): Promise<void> {
     await this.#pollUntil(`store ${id} is not back yet`, timeoutMs, async () => {
-      const found = await this.#store(id)
-      const drain = getStoreDrain(found)
+      const storeInfo = await this.#getStore(id)
+      const drain = getStoreDrain(storeInfo)
       if (drain !== undefined) {
-        if (drain.startTimestamp === (found.store.start_timestamp ?? 0)) return 'it has not restarted yet'
+        if (drain.startTimestamp === (storeInfo.store.start_timestamp ?? 0)) return 'it has not restarted yet'
         // A StrataKV store ends its own drain after a restart. A TiKV store does not, so end it here.
-        await this.#drains.end(id)
+        await this.#drainClient.end(id)
       }
-      if (found.store.state_name !== 'Up') return `it is ${found.store.state_name}`
-      const behind = regionsWithLaggingPeer(await this.#listRegionsOnStore(id), id)
-      return behind.length === 0 ? undefined : `${pluralize(behind.length, 'replica')} still catching up`
+      if (storeInfo.store.state_name !== 'Up') return `it is ${storeInfo.store.state_name}`
+      const laggingRegions = regionsWithLaggingPeer(await this.#listRegionsOnStore(id), id)
+      return laggingRegions.length === 0
+        ? undefined
+        : `${pluralize(laggingRegions.length, 'replica')} still catching up`
     })
   }
 
-  async #stores(): Promise<readonly PdStore[]> {
+  async #listStores(): Promise<readonly PdStore[]> {
     return (await this.#deps.pd.get<PdStores>('/stores')).stores ?? []
   }
 
-  #store(id: number): Promise<PdStore> {
+  #getStore(id: number): Promise<PdStore> {
     return this.#deps.pd.get<PdStore>(`/store/${id}`)
   }
 

@@ -6,7 +6,7 @@ const maxBufferedChars = 64 * 1024
  */
 export class BufferedOutput {
   readonly #stream: NodeJS.WritableStream
-  #text = ''
+  #buffer = ''
   #isClosed = false
 
   constructor(stream: NodeJS.WritableStream) {
@@ -21,13 +21,13 @@ export class BufferedOutput {
   }
 
   async write(text: string): Promise<void> {
-    this.#text += text
-    if (this.#text.length >= maxBufferedChars) await this.flush()
+    this.#buffer += text
+    if (this.#buffer.length >= maxBufferedChars) await this.flush()
   }
 
   async flush(): Promise<void> {
-    const text = this.#text
-    this.#text = ''
+    const text = this.#buffer
+    this.#buffer = ''
     if (text === '' || this.#isClosed) return
     await new Promise<void>((resolve) => {
       this.#stream.write(text, (error) => {

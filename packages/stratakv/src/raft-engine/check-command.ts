@@ -31,7 +31,8 @@ function formatCheckReport({
   findings,
   holes,
 }: LogCheckReport): string {
-  const countBySeverity = (wanted: string) => findings.filter(({ severity }) => severity === wanted).length
+  const countBySeverity = (targetSeverity: string) =>
+    findings.filter(({ severity }) => severity === targetSeverity).length
   const [errors, warnings] = [countBySeverity('error'), countBySeverity('warning')]
   const lines = [
     `${pluralize(fileCount, 'file')}, ${formatMebibytes(totalBytes)}, ${pluralize(batchCount, 'batch', 'batches')}, ${pluralize(entryCount, 'entry', 'entries')}, ${pluralize(regionCount, 'region')}`,

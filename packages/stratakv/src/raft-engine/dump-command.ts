@@ -69,9 +69,9 @@ function formatItem(record: Exclude<DumpRecord, { type: 'file' }>): string {
     case 'entries': {
       const { regionId, firstIndex, count, bytes, compression, payloads = [] } = record
       const compressionSuffix = compression === 'none' ? '' : `, ${compression}`
-      const span = count === 1 ? `entry ${firstIndex}` : `entries ${firstIndex} to ${firstIndex + count - 1}`
+      const indexRange = count === 1 ? `entry ${firstIndex}` : `entries ${firstIndex} to ${firstIndex + count - 1}`
       const hex = payloads.map((payload) => ` ${toLowerHex(payload)}`).join('')
-      return `region ${regionId}: ${span}, ${pluralize(bytes, 'byte')}${compressionSuffix}${hex}`
+      return `region ${regionId}: ${indexRange}, ${pluralize(bytes, 'byte')}${compressionSuffix}${hex}`
     }
     case 'clean':
       return `region ${record.regionId}: clean`

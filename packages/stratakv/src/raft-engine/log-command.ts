@@ -29,9 +29,9 @@ export async function runOnLog(
   flags: LogFlags,
   work: (deps: LogToolDeps, options: LogToolOptions) => Promise<number>,
 ): Promise<void> {
-  const line = new ProgressLine(process.stderr, systemClock())
-  const abort = new AbortController()
-  const interrupt = () => abort.abort()
+  const progressLine = new ProgressLine(process.stderr, systemClock())
+  const abortController = new AbortController()
+  const interrupt = () => abortController.abort()
   const signals = ['SIGINT', 'SIGTERM'] as const
   for (const name of signals) process.once(name, interrupt)
   try {
@@ -39,15 +39,15 @@ export async function runOnLog(
       { fileSystem: createNodeFileSystem() },
       {
         paths: flags.spillDir === undefined ? [path] : [path, flags.spillDir],
-        onProgress: (progress) => line.show(formatProgress(progress)),
-        signal: abort.signal,
+        onProgress: (progress) => progressLine.show(formatProgress(progress)),
+        signal: abortController.signal,
       },
     )
-    line.end()
+    progressLine.end()
   } catch (error) {
-    line.end()
-    process.exitCode = abort.signal.aborted ? logExitCodes.interrupted : logExitCodes.failed
-    printFailure(path, flags, abort.signal.aborted ? 'interrupted' : error)
+    progressLine.end()
+    process.exitCode = abortController.signal.aborted ? logExitCodes.interrupted : logExitCodes.failed
+    printFailure(path, flags, abortController.signal.aborted ? 'interrupted' : error)
   } finally {
     for (const name of signals) process.off(name, interrupt)
   }

@@ -5,7 +5,7 @@ import {
   checkStressOptions,
   type StressOptions,
   type StressReport,
-  type StressRoleStats,
+  type StressWorkerStats,
   stressRaftLog,
 } from '@stratakv/raft-engine/tools'
 import { parseDuration, parseSize } from '@stratakv/server'
@@ -83,28 +83,28 @@ function runStress(directory: string, flags: StressFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
     const fileSystem = createNodeFileSystem()
     const clock = systemClock()
-    const stress = parseStressOptions(flags)
-    checkStressOptions(stress)
+    const stressOptions = parseStressOptions(flags)
+    checkStressOptions(stressOptions)
     const engineOptions = parseEngineOptions(flags)
     if (flags.reuseData !== true && (await containsLog(fileSystem, directory))) throw new LogExistsError(directory)
     await fileSystem.createDirectory(directory)
     const engine = await openRaftEngine({ fileSystem, clock }, { directory, ...engineOptions })
-    const line = new ProgressLine(process.stderr, clock)
+    const progress = new ProgressLine(process.stderr, clock)
     try {
       const random = flags.seed === undefined ? systemRandom() : seededRandom(getIntegerFlag(flags, 'seed'))
       const report = await stressRaftLog(
         { engine, clock, random },
         {
-          ...stress,
+          ...stressOptions,
           signal,
           onProgress: ({ elapsedMs, batchCount }) =>
-            line.show(`${(elapsedMs / 1000).toFixed(0)} s: ${pluralize(batchCount, 'batch', 'batches')}`),
+            progress.show(`${(elapsedMs / 1000).toFixed(0)} s: ${pluralize(batchCount, 'batch', 'batches')}`),
         },
       )
-      line.end()
+      progress.end()
       process.stdout.write(flags.json ? `${JSON.stringify({ directory, ...report })}\n` : formatStressReport(report))
     } finally {
-      line.end()
+      progress.end()
       await engine.close()
     }
   })
@@ -193,7 +193,7 @@ function formatStressReport({ elapsedMs, write, read, payloadBytes, writtenBytes
   return `${lines.join('\n')}\n`
 }
 
-function formatRoleStats(role: string, unit: string, { latency, perSecond, fairness }: StressRoleStats): string[] {
+function formatRoleStats(role: string, unit: string, { latency, perSecond, fairness }: StressWorkerStats): string[] {
   const { minUs, avgUs, p50Us, p90Us, p95Us, p99Us, p999Us, maxUs } = latency
   const latenciesUs = Object.entries({
     min: minUs,

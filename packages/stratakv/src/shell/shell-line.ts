@@ -22,17 +22,17 @@ export interface PartialWord {
   readonly kind: 'command' | 'key'
   readonly text: string
   /** The word as it was typed, with its quotes. */
-  readonly typed: string
+  readonly rawText: string
 }
 
 export function parsePartialWord(line: string): PartialWord {
   const words = splitWords(line)
   const last = words.at(-1)
-  const typed = last === undefined ? '' : line.slice(last.start)
-  const isQuoted = /^["']/.test(typed)
+  const rawText = last === undefined ? '' : line.slice(last.start)
+  const isQuoted = /^["']/.test(rawText)
   const isNewWord = last === undefined || (!isQuoted && /\s$/.test(line))
-  if (isNewWord) return { kind: last === undefined ? 'command' : 'key', text: '', typed: '' }
-  return { kind: words.length === 1 ? 'command' : 'key', text: last.text, typed }
+  if (isNewWord) return { kind: last === undefined ? 'command' : 'key', text: '', rawText: '' }
+  return { kind: words.length === 1 ? 'command' : 'key', text: last.text, rawText }
 }
 
 /** Quotes `text` so that {@link splitWords} parses it as one word. */

@@ -44,7 +44,7 @@ export class Shell {
   async run(): Promise<number> {
     const { input, output } = this.#deps
     const { isInteractive, historyFile } = this.#options
-    const lines = createInterface({
+    const readline = createInterface({
       input,
       ...(isInteractive
         ? {
@@ -56,25 +56,25 @@ export class Shell {
           }
         : {}),
     })
-    if (isInteractive) lines.on('history', (newestFirst: string[]) => saveHistory(historyFile, newestFirst))
+    if (isInteractive) readline.on('history', (newestFirst: string[]) => saveHistory(historyFile, newestFirst))
     const prompt = () => {
-      lines.setPrompt(`${this.#dataClient.mode}> `)
-      if (isInteractive) lines.prompt()
+      readline.setPrompt(`${this.#dataClient.mode}> `)
+      if (isInteractive) readline.prompt()
     }
     prompt()
-    for await (const line of lines) {
+    for await (const line of readline) {
       await this.#execute(splitWords(line).map(({ text }) => text))
       if (this.#isExiting) break
       prompt()
     }
-    lines.close()
+    readline.close()
     return this.#failureCount
   }
 
   async #execute(words: readonly string[]): Promise<void> {
     if (words.length === 0 || words[0]!.startsWith('#')) return
     try {
-      await this.#commands().parseAsync([...words], { from: 'user' })
+      await this.#buildParser().parseAsync([...words], { from: 'user' })
     } catch (error) {
       // Commander has already printed its error. It also throws after printing help.
       if (error instanceof CommanderError) {
@@ -91,7 +91,7 @@ export class Shell {
    * Builds the command parser. It is rebuilt for each line, because commander would retain the flags of the previous
    * line.
    */
-  #commands(): Command {
+  #buildParser(): Command {
     const { output, errors, client } = this.#deps
     const switchTo = (mode: KeyMode, description: string) =>
       new Command(mode).description(description).action(() => {
@@ -114,7 +114,10 @@ export class Shell {
       command
         .exitOverride()
         .configureOutput({ writeOut: (text) => output.write(text), writeErr: (text) => errors.write(text) })
-        .configureHelp({ commandUsage: (used) => (used === shell ? 'COMMAND' : `${used.name()} ${used.usage()}`) })
+        .configureHelp({
+          commandUsage: (helpTarget) =>
+            helpTarget === shell ? 'COMMAND' : `${helpTarget.name()} ${helpTarget.usage()}`,
+        })
     }
     for (const command of commands) shell.addCommand(command)
     return shell
@@ -122,19 +125,19 @@ export class Shell {
 
   /** Returns the completions for the last word, and that word. */
   async #complete(line: string): Promise<[string[], string]> {
-    const { kind, text, typed } = parsePartialWord(line)
-    const names = [...this.#commands().commands.map((command) => command.name()), 'help']
-    if (kind === 'command') return [names.filter((name) => name.startsWith(text)).map((name) => `${name} `), typed]
+    const { kind, text, rawText } = parsePartialWord(line)
+    const names = [...this.#buildParser().commands.map((command) => command.name()), 'help']
+    if (kind === 'command') return [names.filter((name) => name.startsWith(text)).map((name) => `${name} `), rawText]
     try {
       const prefix = fromEscapedText(text)
       const scanOptions = { limit: maxCompletions, reverse: false, keysOnly: true }
-      const found: string[] = []
+      const completions: string[] = []
       for await (const { key } of this.#dataClient.scan({ prefix }, scanOptions))
-        found.push(`${quoteWord(toEscapedText(key))} `)
-      return [found, typed]
+        completions.push(`${quoteWord(toEscapedText(key))} `)
+      return [completions, rawText]
     } catch {
       // An incomplete escape sequence or an unreachable cluster yields no completions.
-      return [[], typed]
+      return [[], rawText]
     }
   }
 }

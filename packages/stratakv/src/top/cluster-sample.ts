@@ -53,16 +53,16 @@ export interface SampleDeps {
 
 /** Per-store request timeout. A store that times out is shown without metrics. */
 const requestTimeoutMs = 3000
-const maxRegionCount = 50
+const maxHotRegionCount = 50
 
 /** Queries PD and all stores. @throws PdHttpUnreachableError, PdHttpStatusError */
 export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?: AbortSignal): Promise<ClusterSample> {
-  const [stores, written, read] = await Promise.all([
+  const [stores, writeFlow, readFlow] = await Promise.all([
     pd.get<PdStores>('/stores', signal),
-    pd.get<PdFlowRegions>(`/regions/writeflow?limit=${maxRegionCount}`, signal),
-    pd.get<PdFlowRegions>(`/regions/readflow?limit=${maxRegionCount}`, signal),
+    pd.get<PdFlowRegions>(`/regions/writeflow?limit=${maxHotRegionCount}`, signal),
+    pd.get<PdFlowRegions>(`/regions/readflow?limit=${maxHotRegionCount}`, signal),
   ])
-  const samples = await Promise.all(
+  const storeSamples = await Promise.all(
     (stores.stores ?? []).map(async ({ store, status }): Promise<StoreSample> => {
       return {
         id: store.id,
@@ -75,7 +75,7 @@ export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?
       }
     }),
   )
-  const byId = new Map([...(written.regions ?? []), ...(read.regions ?? [])].map((region) => [region.id, region]))
+  const byId = new Map([...(writeFlow.regions ?? []), ...(readFlow.regions ?? [])].map((region) => [region.id, region]))
   const regions = [...byId.values()].map((region) => ({
     id: region.id,
     storeId: region.leader?.store_id ?? 0,
@@ -83,7 +83,7 @@ export async function sampleCluster({ clock, pd, security }: SampleDeps, signal?
     writtenBytes: region.written_bytes ?? 0,
     readBytes: region.read_bytes ?? 0,
   }))
-  return { takenAt: clock.now(), stores: samples, regions }
+  return { takenAt: clock.now(), stores: storeSamples, regions }
 }
 
 async function fetchMetrics(

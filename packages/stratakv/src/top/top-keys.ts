@@ -11,10 +11,10 @@ export const topHelp = 'Tab or 1 2 3: stores, commands, regions   < >: sort by a
  */
 export function parseKeys(text: string): string[] {
   const keys: string[] = []
-  for (let at = 0; at < text.length; ) {
-    const length = text.startsWith('\u001b[', at) ? 3 : 1
-    keys.push(text.slice(at, at + length))
-    at += length
+  for (let offset = 0; offset < text.length; ) {
+    const length = text.startsWith('\u001b[', offset) ? 3 : 1
+    keys.push(text.slice(offset, offset + length))
+    offset += length
   }
   return keys
 }

@@ -95,9 +95,9 @@ export function renderTop(
   const errorLines = stores.flatMap(({ id, metricsError }) =>
     metricsError === undefined ? [] : [`no metrics from store ${id}: ${metricsError}`],
   )
-  const head = [summary, ...errorLines, '']
+  const headerLines = [summary, ...errorLines, '']
   const rows = renderSelectedTable(view, selection, size.width)
-  return [...head, ...rows].slice(0, size.height).map((line) => line.slice(0, size.width).trimEnd())
+  return [...headerLines, ...rows].slice(0, size.height).map((line) => line.slice(0, size.width).trimEnd())
 }
 
 function renderSelectedTable(view: TopView, { table, column }: TopSelection, width: number): string[] {
@@ -113,23 +113,28 @@ function renderSelectedTable(view: TopView, { table, column }: TopSelection, wid
 function renderTable<Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],
-  sortedBy: number,
+  sortColumn: number,
   width: number,
 ): string[] {
-  const { sortKey } = columns[sortedBy]!
+  const { sortKey } = columns[sortColumn]!
   const sorted = [...rows].sort((left, right) => compare(sortKey(left), sortKey(right)))
-  const cells = columns.map(({ title, format }, at) => [at === sortedBy ? `${title}↓` : title, ...sorted.map(format)])
+  const cells = columns.map(({ title, format }, index) => [
+    index === sortColumn ? `${title}↓` : title,
+    ...sorted.map(format),
+  ])
   const widths = cells.map((column) => Math.max(...column.map((cell) => cell.length)))
-  let remainingWidth = width - widths[0]! - (sortedBy === 0 ? 0 : widths[sortedBy]! + gap.length)
-  const visibleColumns = columns.flatMap((_, at) => {
-    if (at === 0 || at === sortedBy) return [at]
-    remainingWidth -= widths[at]! + gap.length
-    return remainingWidth >= 0 ? [at] : []
+  let remainingWidth = width - widths[0]! - (sortColumn === 0 ? 0 : widths[sortColumn]! + columnGap.length)
+  const visibleColumns = columns.flatMap((_, index) => {
+    if (index === 0 || index === sortColumn) return [index]
+    remainingWidth -= widths[index]! + columnGap.length
+    return remainingWidth >= 0 ? [index] : []
   })
-  return cells[0]!.map((_, line) => visibleColumns.map((at) => cells[at]![line]!.padEnd(widths[at]!)).join(gap))
+  return cells[0]!.map((_, line) =>
+    visibleColumns.map((index) => cells[index]![line]!.padEnd(widths[index]!)).join(columnGap),
+  )
 }
 
-const gap = '  '
+const columnGap = '  '
 
 function compare(left: number | string, right: number | string): number {
   if (typeof left === 'number' && typeof right === 'number') return right - left

@@ -47,27 +47,27 @@ const durationMetric = 'tikv_grpc_msg_duration_seconds'
 /** Computes the activity between two samples of the same cluster. */
 export function computeTopView(before: ClusterSample, after: ClusterSample): TopView {
   const seconds = (after.takenAt - before.takenAt) / 1000
-  const earlier = new Map(before.stores.map((store) => [store.id, store]))
-  const deltasByStore = after.stores.map((store) => computeDeltas(earlier.get(store.id), store))
-  const all = deltasByStore.flatMap((deltas) => deltas ?? [])
+  const previousStores = new Map(before.stores.map((store) => [store.id, store]))
+  const deltasByStore = after.stores.map((store) => computeDeltas(previousStores.get(store.id), store))
+  const allDeltas = deltasByStore.flatMap((deltas) => deltas ?? [])
   const types = new Set(
-    all.filter(({ name }) => name === `${durationMetric}_count`).map(({ labels }) => labels.type ?? ''),
+    allDeltas.filter(({ name }) => name === `${durationMetric}_count`).map(({ labels }) => labels.type ?? ''),
   )
   const commands = [...types]
     .map((type) => ({
       type,
       ...commandStats(
-        all.filter(({ labels }) => labels.type === type),
+        allDeltas.filter(({ labels }) => labels.type === type),
         seconds,
       ),
     }))
     .map(({ commandsPerSecond: perSecond, ...rest }) => ({ perSecond, ...rest }))
     .filter(({ perSecond }) => perSecond > 0)
-  const stores = after.stores.map((store, at) => storeRow(store, deltasByStore[at], seconds))
+  const stores = after.stores.map((store, index) => storeRow(store, deltasByStore[index], seconds))
   return {
     seconds,
-    ...commandStats(all, seconds),
-    failuresPerSecond: sumOf(all, 'tikv_grpc_msg_fail_total') / seconds,
+    ...commandStats(allDeltas, seconds),
+    failuresPerSecond: sumOf(allDeltas, 'tikv_grpc_msg_fail_total') / seconds,
     waitingCount: stores.reduce((sum, { waitingCount = 0 }) => sum + waitingCount, 0),
     ...{ stores, commands, regions: after.regions },
   }
@@ -79,11 +79,11 @@ function storeRow(
   seconds: number,
 ): StoreRow {
   if (typeof metrics === 'string') return { ...store, metricsError: metrics }
-  const waiting = metrics.filter(({ name }) => name === 'tikv_lock_manager_wait_table_status')
+  const waitTableSamples = metrics.filter(({ name }) => name === 'tikv_lock_manager_wait_table_status')
   const writeLimitBytesPerSecond = sumOf(metrics, 'tikv_scheduler_throttle_flow')
   const gauges = {
     ...store,
-    waitingCount: waiting.find(({ labels }) => labels.type === 'txns')?.value ?? 0,
+    waitingCount: waitTableSamples.find(({ labels }) => labels.type === 'txns')?.value ?? 0,
     ...(writeLimitBytesPerSecond > 0 ? { writeLimitBytesPerSecond } : {}),
   }
   if (deltas === undefined) return gauges

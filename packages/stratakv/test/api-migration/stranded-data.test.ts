@@ -74,7 +74,7 @@ it.each<[string, () => Promise<unknown>]>([
   const { migration, settle } = fixture
   await settle(write())
   await expect(settle(migration.begin())).rejects.toThrow('cannot migrate key')
-  expect((await migration.readView()).state.phase).toBe('none')
+  expect((await migration.readStatus()).state.phase).toBe('none')
 })
 
 it('waits for a transaction that was admitted before the migration', async () => {

@@ -1,5 +1,5 @@
 // @ts-expect-error: the build script is plain JavaScript without types.
-import { bundleCommand as bundleUntyped } from '../../bundle.mjs'
+import { bundleCli as bundleUntyped } from '../../bundle.mjs'
 
 /** Bundles the CLI from the current sources and resolves to its path, so that tests need no build. */
-export const bundleCommand: () => Promise<string> = bundleUntyped
+export const bundleCli: () => Promise<string> = bundleUntyped

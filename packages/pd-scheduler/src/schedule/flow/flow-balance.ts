@@ -32,7 +32,7 @@ export interface FlowBalanceOptions {
    */
   readonly maxRatio: number
   /** Like `maxRatio`, for the secondary dimension. */
-  readonly maxSecondRatio: number
+  readonly maxSecondaryRatio: number
   readonly minHotDegree: number
   /** Maximum number of regions considered per store, hottest first. */
   readonly maxRegionCount: number
@@ -91,7 +91,7 @@ export function balanceFlow(
         const isWithinRatio = (dimension: FlowDimension, max: number) =>
           to[dimension] + flow[dimension] <= from[dimension] * max
         if (!isWithinRatio(primary, options.maxRatio)) return false
-        return flow[secondary] < options.minFlow[secondary] || isWithinRatio(secondary, options.maxSecondRatio)
+        return flow[secondary] < options.minFlow[secondary] || isWithinRatio(secondary, options.maxSecondaryRatio)
       }
       const [target] = findTargets(view, state, source, role)
         .filter((store) => isTarget(store) && improvesBalance(store))

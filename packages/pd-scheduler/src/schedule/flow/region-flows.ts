@@ -153,9 +153,10 @@ export class RegionFlows implements FlowStats {
     entry.keys = 0
     entry.seconds = 0
     const [minFlow, total] = [minHotFlows[entry.kind], this.#totals[entry.kind]]
-    const share = hotRatio / Math.max(1, this.#regionCount())
-    const exceedsThreshold = (measure: keyof Flow) =>
-      measured[measure] >= Math.max(minFlow[measure], (total[measure] + entry.flow[measure]) * share)
+    const thresholdFraction = hotRatio / Math.max(1, this.#regionCount())
+    const exceedsThreshold = (dimension: keyof Flow) =>
+      measured[dimension] >=
+      Math.max(minFlow[dimension], (total[dimension] + entry.flow[dimension]) * thresholdFraction)
     const isHot = exceedsThreshold('bytes') || exceedsThreshold('keys')
     entry.coldCount = isHot ? 0 : entry.coldCount + 1
     if (isHot) entry.hotDegree++

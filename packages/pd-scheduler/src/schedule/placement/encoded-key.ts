@@ -6,11 +6,11 @@ const groupBytes = 8
  * of padding bytes. Trailing bytes after the last group are allowed.
  */
 export function checkMemcomparable(key: Uint8Array): string | undefined {
-  for (let at = 0; ; at += groupBytes + 1) {
-    const marker = key[at + groupBytes]
+  for (let offset = 0; ; offset += groupBytes + 1) {
+    const marker = key[offset + groupBytes]
     if (marker === undefined) return 'insufficient bytes to decode value'
     const paddingCount = 0xff - marker
-    const padding = key.subarray(at + groupBytes - paddingCount, at + groupBytes)
+    const padding = key.subarray(offset + groupBytes - paddingCount, offset + groupBytes)
     if (paddingCount > groupBytes || padding.some((byte) => byte !== 0)) return 'invalid padding or marker byte'
     if (paddingCount > 0) return undefined
   }

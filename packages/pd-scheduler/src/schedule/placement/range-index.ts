@@ -45,17 +45,17 @@ export class RangeIndex<T> {
 
   /** The items whose ranges contain all of `range`. `undefined` if `range` crosses a boundary. */
   covering({ startKey, endKey }: RegionRange): readonly T[] | undefined {
-    const at = findSegmentIndex(this.#segments, startKey)
-    const next = this.#segments[at + 1]
+    const index = findSegmentIndex(this.#segments, startKey)
+    const next = this.#segments[index + 1]
     if (next !== undefined && isBefore(next.startKey, endKey)) return undefined
-    return this.#segments[at]?.items ?? []
+    return this.#segments[index]?.items ?? []
   }
 
   /** The boundaries inside `range`, in key order, excluding its start key. */
   boundaries({ startKey, endKey }: RegionRange): Uint8Array[] {
     const found: Uint8Array[] = []
-    for (let at = findSegmentIndex(this.#segments, startKey) + 1; at < this.#segments.length; at++) {
-      const boundary = this.#segments[at]!.startKey
+    for (let index = findSegmentIndex(this.#segments, startKey) + 1; index < this.#segments.length; index++) {
+      const boundary = this.#segments[index]!.startKey
       if (!isBefore(boundary, endKey)) break
       found.push(boundary)
     }

@@ -63,8 +63,8 @@ export function isRuleSatisfied({ rule, peers, peersWithWrongRole }: RuleFit): b
 
 /** True when `left` is at least as good as `right`. */
 export function isAtLeastAsGood({ score: left }: RegionFit, { score: right }: RegionFit): boolean {
-  const at = left.findIndex((value, index) => value !== right[index])
-  return at < 0 || left[at]! > right[at]!
+  const firstDifference = left.findIndex((value, index) => value !== right[index])
+  return firstDifference < 0 || left[firstDifference]! > right[firstDifference]!
 }
 
 function bestFit(
@@ -81,7 +81,7 @@ function bestFit(
   let best: RegionFit | undefined
   const isPerfect = () => best !== undefined && !needsIsolation && best.score.every((value) => value === 0)
 
-  const choose = (chosen: readonly (readonly FitPeer[])[], unassigned: readonly FitPeer[]): void => {
+  const assignNextRule = (chosen: readonly (readonly FitPeer[])[], unassigned: readonly FitPeer[]): void => {
     const rule = rules[chosen.length]
     if (rule === undefined) {
       const fit = buildRegionFit(chosen, unassigned, rules, leaderId)
@@ -94,14 +94,14 @@ function bestFit(
     const hasRightRole = ({ peer }: FitPeer) => hasRole(rule, peer, leaderId)
     const candidates = [...allowed.filter(hasRightRole), ...allowed.filter((each) => !hasRightRole(each))]
     for (const subset of subsets(candidates, Math.min(rule.count, candidates.length))) {
-      choose(
+      assignNextRule(
         [...chosen, subset],
         unassigned.filter((each) => !subset.includes(each)),
       )
       if (isPerfect()) return
     }
   }
-  choose([], sorted)
+  assignNextRule([], sorted)
   return best!
 }
 
@@ -115,12 +115,12 @@ function buildRegionFit(
     const peers = chosen[at]!.map(({ peer }) => peer)
     return { rule, peers, peersWithWrongRole: peers.filter((peer) => !hasRole(rule, peer, leaderId)) }
   })
-  const all = chosen.flat()
+  const assignedPeers = chosen.flat()
   const score = [
     -fits.reduce((sum, { rule, peers }) => sum + rule.count - peers.length, 0),
-    -all.filter(({ needsReplacement }) => needsReplacement).length,
+    -assignedPeers.filter(({ needsReplacement }) => needsReplacement).length,
     -fits.reduce((sum, { peersWithWrongRole }) => sum + peersWithWrongRole.length, 0),
-    -all.filter((each) => !each.isHealthy).length,
+    -assignedPeers.filter((each) => !each.isHealthy).length,
     ...rules.map(({ locationLabels }, at) => isolationScore(chosen[at]!, locationLabels)),
   ]
   return { fits, orphanPeers: orphanPeers.map(({ peer }) => peer), score }

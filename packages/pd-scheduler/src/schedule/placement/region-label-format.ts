@@ -64,8 +64,8 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
     }
     return { key, value, ttl: String(ttl), startedAtMs, expiresAtMs: startedAtMs + ttlMs }
   })
-  const valid = parsed.filter(({ expiresAtMs }) => expiresAtMs >= unixMs)
-  if (valid.length === 0) return reject('region label with expired ttl')
+  const unexpired = parsed.filter(({ expiresAtMs }) => expiresAtMs >= unixMs)
+  if (unexpired.length === 0) return reject('region label with expired ttl')
   if (type !== 'key-range') return reject(`invalid rule type: ${type ?? ''}`)
   if (!Array.isArray(data) || data.length === 0) return reject('no key ranges')
   const ranges = data.map((range: Partial<ReturnType<typeof rangeJson>> | null): RegionRange => {
@@ -73,7 +73,7 @@ export function readRegionLabelRule(json: unknown, unixMs: number): RegionLabelR
     if (typeof range.end_key !== 'string') return reject('invalid endKey type')
     return readRange(range.start_key, range.end_key) ?? reject('endKey should be greater than startKey')
   })
-  return { id, index, labels: valid, ranges }
+  return { id, index, labels: unexpired, ranges }
 }
 
 /** Formats a time in Go's `time.UnixDate` layout: `Wed Dec  3 12:00:00 UTC 2026`. */

@@ -140,7 +140,7 @@ export class RegionLabeler implements RegionLabels {
     this.#rules = new Map(rules.map((rule) => [rule.id, rule]))
     this.#validUntilMs = rules
       .flatMap(({ labels }) => labels)
-      .reduce((first, { expiresAtMs }) => Math.min(first, expiresAtMs), Number.POSITIVE_INFINITY)
+      .reduce((earliest, { expiresAtMs }) => Math.min(earliest, expiresAtMs), Number.POSITIVE_INFINITY)
     return new RangeIndex(rules.flatMap((rule) => rule.ranges.map((range) => ({ range, item: rule }))))
   }
 }

@@ -44,7 +44,7 @@ export function withoutBundles(set: RuleSet, isRemoved: (groupId: string) => boo
 export function withBundles(set: RuleSet, bundles: readonly RuleBundle[]): RuleSet {
   const ids = new Set(bundles.map(({ group }) => group.id))
   return bundles.reduce(
-    (before, { group, rules }) => withRules(withGroup(before, group), rules),
+    (result, { group, rules }) => withRules(withGroup(result, group), rules),
     withoutBundles(set, (id) => ids.has(id)),
   )
 }

@@ -14,10 +14,10 @@ export class InvalidPlacementRuleError extends StrataError {
 /** A key in a request is not hex. */
 export class InvalidHexKeyError extends StrataError {
   readonly code = 'PD_INVALID_HEX_KEY'
-  readonly string: string
-  constructor(string: string) {
-    super(`decode string ${string} error`)
-    this.string = string
+  readonly text: string
+  constructor(text: string) {
+    super(`decode string ${text} error`)
+    this.text = text
   }
 }
 
@@ -145,11 +145,11 @@ export function readRange(start: string, end: string): RegionRange | undefined {
   return endKey.length > 0 && compareBytes(endKey, startKey) <= 0 ? undefined : { startKey, endKey }
 }
 
-function readHex(string: string): Uint8Array {
+function readHex(text: string): Uint8Array {
   try {
-    return fromHex(string)
+    return fromHex(text)
   } catch {
-    throw new InvalidHexKeyError(string)
+    throw new InvalidHexKeyError(text)
   }
 }
 

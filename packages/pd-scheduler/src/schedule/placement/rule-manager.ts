@@ -61,7 +61,7 @@ export class RuleManager {
    * The persisted rules. The default rule is included only if a user has changed one of its fields that does not mirror
    * an option.
    */
-  #saved: RuleSet
+  #persisted: RuleSet
   #isDefaultRemoved: boolean
   #effective: EffectiveRules | undefined
 
@@ -72,7 +72,7 @@ export class RuleManager {
     const rules = values.decodeAll(metadataKeys.placementRulePrefix, decodeRule)
     const groups = values.decodeAll(metadataKeys.ruleGroupPrefix, (json: RuleGroupJson) => readGroup(json))
     this.#isDefaultRemoved = rules.includes(undefined)
-    this.#saved = {
+    this.#persisted = {
       rules: new Map(rules.filter((rule) => rule !== undefined).map((rule) => [ruleKey(rule.groupId, rule.id), rule])),
       groups: new Map(groups.map((group) => [group.id, group])),
     }
@@ -136,7 +136,7 @@ export class RuleManager {
       changes.push({ key: metadataKeys.ruleGroup(id), value: group && encodeJson(groupJson(group)) })
     }
     if (changes.length > 0) await this.#deps.metadata.commit(changes)
-    this.#saved = { rules, groups: requested.groups }
+    this.#persisted = { rules, groups: requested.groups }
     this.#isDefaultRemoved = isDefaultRemoved
     this.#effective = undefined
     this.#deps.onChange(minStartKey(changed.flatMap((key) => [before.rules.get(key), rules.get(key)])))
@@ -178,12 +178,12 @@ export class RuleManager {
     const config = this.#deps.settings.current
     if (this.#effective?.config !== config) {
       const defaults = defaultRule(config)
-      const rules = new Map(this.#saved.rules)
+      const rules = new Map(this.#persisted.rules)
       const rule = { ...(rules.get(defaultKey) ?? defaults), ...mirroredFields(defaults) }
       // The options can change independently of the rules, even across a restart. Such a change must never make the
       // rules invalid, so a default rule with the role `leader` keeps a count of 1 regardless of `max-replicas`.
       if (!this.#isDefaultRemoved) rules.set(defaultKey, rule.role === 'leader' ? { ...rule, count: 1 } : rule)
-      const set = { rules, groups: this.#saved.groups }
+      const set = { rules, groups: this.#persisted.groups }
       const defaultOnly = { rules: new Map([[defaultKey, defaults]]), groups: new Map() }
       this.#effective = { config, set, index: new RuleIndex(config.enablePlacementRules ? set : defaultOnly) }
     }

@@ -33,17 +33,17 @@ export function sortedGroups(set: RuleSet): RuleGroup[] {
   const ids = new Set([...set.groups.keys(), ...[...set.rules.values()].map(({ groupId }) => groupId)])
   return [...ids]
     .map((id) => groupOf(set, id))
-    .sort((left, right) => left.index - right.index || compareText(left.id, right.id))
+    .sort((left, right) => left.index - right.index || compareStrings(left.id, right.id))
 }
 
 /** All rules in the order in which they apply. */
 export function sortedRules(set: RuleSet): PlacementRule[] {
-  const groupOrder = new Map(sortedGroups(set).map(({ id }, at) => [id, at]))
+  const groupOrder = new Map(sortedGroups(set).map(({ id }, position) => [id, position]))
   return [...set.rules.values()].sort(
     (left, right) =>
       groupOrder.get(left.groupId)! - groupOrder.get(right.groupId)! ||
       left.index - right.index ||
-      compareText(left.id, right.id),
+      compareStrings(left.id, right.id),
   )
 }
 
@@ -57,8 +57,8 @@ export class RuleIndex {
     this.#all = new RangeIndex(sortedRules(set).map((item) => ({ range: item, item })))
     const { segments } = this.#all
     if (segments.length === 0) throw new RuleCoverageError('no rule left')
-    const applied = segments.flatMap(({ startKey, items }, at) => {
-      const range: RegionRange = { startKey, endKey: segments[at + 1]?.startKey ?? new Uint8Array(0) }
+    const applied = segments.flatMap(({ startKey, items }, index) => {
+      const range: RegionRange = { startKey, endKey: segments[index + 1]?.startKey ?? new Uint8Array(0) }
       const rules = appliedRules(items, set)
       checkRules(rules, range)
       return rules.map((item) => ({ range, item }))
@@ -99,8 +99,8 @@ export class RuleIndex {
 function appliedRules(rules: readonly PlacementRule[], set: RuleSet): PlacementRule[] {
   let applied: PlacementRule[] = []
   let groupRules: PlacementRule[] = []
-  for (const [at, rule] of rules.entries()) {
-    const isFirstInGroup = at === 0 || rules[at - 1]!.groupId !== rule.groupId
+  for (const [index, rule] of rules.entries()) {
+    const isFirstInGroup = index === 0 || rules[index - 1]!.groupId !== rule.groupId
     if (isFirstInGroup) {
       applied = groupOf(set, rule.groupId).override ? [] : [...applied, ...groupRules]
       groupRules = []
@@ -122,6 +122,6 @@ function checkRules(rules: readonly PlacementRule[], { startKey, endKey }: Regio
   if (countOf('leader') + countOf('voter') < 1) reject('needs at least one leader or voter')
 }
 
-function compareText(left: string, right: string): number {
+function compareStrings(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0
 }

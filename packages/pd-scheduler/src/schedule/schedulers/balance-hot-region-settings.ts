@@ -52,22 +52,22 @@ const flagDefaults = { 'strict-picking-store': 'true', 'enable-for-tiflash': 'tr
 export function hotRegionSettings(input: SchedulerSettings): HotRegionSettings {
   const defaults = { ...numberDefaults, ...ignoredNumberDefaults, ...priorities, ...flagDefaults }
   for (const field of Object.keys(input)) if (!(field in defaults)) throw invalidSettingsError('config item not found')
-  const number = (field: keyof typeof numberDefaults | keyof typeof ignoredNumberDefaults): number => {
+  const parseNumber = (field: keyof typeof numberDefaults | keyof typeof ignoredNumberDefaults): number => {
     const value = input[field] ?? defaults[field]
     if (typeof value !== 'number' || !(value >= 0))
       throw invalidSettingsError(`${field} should be a non-negative number`)
     return value
   }
-  const flag = (field: keyof typeof flagDefaults): string => {
+  const parseFlag = (field: keyof typeof flagDefaults): string => {
     const value = String(input[field] ?? defaults[field])
     if (value !== 'true' && value !== 'false') throw invalidSettingsError(`${field} should be true or false`)
     return value
   }
   const json = {
-    ...mapFields(numberDefaults, (field) => number(field)),
-    ...mapFields(ignoredNumberDefaults, (field) => number(field)),
+    ...mapFields(numberDefaults, (field) => parseNumber(field)),
+    ...mapFields(ignoredNumberDefaults, (field) => parseNumber(field)),
     ...mapFields(priorities, (field) => parsePriorities(input[field], priorities[field])),
-    ...mapFields(flagDefaults, (field) => flag(field)),
+    ...mapFields(flagDefaults, (field) => parseFlag(field)),
   }
   const ratios = ['great-dec-ratio', 'minor-dec-ratio'] as const
   // With a ratio of 1 or more, the next operator could undo a move.
@@ -79,7 +79,7 @@ export function hotRegionSettings(input: SchedulerSettings): HotRegionSettings {
     targetTolerance: json['dst-tolerance-ratio'],
     isStrict: json['strict-picking-store'] === 'true',
     maxRatio: json['great-dec-ratio'],
-    maxSecondRatio: json['minor-dec-ratio'],
+    maxSecondaryRatio: json['minor-dec-ratio'],
     maxRegionCount: json['max-peer-number'],
   })
   return {

@@ -51,8 +51,8 @@ class HotRegionScheduler implements ClusterScheduler {
     for (const [id, at] of this.#movedAt) if (now - at >= cooldownMs) this.#movedAt.delete(id)
     const kinds: readonly FlowKind[] = randomFraction(random) < 0.5 ? ['write', 'read'] : ['read', 'write']
     for (const kind of kinds) {
-      const isReplicaFirst = kind === 'write' && randomFraction(random) < peerMoveProbability
-      for (const role of isReplicaFirst ? (['peer', 'leader'] as const) : (['leader', 'peer'] as const)) {
+      const isPeerFirst = kind === 'write' && randomFraction(random) < peerMoveProbability
+      for (const role of isPeerFirst ? (['peer', 'leader'] as const) : (['leader', 'peer'] as const)) {
         const found = this.#findMove(view, kind, role)
         if (found === undefined) continue
         this.#inflightMoves = [...this.#inflightMoves, found.move]

@@ -114,21 +114,21 @@ export class AdaptiveLeaderBalancer {
   #dequeue(view: ClusterView, freeSlots: number, started: readonly OperatorPlan[] = []): OperatorPlan[] {
     const plans: OperatorPlan[] = []
     const loads = new LeaderLoads(view)
-    const transfers = new Map<StoreId, number>()
-    const count = (source: StoreId, target: StoreId, cost: number) => {
+    const transferCounts = new Map<StoreId, number>()
+    const recordTransfer = (source: StoreId, target: StoreId, cost: number) => {
       loads.addTransfer(source, target, cost)
-      for (const id of [source, target]) transfers.set(id, (transfers.get(id) ?? 0) + 1)
+      for (const id of [source, target]) transferCounts.set(id, (transferCounts.get(id) ?? 0) + 1)
     }
-    for (const { state, leader } of started) count(state.leader!.storeId, leader!, loads.costOf(state))
+    for (const { state, leader } of started) recordTransfer(state.leader!.storeId, leader!, loads.costOf(state))
     const hasFreeSlot = (id: StoreId) =>
-      view.influence(id).leaderTransferCount + (transfers.get(id) ?? 0) < this.#window.count
+      view.influence(id).leaderTransferCount + (transferCounts.get(id) ?? 0) < this.#window.size
     for (const [target, queue] of this.#queues) {
       for (let transfer = queue.at(-1); transfer !== undefined && plans.length < freeSlots; transfer = queue.at(-1)) {
         if (!hasFreeSlot(target) || !hasFreeSlot(transfer.source)) break
         queue.pop()
         const plan = revalidateTransfer(transfer, view, loads, this.#ranges)
         if (plan === undefined) continue
-        count(transfer.source, target, loads.costOf(plan.state))
+        recordTransfer(transfer.source, target, loads.costOf(plan.state))
         plans.push(plan)
       }
       if (queue.length === 0) this.#queues.delete(target)
@@ -143,18 +143,18 @@ export class AdaptiveLeaderBalancer {
       const runningCount = view.stores.reduce((sum, { id }) => sum + view.influence(id).leaderTransferCount, 0) / 2
       return runningCount === 0 ? 'the leaders are balanced' : `the last ${runningCount} transfers are in flight`
     }
-    const waiting = `${pendingOperatorCount - startedCount} transfers pending`
-    const { slowStore, count } = this.#window
+    const pendingMessage = `${pendingOperatorCount - startedCount} transfers pending`
+    const { slowStore, size } = this.#window
     if (slowStore !== undefined)
-      return `${describeSlowStore(slowStore)}, so at most ${count} transfers run at a time; ${waiting}`
+      return `${describeSlowStore(slowStore)}, so at most ${size} transfers run at a time; ${pendingMessage}`
     if (this.#queues.size === 0 && startedCount === 0) {
-      return `${waiting}: found no healthy region whose leader can be transferred to a store with fewer leaders`
+      return `${pendingMessage}: found no healthy region whose leader can be transferred to a store with fewer leaders`
     }
-    return startedCount > 0 ? undefined : `each store runs at most ${count} transfers at a time; ${waiting}`
+    return startedCount > 0 ? undefined : `each store runs at most ${size} transfers at a time; ${pendingMessage}`
   }
 }
 
 function describeSlowStore({ storeId, metric, ms, baselineMs }: SlowStore): string {
-  const what = metric === 'proposeWaitMs' ? 'write wait is' : 'event loop delay is'
-  return `store ${storeId} has become slow (its ${what} ${Math.round(ms)} ms, usually ${Math.round(baselineMs)} ms)`
+  const metricPhrase = metric === 'proposeWaitMs' ? 'write wait is' : 'event loop delay is'
+  return `store ${storeId} has become slow (its ${metricPhrase} ${Math.round(ms)} ms, usually ${Math.round(baselineMs)} ms)`
 }

@@ -175,7 +175,7 @@ class Batch {
     const score = (store: StoreView, sign: 1 | -1) => {
       const current =
         this.#view.config.leaderSchedulePolicy === 'size' ? store.load.leaderSizeMiB : store.load.leaderCount
-      return (current + sign * (Math.abs(this.loads.estimatorFor(store) - current) + tolerance)) / leaderWeight(store)
+      return (current + sign * (Math.abs(this.loads.loadOf(store) - current) + tolerance)) / leaderWeight(store)
     }
     return score(source, -1) > score(target, 1)
   }

@@ -61,10 +61,10 @@ function grantLeaders(
     }
   }
   if (plans.length > 0) return { plans, pendingOperatorCount: plans.length, nextRunMs: idleIntervalMs }
-  const names = stores.map(({ id }) => id).join(', ')
+  const storeIdList = stores.map(({ id }) => id).join(', ')
   return {
     plans,
-    explanation: `no other leader can be transferred to store ${names} now`,
+    explanation: `no other leader can be transferred to store ${storeIdList} now`,
     pendingOperatorCount: 0,
     nextRunMs: idleIntervalMs,
   }

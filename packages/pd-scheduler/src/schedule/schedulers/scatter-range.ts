@@ -45,7 +45,9 @@ export const scatterRangeScheduler: SchedulerType = {
       plan(view, { random, freeSlots }) {
         inflightRegionIds = inflightRegionIds.filter((id) => view.hasOperator(id))
         if (inflightRegionIds.length > 0) return inFlightResult(inflightRegionIds.length)
-        const plans = new RangeBalancer(view, range, name, random).plans(Math.min(freeSlots, maxConcurrentOperators))
+        const plans = new RangeBalancer(view, range, name, random).planOperators(
+          Math.min(freeSlots, maxConcurrentOperators),
+        )
         inflightRegionIds = plans.map(({ state }) => state.region.id)
         if (plans.length === 0)
           return {
@@ -92,9 +94,9 @@ class RangeBalancer {
   readonly #view: ClusterView
   readonly #states: readonly RegionState[]
   readonly #name: string
-  readonly #replicas = new Map<StoreId, number>()
-  readonly #leaders = new Map<StoreId, number>()
-  readonly #moved = new Set<RegionId>()
+  readonly #replicaCounts = new Map<StoreId, number>()
+  readonly #leaderCounts = new Map<StoreId, number>()
+  readonly #plannedRegionIds = new Set<RegionId>()
 
   constructor(view: ClusterView, range: KeyRange, name: string, random: Random) {
     this.#view = view
@@ -105,37 +107,37 @@ class RangeBalancer {
     const start = states.length === 0 ? 0 : randomBelow(random, states.length)
     this.#states = [...states.slice(start), ...states.slice(0, start)]
     for (const { region, leader } of states) {
-      for (const { storeId } of region.peers) add(this.#replicas, storeId, 1)
-      if (leader !== undefined) add(this.#leaders, leader.storeId, 1)
+      for (const { storeId } of region.peers) addCount(this.#replicaCounts, storeId, 1)
+      if (leader !== undefined) addCount(this.#leaderCounts, leader.storeId, 1)
     }
   }
 
-  plans(maxCount: number): OperatorPlan[] {
+  planOperators(maxCount: number): OperatorPlan[] {
     const plans: OperatorPlan[] = []
     while (plans.length < maxCount) {
       const plan = this.#moveReplica() ?? this.#moveLeader()
       if (plan === undefined) break
-      this.#moved.add(plan.state.region.id)
+      this.#plannedRegionIds.add(plan.state.region.id)
       plans.push(plan)
     }
     return plans
   }
 
   #moveReplica(): OperatorPlan | undefined {
-    const stores = sortByCount(this.#view.stores, this.#replicas, ({ state }) => state === 'Up')
-    for (const source of findSources(stores, this.#replicas)) {
+    const stores = sortByCount(this.#view.stores, this.#replicaCounts, ({ state }) => state === 'Up')
+    for (const source of findSources(stores, this.#replicaCounts)) {
       for (const state of this.#states) {
-        if (this.#moved.has(state.region.id) || !hasPeerOn(state, source)) continue
+        if (this.#plannedRegionIds.has(state.region.id) || !hasPeerOn(state, source)) continue
         const targets = replicaTargets(this.#view, state, source)
-        const [target] = sortByCount(targets, this.#replicas)
-        if (target === undefined || !shouldBalance(this.#replicas, source, target)) continue
-        add(this.#replicas, source.id, -1)
-        add(this.#replicas, target.id, 1)
+        const [target] = sortByCount(targets, this.#replicaCounts)
+        if (target === undefined || !shouldBalance(this.#replicaCounts, source, target)) continue
+        addCount(this.#replicaCounts, source.id, -1)
+        addCount(this.#replicaCounts, target.id, 1)
         const descriptor = { reason: `scatter-range-region-${this.#name}`, kind: 'range' } as const
         const plan = createMovePeerPlan(this.#view, state, source, target, descriptor)
         if (plan.leader !== undefined) {
-          add(this.#leaders, source.id, -1)
-          add(this.#leaders, target.id, 1)
+          addCount(this.#leaderCounts, source.id, -1)
+          addCount(this.#leaderCounts, target.id, 1)
         }
         return plan
       }
@@ -144,18 +146,18 @@ class RangeBalancer {
   }
 
   #moveLeader(): OperatorPlan | undefined {
-    const stores = sortByCount(this.#view.stores, this.#leaders, canBeLeaderTarget)
-    for (const source of findSources(stores, this.#leaders)) {
+    const stores = sortByCount(this.#view.stores, this.#leaderCounts, canBeLeaderTarget)
+    for (const source of findSources(stores, this.#leaderCounts)) {
       for (const state of this.#states) {
         const { region, leader } = state
-        if (leader?.storeId !== source.id || this.#moved.has(region.id)) continue
+        if (leader?.storeId !== source.id || this.#plannedRegionIds.has(region.id)) continue
         if (this.#view.hasOperator(region.id) || !this.#view.hasLeaderStream(state)) continue
         if (isSchedulingDenied(region, this.#view.labels)) continue
         const followers = caughtUpFollowers(state).filter((id) => canBecomeLeader(state, id, this.#view))
-        const [target] = sortByCount(storesOf(this.#view, followers), this.#leaders)
-        if (target === undefined || !shouldBalance(this.#leaders, source, target)) continue
-        add(this.#leaders, source.id, -1)
-        add(this.#leaders, target.id, 1)
+        const [target] = sortByCount(storesOf(this.#view, followers), this.#leaderCounts)
+        if (target === undefined || !shouldBalance(this.#leaderCounts, source, target)) continue
+        addCount(this.#leaderCounts, source.id, -1)
+        addCount(this.#leaderCounts, target.id, 1)
         return { ...createTransferPlan(state, target.id, `scatter-range-leader-${this.#name}`), kind: 'range' }
       }
     }
@@ -175,8 +177,8 @@ function shouldBalance(counts: Counts, source: StoreView, target: StoreView): bo
 
 /** The stores whose count exceeds the minimum by at least two, highest first. */
 function findSources(stores: readonly StoreView[], counts: Counts): StoreView[] {
-  const [least] = stores
-  return least === undefined ? [] : stores.filter((store) => shouldBalance(counts, store, least)).reverse()
+  const [leastLoaded] = stores
+  return leastLoaded === undefined ? [] : stores.filter((store) => shouldBalance(counts, store, leastLoaded)).reverse()
 }
 
 function sortByCount(
@@ -191,8 +193,8 @@ function hasPeerOn({ region }: RegionState, { id }: StoreView): boolean {
   return region.peers.some(({ storeId }) => storeId === id)
 }
 
-function add(counts: Counts, id: StoreId, change: number): void {
-  counts.set(id, (counts.get(id) ?? 0) + change)
+function addCount(counts: Counts, id: StoreId, delta: number): void {
+  counts.set(id, (counts.get(id) ?? 0) + delta)
 }
 
 /** @throws InvalidSchedulerError */
@@ -207,7 +209,7 @@ function stringField(input: SchedulerSettings, field: string): string {
  * UTF-8 text, which loses any bytes that are not valid UTF-8.
  */
 function parseKeyField(settings: SchedulerSettings, field: string): Uint8Array {
-  return Uint8Array.from(stringField(settings, field), (unit) => unit.charCodeAt(0))
+  return Uint8Array.from(stringField(settings, field), (char) => char.charCodeAt(0))
 }
 
 /** Undoes Go's QueryEscape, with which pd-ctl sends keys. @throws InvalidSchedulerError */

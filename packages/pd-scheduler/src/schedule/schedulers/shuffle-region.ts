@@ -25,8 +25,8 @@ export const shuffleRegionScheduler: SchedulerType = {
     if (ranges === undefined) throw new InvalidSchedulerError(name, 'ranges should be a list of key ranges')
     const allowed = settings.roles
     if (!Array.isArray(allowed)) throw new InvalidSchedulerError(name, 'roles should be a list')
-    const unknown = allowed.find((role) => !roles.includes(role))
-    if (unknown !== undefined) throw new InvalidSchedulerError(name, `invalid role:${unknown}`)
+    const invalidRole = allowed.find((role) => !roles.includes(role))
+    if (invalidRole !== undefined) throw new InvalidSchedulerError(name, `invalid role:${invalidRole}`)
     const isAllowed = ({ region, leader }: RegionState, id: StoreId) => {
       const peer = region.peers.find(({ storeId }) => storeId === id)
       return allowed.includes(peer?.id === leader?.id ? 'leader' : peer?.role === 'learner' ? 'learner' : 'follower')

@@ -5,11 +5,11 @@ import { parseFeaturesHeader } from './stream-features.ts'
 
 /** The methods of `cdcpb.ChangeData`. */
 export function changeDataService(deps: EventFeedDeps): readonly MethodBinding[] {
-  const serve = (stream: ChangeDataStream) => {
+  const handleEventFeed = (stream: ChangeDataStream) => {
     new EventFeed(deps, stream, false)
   }
   return [
-    streaming(changeDataMethods.eventFeed, serve),
+    streaming(changeDataMethods.eventFeed, handleEventFeed),
     streaming(changeDataMethods.eventFeedV2, (stream) => {
       try {
         new EventFeed(deps, stream, parseFeaturesHeader(stream.metadata('features')))

@@ -37,14 +37,14 @@ export interface EventFeedDeps {
   apiVersion(): ApiVersion
   readonly capture: Pick<ChangeCapture, 'subscribe'>
   /** `cdc.sink-memory-quota`, shared by all streams of the store. */
-  readonly memory: ByteQuota
+  readonly memoryQuota: ByteQuota
   /** Called for logging when a subscription ends with an error. */
-  readonly onEnded: (regionId: RegionId, error: StrataError, peer: string) => void
+  readonly onSubscriptionError: (regionId: RegionId, error: StrataError, peer: string) => void
   /**
    * Called when a client has buffered changes from other stores and cannot emit them until this store's resolved
    * timestamp advances.
    */
-  readonly onWaiting: () => void
+  readonly onResolvedTsRequested: () => void
 }
 
 export type ChangeDataStream = RpcStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDataEvent>
@@ -54,7 +54,7 @@ const stallTimeoutMs = 5 * 60 * 1000
 /** Maximum number of subscriptions per stream. It exceeds the number of regions on any store. */
 const maxSubscriptions = 65_536
 /** Number of unsent events at which the stream stops reading requests. */
-const pauseThresholdEvents = 4096
+const pauseThresholdEventCount = 4096
 /** The share of the memory quota that one slow stream may use. */
 const maxQuotaShare = 1 / 2
 /**
@@ -93,8 +93,8 @@ export class EventFeed {
     this.#isMultiplexed = isMultiplexed
     this.#isOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
     this.#queue = new ChangeQueue({
-      sharedQuota: deps.memory,
-      maxStreamBytes: deps.memory.limitBytes * maxQuotaShare,
+      sharedQuota: deps.memoryQuota,
+      maxStreamBytes: deps.memoryQuota.limitBytes * maxQuotaShare,
       onEvent: (when) => this.#scheduleFlush(when),
     })
     stream.onMessage((request) => this.#receive(request))
@@ -131,7 +131,7 @@ export class EventFeed {
     // TiKV ignores transaction status notifications too.
     else if (request.request?.case !== 'notifyTxnStatus') this.#register(request)
     // Every request can add an event, so stop reading requests while the client is not reading events.
-    if (this.#isBlocked && this.#queue.eventCount >= pauseThresholdEvents) this.#stream.pause()
+    if (this.#isBlocked && this.#queue.eventCount >= pauseThresholdEventCount) this.#stream.pause()
   }
 
   #register(request: cdcpb.ChangeDataRequest): void {
@@ -183,7 +183,7 @@ export class EventFeed {
   #deregister({ regionId, requestId }: cdcpb.ChangeDataRequest): void {
     // StrataKV's client deregisters region id 0 with request id 0 to ask for an early resolved timestamp. This matches
     // no subscription, because its request ids start at 1.
-    if (regionId === 0 && requestId === 0) this.#deps.onWaiting()
+    if (regionId === 0 && requestId === 0) this.#deps.onResolvedTsRequested()
     for (const subscription of this.#subscriptions.values()) {
       const { request } = subscription
       if (request.requestId !== requestId || (regionId !== 0 && request.regionId !== regionId)) continue
@@ -230,11 +230,12 @@ export class EventFeed {
       this.#stallTimer ??= this.#deps.clock.after(stallTimeoutMs, () => this.#abortStalled())
   }
 
-  #onSubscriptionEnded(name: SubscriptionId, error: StrataError): void {
-    this.#deps.onEnded(name.regionId, error, this.#stream.peer)
+  #onSubscriptionEnded(subscriptionId: SubscriptionId, error: StrataError): void {
+    this.#deps.onSubscriptionError(subscriptionId.regionId, error, this.#stream.peer)
     // Fail the stream: the protocol has no event for unreadable data, and clients would retry a region error forever.
     if (error instanceof ScanCorruptionError) this.#fail(new RpcStatusError(rpcStatus.dataLoss, error.message))
-    if (this.#subscriptions.get(subscriptionKey(name))?.isEnded) this.#subscriptions.delete(subscriptionKey(name))
+    if (this.#subscriptions.get(subscriptionKey(subscriptionId))?.isEnded)
+      this.#subscriptions.delete(subscriptionKey(subscriptionId))
   }
 
   #onDrain(): void {
@@ -281,13 +282,13 @@ function overlapsTidbKeys({ start, end }: KeyRange): boolean {
 /** The request's range as user keys. As in TiKV, it is unbounded if a bound is not a validly encoded key. */
 function requestedRange({ startKey, endKey }: cdcpb.ChangeDataRequest): KeyRange {
   try {
-    return { start: decodedBound(startKey), end: decodedBound(endKey) }
+    return { start: decodeBound(startKey), end: decodeBound(endKey) }
   } catch (error) {
     if (error instanceof MvccCorruptionError) return { start: emptyBytes, end: emptyBytes }
     throw error
   }
 }
 
-function decodedBound(key: Uint8Array): Uint8Array {
+function decodeBound(key: Uint8Array): Uint8Array {
   return key.length === 0 ? key : decodeKey(key)
 }

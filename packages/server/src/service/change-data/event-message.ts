@@ -39,7 +39,8 @@ export function toEventMessages(events: readonly ChangeEvent[], features: Stream
   for (const event of events) {
     if (event.type === 'resolved') {
       if (!features.supportsBatchResolvedTs) {
-        for (const [name, ts] of event.timestamps) batch.push(createEvent(name, { case: 'resolvedTs', value: ts }))
+        for (const [subscriptionId, ts] of event.timestamps)
+          batch.push(createEvent(subscriptionId, { case: 'resolvedTs', value: ts }))
         continue
       }
       flushBatch()
@@ -111,9 +112,9 @@ function resolvedMessages(
 ): Iterable<cdcpb.ResolvedTs> {
   const groups = new Map<string, cdcpb.ResolvedTs & { regions: RegionId[] }>()
   for (const [{ regionId, requestId }, ts] of timestamps) {
-    const name = isMultiplexed ? `${ts} ${requestId}` : `${ts}`
-    const group = groups.get(name)
-    if (group === undefined) groups.set(name, { regions: [regionId], ts, requestId: isMultiplexed ? requestId : 0 })
+    const groupKey = isMultiplexed ? `${ts} ${requestId}` : `${ts}`
+    const group = groups.get(groupKey)
+    if (group === undefined) groups.set(groupKey, { regions: [regionId], ts, requestId: isMultiplexed ? requestId : 0 })
     else group.regions.push(regionId)
   }
   return groups.values()

@@ -10,7 +10,7 @@ export interface StreamFeatures {
   readonly isMultiplexed: boolean
 }
 
-const multiplexing = 'stream-multiplexing'
+const multiplexingFeature = 'stream-multiplexing'
 
 /**
  * Derives the supported features from the client's version.
@@ -32,16 +32,16 @@ export function streamFeatures(ticdcVersion: string, isMultiplexed: boolean): St
  */
 export function parseFeaturesHeader(header: string | undefined): boolean {
   const names = (header ?? '').split(',').map((name) => name.trim())
-  const unknown = names.filter((name) => name !== '' && name !== multiplexing)
+  const unknown = names.filter((name) => name !== '' && name !== multiplexingFeature)
   if (unknown.length > 0) throw new RpcStatusError(rpcStatus.unimplemented, unknown.join(','))
-  return names.includes(multiplexing)
+  return names.includes(multiplexingFeature)
 }
 
 function isAtLeast(version: string, ...minimum: readonly number[]): boolean {
   const [, ...parts] = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version) ?? []
   if (parts.length === 0) return false
-  for (const [at, expected] of minimum.entries()) {
-    const difference = Number(parts[at]) - expected
+  for (const [index, expected] of minimum.entries()) {
+    const difference = Number(parts[index]) - expected
     if (difference !== 0) return difference > 0
   }
   return true

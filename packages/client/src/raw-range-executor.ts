@@ -1,16 +1,16 @@
 import { compareBytes, type KeyRange, type Region } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import type { AdaptivePageSize } from './adaptive-page-size.ts'
 import { keyAfter } from './bytes.ts'
 import type { CallKind } from './call-runner.ts'
 import type { CallScope } from './call-scope.ts'
-import { type ReadFrom, rawReadContext } from './follower-reads.ts'
-import type { PageSize } from './page-size.ts'
+import { type ReadFrom, rawReadContext } from './follower-reader.ts'
 import type { KeyValue, RawChecksum, RawClientOptions } from './raw-options.ts'
 import { throwIfServerError, toOwnedPairs } from './raw-responses.ts'
 import type { RegionCommand, RegionRequests } from './region-requests.ts'
 
-export interface RawRangesDeps {
+export interface RawRangeExecutorDeps {
   readonly requests: RegionRequests
   /** Takes bytes from an RPC message and returns an array that the caller may keep and modify, copying if necessary. */
   readonly toOwned: (bytes: Uint8Array) => Uint8Array
@@ -24,7 +24,7 @@ export interface RawScan {
   /** If true, scans in descending order. */
   readonly reverse: boolean
   /** Number of pairs per page, adapted to the pair sizes seen during the scan. */
-  readonly pageSize: PageSize
+  readonly pageSize: AdaptivePageSize
 }
 
 export interface RawPage {
@@ -35,13 +35,13 @@ export interface RawPage {
 }
 
 /** Range commands on raw keys, executed region by region. */
-export class RawRanges {
-  readonly #deps: RawRangesDeps
+export class RawRangeExecutor {
+  readonly #deps: RawRangeExecutorDeps
   readonly #scan: RegionCommand<kvrpcpb.RawScanRequest, kvrpcpb.RawScanResponse>
   readonly #deleteRange: RegionCommand<kvrpcpb.RawDeleteRangeRequest, kvrpcpb.RawDeleteRangeResponse>
   readonly #checksum: RegionCommand<kvrpcpb.RawChecksumRequest, kvrpcpb.RawChecksumResponse>
 
-  constructor(deps: RawRangesDeps, options: RawClientOptions) {
+  constructor(deps: RawRangeExecutorDeps, options: RawClientOptions) {
     this.#deps = deps
     const { timeoutMs, rangeTimeoutMs } = options
     this.#scan = { method: tikvMethods.rawScan, batchName: 'rawScan', timeoutMs }
@@ -88,14 +88,14 @@ export class RawRanges {
 
   /** Returns at most `limit` pairs from the beginning of `range`. */
   async scanUpTo(scope: CallScope, range: KeyRange, scan: RawScan, limit: number): Promise<KeyValue[]> {
-    const found: KeyValue[] = []
+    const pairs: KeyValue[] = []
     let rest: KeyRange | undefined = range
-    while (rest !== undefined && found.length < limit) {
-      const page: RawPage = await this.readPage(scope, rest, scan, limit - found.length)
-      found.push(...page.pairs)
+    while (rest !== undefined && pairs.length < limit) {
+      const page: RawPage = await this.readPage(scope, rest, scan, limit - pairs.length)
+      pairs.push(...page.pairs)
       rest = page.rest
     }
-    return found
+    return pairs
   }
 
   async deleteRange(scope: CallScope, kind: CallKind, range: KeyRange, cf: string): Promise<void> {

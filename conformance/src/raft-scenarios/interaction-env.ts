@@ -21,10 +21,10 @@ import { ScenarioNode } from './scenario-node.ts'
 const electionTicks = 3
 const heartbeatTicks = 1
 
-type Handler = (environment: Interaction, args: Arguments, command: ScenarioCommand) => void
+type Handler = (environment: InteractionEnv, args: Arguments, command: ScenarioCommand) => void
 
 /** The environment of one scenario file: the nodes of one Raft group and the undelivered messages between them. */
-export class Interaction {
+export class InteractionEnv {
   readonly #output = new ScenarioOutput()
   readonly #nodes: ScenarioNode[] = []
   #messages: Message[] = []
@@ -34,7 +34,7 @@ export class Interaction {
     const handler = handlers[command.name]
     if (handler === undefined) throw new ScenarioCommandError(`unknown command ${command.name}`)
     const args = new Arguments(command)
-    const before = this.#output.level
+    const previousLevel = this.#output.level
     const level = command.name === 'stabilize' ? args.text('log-level') : undefined
     if (level !== undefined) this.#output.level = parseLevel(level)
     let failure = ''
@@ -47,7 +47,7 @@ export class Interaction {
     }
     args.assertAllConsumed()
     const { isSilent } = this.#output
-    if (level !== undefined) this.#output.level = before
+    if (level !== undefined) this.#output.level = previousLevel
     const printed = this.#output.take()
     if (isSilent) return failure === '' ? 'ok' : failure
     return printed + failure === '' ? 'ok' : printed + failure
@@ -58,7 +58,7 @@ export class Interaction {
   }
 
   get ids(): readonly NodeId[] {
-    return this.#nodes.map((_, at) => at + 1)
+    return this.#nodes.map((_, index) => index + 1)
   }
 
   node(id: NodeId): ScenarioNode {
@@ -71,7 +71,7 @@ export class Interaction {
     this.#nodes.push(node)
   }
 
-  post(message: Message): void {
+  enqueueMessage(message: Message): void {
     this.#messages.push(message)
   }
 
@@ -88,7 +88,7 @@ export class Interaction {
     for (const message of ready.messages) {
       if (message.to === appendThread) node.appendWork.push(message)
       else if (message.to === applyThread) node.applyWork.push(message)
-      else this.post(message)
+      else this.enqueueMessage(message)
     }
     if (isSync) raft.advance()
   }
@@ -123,7 +123,7 @@ export class Interaction {
     this.#output.print(`Processing:\n${formatMessage({ ...work, responses: [] })}\nResponses:\n`)
     for (const response of work.responses) {
       this.#output.print(`${formatMessage(response)}\n`)
-      this.post(response)
+      this.enqueueMessage(response)
     }
   }
 
@@ -131,26 +131,26 @@ export class Interaction {
   stabilize(ids: readonly NodeId[]): void {
     for (let isDone = false; !isDone; ) {
       isDone = true
-      const each = (isDue: (id: NodeId) => boolean, title: string, run: (id: NodeId) => void): void => {
+      const runPending = (hasWork: (id: NodeId) => boolean, title: string, run: (id: NodeId) => void): void => {
         for (const id of ids) {
-          if (!isDue(id)) continue
+          if (!hasWork(id)) continue
           isDone = false
           this.runWithTitle(`> ${id} ${title}`, () => run(id))
         }
       }
-      each(
+      runPending(
         (id) => this.node(id).raft.hasReady,
         'handling Ready',
         (id) => this.handleReady(id),
       )
-      each(
+      runPending(
         (id) => this.#messages.some(({ to }) => to === id),
         'receiving messages',
         (id) => this.deliver(id),
       )
       for (const thread of ['append', 'apply'] as const) {
         const queue = (id: NodeId): readonly Message[] => this.node(id)[`${thread}Work`]
-        each(
+        runPending(
           (id) => queue(id).length > 0,
           `processing ${thread} thread`,
           (id) => {
@@ -168,7 +168,7 @@ export class Interaction {
 }
 
 /** Runs `run` for each node in the arguments. With several nodes, each node's output gets a title. */
-function forEachNode(environment: Interaction, args: Arguments, title: string, run: (id: NodeId) => void): void {
+function forEachNode(environment: InteractionEnv, args: Arguments, title: string, run: (id: NodeId) => void): void {
   const ids = args.takeRest().map(Number)
   for (const id of ids) {
     if (ids.length === 1) run(id)
@@ -183,9 +183,9 @@ const handlers: Readonly<Record<string, Handler>> = {
     const learners = args.ids('learners')
     const index = args.integer('index')
     const content = args.text('content')
-    const reads = args.text('read-only')
-    if (reads !== undefined && reads !== 'safe' && reads !== 'lease-based') {
-      throw new ScenarioCommandError(`read-only must be safe or lease-based, not ${reads}`)
+    const readOnlyOption = args.text('read-only')
+    if (readOnlyOption !== undefined && readOnlyOption !== 'safe' && readOnlyOption !== 'lease-based') {
+      throw new ScenarioCommandError(`read-only must be safe or lease-based, not ${readOnlyOption}`)
     }
     const inflight = args.integer('inflight')
     const committedSize = args.integer('max-committed-size-per-ready')
@@ -206,20 +206,22 @@ const handlers: Readonly<Record<string, Handler>> = {
           },
         }
       : undefined
-    const raft = {
+    const raftOptions = {
       electionTicks,
       heartbeatTicks,
       preVote: args.flag('prevote'),
       checkQuorum: args.flag('checkquorum'),
       disableConfChangeValidation: args.flag('disable-conf-change-validation'),
       stepDownOnRemoval: args.flag('step-down-on-removal'),
-      ...(reads === 'lease-based' ? { reads: 'lease' as const } : {}),
+      ...(readOnlyOption === 'lease-based' ? { reads: 'lease' as const } : {}),
       ...(inflight === undefined ? {} : { maxInflightCount: inflight }),
       ...(committedSize === undefined ? {} : { maxApplyingBytes: committedSize }),
     }
     for (let added = 0; added < count; added++) {
       const id = environment.ids.length + 1
-      environment.add(new ScenarioNode({ raft: { id, ...raft }, isAsync, bootstrap, logger: environment.output }))
+      environment.add(
+        new ScenarioNode({ raft: { id, ...raftOptions }, isAsync, bootstrap, logger: environment.output }),
+      )
     }
   },
   campaign: (environment, args) => environment.node(args.nextId()).raft.campaign(),
@@ -293,7 +295,7 @@ const handlers: Readonly<Record<string, Handler>> = {
     const to = args.nextId()
     const { raft, storage } = environment.node(from)
     const message = newMessage('snapshot', to, from, raft.status.term, { snapshot: storage.snapshot() })
-    environment.post(message)
+    environment.enqueueMessage(message)
     environment.output.print(formatMessage(message))
   },
   'transfer-leadership': (environment, args) => {
@@ -318,7 +320,7 @@ const handlers: Readonly<Record<string, Handler>> = {
   _breakpoint: () => {},
 }
 
-function printLog(environment: Interaction, id: NodeId): void {
+function printLog(environment: InteractionEnv, id: NodeId): void {
   const { storage } = environment.node(id)
   const first = storage.firstIndex()
   const last = storage.lastIndex()

@@ -21,7 +21,7 @@ export function rawReadContext(readFrom: ReadFrom | undefined): Context | undefi
   return readFrom === 'follower' ? Context.create({ replicaRead: true }) : undefined
 }
 
-export interface FollowerReadsDeps {
+export interface FollowerReaderDeps {
   readonly transport: CommandTransport
   readonly stores: StoreCache
   readonly random: Random
@@ -32,10 +32,10 @@ export interface FollowerReadsDeps {
 const maxFollowerTimeoutMs = 5_000
 
 /** Sends reads to followers. */
-export class FollowerReads {
-  readonly #deps: FollowerReadsDeps
+export class FollowerReader {
+  readonly #deps: FollowerReaderDeps
 
-  constructor(deps: FollowerReadsDeps) {
+  constructor(deps: FollowerReaderDeps) {
     this.#deps = deps
   }
 

@@ -8,16 +8,16 @@ import { type Entry, ReferenceEngine, TestDataGenerator } from './kv-engine-mode
  * Runs the same random operations on `engine`, which must be empty, and on a {@link ReferenceEngine}. Throws at the
  * first result that differs, with the seed and the operation in the message.
  */
-export async function runHistory(engine: KvEngine, seed: number, operationCount: number): Promise<void> {
-  const history = new History(engine, new TestDataGenerator(seed))
+export async function runRandomOperations(engine: KvEngine, seed: number, operationCount: number): Promise<void> {
+  const runner = new RandomOperationRunner(engine, new TestDataGenerator(seed))
   for (let operation = 0; operation < operationCount; operation++) {
     try {
-      await history.step()
+      await runner.step()
     } catch (cause) {
-      throw new Error(`seed ${seed}, operation ${operation}, ${history.currentOperation}: ${String(cause)}`, { cause })
+      throw new Error(`seed ${seed}, operation ${operation}, ${runner.currentOperation}: ${String(cause)}`, { cause })
     }
   }
-  await history.finish()
+  await runner.finish()
 }
 
 interface ReadView {
@@ -28,7 +28,7 @@ interface ReadView {
 /** Maximum number of open snapshots. At the limit, the next snapshot operation releases one. */
 const maxSnapshotCount = 4
 
-class History {
+class RandomOperationRunner {
   /** Describes the running operation, for error messages. */
   currentOperation = ''
   readonly #engine: KvEngine
@@ -45,7 +45,7 @@ class History {
     const roll = this.#rng.below(20)
     if (roll < 6) await this.#write()
     else if (roll < 7) await this.#deleteRange()
-    else if (roll < 9) this.#toggleSnapshot()
+    else if (roll < 9) this.#takeOrReleaseSnapshot()
     else if (roll < 13) await this.#get()
     else await this.#iterate()
   }
@@ -84,19 +84,19 @@ class History {
     this.#reference.write(after)
   }
 
-  #toggleSnapshot(): void {
+  #takeOrReleaseSnapshot(): void {
     this.currentOperation = 'snapshot'
     if (this.#snapshots.length === maxSnapshotCount) {
-      const [oldest] = this.#snapshots.splice(this.#rng.below(maxSnapshotCount), 1)
-      oldest!.snapshot.release()
+      const [removed] = this.#snapshots.splice(this.#rng.below(maxSnapshotCount), 1)
+      removed!.snapshot.release()
     } else {
       this.#snapshots.push({ snapshot: this.#engine.snapshot(), reference: this.#reference.snapshot() })
     }
   }
 
   #pickReadView(): ReadView {
-    const at = this.#rng.below(this.#snapshots.length + 1)
-    const chosen = this.#snapshots[at]
+    const index = this.#rng.below(this.#snapshots.length + 1)
+    const chosen = this.#snapshots[index]
     return chosen === undefined
       ? { reader: this.#engine, reference: this.#reference }
       : { reader: chosen.snapshot, reference: chosen.reference }
@@ -107,12 +107,12 @@ class History {
     const cf = this.#rng.pick(columnFamilies)
     const keys = Array.from({ length: 1 + this.#rng.below(5) }, () => this.#rng.key())
     this.currentOperation = `get ${cf} ${keys.map(toHex).join(' ')}`
-    const many = await reader.getMany(cf, keys)
-    check(many.length === keys.length, `getMany returned ${many.length} values for ${keys.length} keys`)
+    const values = await reader.getMany(cf, keys)
+    check(values.length === keys.length, `getMany returned ${values.length} values for ${keys.length} keys`)
     for (const [index, key] of keys.entries()) {
       const expected = reference.get(cf, key)
       checkValue(await reader.get(cf, key), expected, `get ${toHex(key)}`)
-      checkValue(many[index], expected, `getMany ${toHex(key)}`)
+      checkValue(values[index], expected, `getMany ${toHex(key)}`)
     }
   }
 
@@ -125,45 +125,48 @@ class History {
     const iterator = reader.iterate(cf, options)
     this.currentOperation = `iterate ${cf} ${describeBounds(options)}`
     try {
-      let at = -1
+      let position = -1
       for (let moves = 1 + this.#rng.below(30); moves > 0; moves--) {
         if (this.#rng.below(10) === 0) {
           const batch = this.#rng.changes()
           await this.#engine.write(batch, { sync: false })
           this.#reference.write(batch)
         }
-        const onEntry = at >= 0 && at < entries.length
+        const onEntry = position >= 0 && position < entries.length
         const roll = onEntry ? this.#rng.below(20) : 16 + this.#rng.below(4)
         let found: boolean
         if (roll < 9) {
           this.currentOperation += ' next'
           found = await iterator.next()
-          at++
+          position++
         } else if (roll < 16) {
           this.currentOperation += ' prev'
           found = await iterator.prev()
-          at--
+          position--
         } else if (roll === 16) {
           const key = this.#rng.key()
           this.currentOperation += ` seek(${toHex(key)})`
           found = await iterator.seek(key)
-          at = lowerBoundIndex(entries, key)
+          position = lowerBoundIndex(entries, key)
         } else if (roll === 17) {
           const key = this.#rng.key()
           this.currentOperation += ` seekForPrev(${toHex(key)})`
           found = await iterator.seekForPrev(key)
-          at = entries.findLastIndex(([present]) => compareBytes(present, key) <= 0)
+          position = entries.findLastIndex(([entryKey]) => compareBytes(entryKey, key) <= 0)
         } else if (roll === 18) {
           this.currentOperation += ' first'
           found = await iterator.seekToFirst()
-          at = 0
+          position = 0
         } else {
           this.currentOperation += ' last'
           found = await iterator.seekToLast()
-          at = entries.length - 1
+          position = entries.length - 1
         }
-        const expected = entries[at]
-        check(found === (expected !== undefined), `returned ${found}, the reference is at ${at} of ${entries.length}`)
+        const expected = entries[position]
+        check(
+          found === (expected !== undefined),
+          `returned ${found}, the reference is at ${position} of ${entries.length}`,
+        )
         check(iterator.valid === found, `valid is ${iterator.valid} after the move returned ${found}`)
         if (expected === undefined) continue
         check(equalBytes(iterator.key, expected[0]), `at ${toHex(iterator.key)}, expected ${toHex(expected[0])}`)
@@ -177,17 +180,17 @@ class History {
 }
 
 function lowerBoundIndex(entries: readonly Entry[], key: Uint8Array): number {
-  const at = entries.findIndex(([present]) => compareBytes(present, key) >= 0)
-  return at < 0 ? entries.length : at
+  const index = entries.findIndex(([entryKey]) => compareBytes(entryKey, key) >= 0)
+  return index < 0 ? entries.length : index
 }
 
 function describeBounds(options: { lowerBound?: Uint8Array; upperBound?: Uint8Array }): string {
   return `[${toHex(options.lowerBound ?? emptyBytes)}, ${toHex(options.upperBound ?? emptyBytes)})`
 }
 
-function checkValue(actual: Uint8Array | undefined, expected: Uint8Array | undefined, what: string): void {
+function checkValue(actual: Uint8Array | undefined, expected: Uint8Array | undefined, label: string): void {
   const same = actual === undefined || expected === undefined ? actual === expected : equalBytes(actual, expected)
-  check(same, `${what}: got ${formatValue(actual)}, expected ${formatValue(expected)}`)
+  check(same, `${label}: got ${formatValue(actual)}, expected ${formatValue(expected)}`)
 }
 
 function formatValue(value: Uint8Array | undefined): string {

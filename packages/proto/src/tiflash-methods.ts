@@ -1,6 +1,6 @@
 import type { MethodKind } from '@stratakv/core'
 
-export interface UndefinedMethod {
+export interface TiflashMethod {
   readonly path: string
   readonly kind: MethodKind
 }
@@ -10,7 +10,7 @@ export interface UndefinedMethod {
  * disaggregated storage), and TiKV itself also responds to them with UNIMPLEMENTED. They are listed here for the
  * compatibility table.
  */
-export const undefinedMethods: readonly UndefinedMethod[] = [
+export const tiflashMethods: readonly TiflashMethod[] = [
   { path: '/tikvpb.Tikv/DispatchMPPTask', kind: 'unary' },
   { path: '/tikvpb.Tikv/CancelMPPTask', kind: 'unary' },
   { path: '/tikvpb.Tikv/EstablishMPPConnection', kind: 'server-stream' },

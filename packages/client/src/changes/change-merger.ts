@@ -3,15 +3,15 @@ import type { Change, ChangeBatch } from './change.ts'
 import { ChangeSorter } from './change-sorter.ts'
 
 /** The resolved timestamp of one span of the subscribed range. */
-export interface Progress {
+export interface SpanProgress {
   /**
    * All changes up to this timestamp have arrived. Once the span is registered with a {@link ChangeMerger}, only the
    * merger updates this field.
    */
-  resolved: Timestamp
+  resolvedTs: Timestamp
 }
 
-export interface MergedChangesOptions {
+export interface ChangeMergerOptions {
   readonly from: Timestamp
   readonly maxBytes: number
   readonly maxBatchSize: number
@@ -24,26 +24,26 @@ export interface MergedChangesOptions {
  * dropped, and `cutoffTs` records the timestamp above which changes must be fetched again. Incoming changes above
  * `cutoffTs` are discarded until the consumer has caught up to `cutoffTs`.
  */
-export class MergedChanges {
-  readonly #options: MergedChangesOptions
-  readonly #parts = new Set<Progress>()
+export class ChangeMerger {
+  readonly #options: ChangeMergerOptions
+  readonly #spans = new Set<SpanProgress>()
   readonly #sorter = new ChangeSorter()
   #checkpoint: Timestamp
-  #ceiling: Timestamp = maxTimestamp
+  #cutoffTs: Timestamp = maxTimestamp
   /**
    * Cached minimum resolved timestamp; undefined when it must be recomputed. Computing it per message would be too slow
    * with thousands of regions.
    */
   #frontier: Timestamp | undefined
 
-  constructor(options: MergedChangesOptions) {
+  constructor(options: ChangeMergerOptions) {
     this.#options = options
     this.#checkpoint = options.from
   }
 
   /** Changes above this timestamp are discarded. `maxTimestamp` if there is no cutoff. */
-  get ceiling(): Timestamp {
-    return this.#ceiling
+  get cutoffTs(): Timestamp {
+    return this.#cutoffTs
   }
 
   /** The consumer has received all changes up to this timestamp. */
@@ -57,15 +57,15 @@ export class MergedChanges {
 
   /** Timestamp of the earliest change that is blocked by a lagging region, if any. */
   get blockedTs(): Timestamp | undefined {
-    const { firstTimestamp } = this.#sorter
-    return firstTimestamp < maxTimestamp && firstTimestamp > this.frontier ? firstTimestamp : undefined
+    const { minTimestamp } = this.#sorter
+    return minTimestamp < maxTimestamp && minTimestamp > this.frontier ? minTimestamp : undefined
   }
 
   /** The minimum resolved timestamp of all regions. */
   get frontier(): Timestamp {
     if (this.#frontier === undefined) {
       let lowest = maxTimestamp
-      for (const { resolved } of this.#parts) if (resolved < lowest) lowest = resolved
+      for (const { resolvedTs } of this.#spans) if (resolvedTs < lowest) lowest = resolvedTs
       this.#frontier = lowest
     }
     return this.#frontier
@@ -73,26 +73,26 @@ export class MergedChanges {
 
   /** True if the streams should be paused: the buffer is more than half full and has changes ready for the consumer. */
   get isFull(): boolean {
-    return this.#sorter.bytes > this.#options.maxBytes / 2 && this.#sorter.firstTimestamp <= this.frontier
+    return this.#sorter.bytes > this.#options.maxBytes / 2 && this.#sorter.minTimestamp <= this.frontier
   }
 
   /** Replaces `oldSpans` with `newSpans`, which cover the same keys. */
-  replace(old: readonly Progress[], parts: readonly Progress[]): void {
-    for (const part of old) this.#parts.delete(part)
-    for (const part of parts) this.#parts.add(part)
+  replace(oldSpans: readonly SpanProgress[], newSpans: readonly SpanProgress[]): void {
+    for (const span of oldSpans) this.#spans.delete(span)
+    for (const span of newSpans) this.#spans.add(span)
     this.#frontier = undefined
   }
 
   /** Advances the span's resolved timestamp. An older timestamp is ignored. */
-  advance(part: Progress, timestamp: Timestamp): void {
-    if (timestamp <= part.resolved) return
-    if (part.resolved === this.#frontier) this.#frontier = undefined
-    part.resolved = timestamp
+  advance(span: SpanProgress, timestamp: Timestamp): void {
+    if (timestamp <= span.resolvedTs) return
+    if (span.resolvedTs === this.#frontier) this.#frontier = undefined
+    span.resolvedTs = timestamp
   }
 
   /** Returns false if the change is above `cutoffTs` and was discarded. */
   add(change: Change): boolean {
-    if (change.timestamp > this.#ceiling) return false
+    if (change.timestamp > this.#cutoffTs) return false
     // A resubscribed region may repeat changes that the consumer already has.
     if (change.timestamp > this.#checkpoint) this.#sorter.add(change)
     return true
@@ -105,18 +105,18 @@ export class MergedChanges {
   shrink(): boolean {
     const { maxBytes } = this.#options
     if (this.#sorter.bytes <= maxBytes) return false
-    const ceiling = this.#sorter.dropNewest(maxBytes / 2)
-    if (ceiling === undefined) return false
-    this.#ceiling = ceiling
+    const cutoffTs = this.#sorter.dropNewest(maxBytes / 2)
+    if (cutoffTs === undefined) return false
+    this.#cutoffTs = cutoffTs
     this.#frontier = undefined
-    for (const part of this.#parts) if (part.resolved > ceiling) part.resolved = ceiling
+    for (const span of this.#spans) if (span.resolvedTs > cutoffTs) span.resolvedTs = cutoffTs
     return true
   }
 
   /** Clears the cutoff if the consumer has caught up to `cutoffTs`, and returns whether it did. */
-  liftCeiling(): boolean {
-    if (this.#checkpoint < this.#ceiling) return false
-    this.#ceiling = maxTimestamp
+  tryClearCutoff(): boolean {
+    if (this.#checkpoint < this.#cutoffTs) return false
+    this.#cutoffTs = maxTimestamp
     return true
   }
 
@@ -124,7 +124,7 @@ export class MergedChanges {
   take(): ChangeBatch | undefined {
     const { frontier } = this
     const changes = this.#sorter.take(frontier, this.#options.maxBatchSize)
-    const isDrained = changes.length === 0 || this.#sorter.firstTimestamp > frontier
+    const isDrained = changes.length === 0 || this.#sorter.minTimestamp > frontier
     const checkpoint = isDrained ? frontier : changes[changes.length - 1]!.timestamp
     if (checkpoint <= this.#checkpoint) return undefined
     this.#checkpoint = checkpoint

@@ -10,7 +10,7 @@ export interface BoundCodec {
   encode(message: unknown): Uint8Array
 }
 
-export interface Contender {
+export interface CodecImplementation {
   readonly name: string
   bind(type: string): BoundCodec
 }
@@ -18,67 +18,67 @@ export interface Contender {
 type Module = Record<string, unknown>
 const stratakvModules: Record<string, Module> = { kvrpcpb, pdpb, tikvpb }
 
-function split(type: string): [module: string, message: string] {
+function splitTypeName(type: string): [module: string, message: string] {
   return type.split('.') as [string, string]
 }
 
-const stratakv: Contender = {
+const stratakv: CodecImplementation = {
   name: 'stratakv',
   bind(type) {
-    const [module, name] = split(type)
+    const [module, name] = splitTypeName(type)
     const definition = stratakvModules[module]![name] as MessageDefinition<unknown>
     return { decode: (bytes) => definition.decode(bytes), encode: (message) => definition.encode(message) }
   },
 }
 
 /** Directory of the third-party codecs, relative to the compiled file in bench/dist. */
-const root = new URL('../peers/dist/', import.meta.url)
+const thirdPartyDirectory = new URL('../peers/dist/', import.meta.url)
 
 /** Loads StrataKV's codec, followed by the third-party codecs if `peers/prepare.mjs` has generated them. */
-export async function loadContenders(): Promise<Contender[]> {
-  const found = [stratakv]
-  if (!existsSync(root)) return found
-  const load = (path: string): Promise<Module> => import(new URL(path, root).href)
+export async function loadCodecImplementations(): Promise<CodecImplementation[]> {
+  const implementations = [stratakv]
+  if (!existsSync(thirdPartyDirectory)) return implementations
+  const load = (path: string): Promise<Module> => import(new URL(path, thirdPartyDirectory).href)
   const tsProto: Record<string, Module> = {}
-  const es: Record<string, Module> = {}
+  const protobufEs: Record<string, Module> = {}
   for (const module of Object.keys(stratakvModules)) {
     tsProto[module] = await load(`ts-proto/${module}.js`)
-    es[module] = await load(`protobuf-es/${module}_pb.js`)
+    protobufEs[module] = await load(`protobuf-es/${module}_pb.js`)
   }
   const protobufjs = (await load('protobufjs/proto.js')).default as Record<string, Module>
   const { toBinary, fromBinary } = (await load('../node_modules/@bufbuild/protobuf/dist/esm/index.js')) as {
     toBinary(schema: unknown, message: unknown): Uint8Array
     fromBinary(schema: unknown, bytes: Uint8Array): unknown
   }
-  found.push({
+  implementations.push({
     name: 'ts-proto',
     bind(type) {
-      const [module, name] = split(type)
-      const fns = tsProto[module]![name] as {
+      const [module, name] = splitTypeName(type)
+      const codec = tsProto[module]![name] as {
         decode(b: Uint8Array): unknown
         encode(m: unknown): { finish(): Uint8Array }
       }
-      return { decode: (bytes) => fns.decode(bytes), encode: (message) => fns.encode(message).finish() }
+      return { decode: (bytes) => codec.decode(bytes), encode: (message) => codec.encode(message).finish() }
     },
   })
-  found.push({
+  implementations.push({
     name: 'protobufjs',
     bind(type) {
-      const [module, name] = split(type)
-      const fns = protobufjs[module]![name] as {
+      const [module, name] = splitTypeName(type)
+      const codec = protobufjs[module]![name] as {
         decode(b: Uint8Array): unknown
         encode(m: unknown): { finish(): Uint8Array }
       }
-      return { decode: (bytes) => fns.decode(bytes), encode: (message) => fns.encode(message).finish() }
+      return { decode: (bytes) => codec.decode(bytes), encode: (message) => codec.encode(message).finish() }
     },
   })
-  found.push({
+  implementations.push({
     name: 'protobuf-es',
     bind(type) {
-      const [module, name] = split(type)
-      const schema = es[module]![`${name}Schema`]
+      const [module, name] = splitTypeName(type)
+      const schema = protobufEs[module]![`${name}Schema`]
       return { decode: (bytes) => fromBinary(schema, bytes), encode: (message) => toBinary(schema, message) }
     },
   })
-  return found
+  return implementations
 }

@@ -6,13 +6,13 @@ import type { Logger } from '../log/logger.ts'
  * Creates the TTL checker. Returns `undefined` if the API version has no TTL, or if raw keys are versioned (API V2), in
  * which case GC deletes expired values.
  */
-export function openTtlSweeper(
+export function openTtlChecker(
   deps: Omit<TtlCheckerDeps, 'onEvent'>,
   { logger, config }: { readonly logger: Logger; readonly config: LiveConfig },
 ): TtlChecker | undefined {
   const { hasTtl, rawVersions } = deps.apiVersion
   if (!hasTtl || rawVersions !== undefined) return undefined
-  const sweeper = new TtlChecker(
+  const checker = new TtlChecker(
     {
       ...deps,
       onEvent(event) {
@@ -25,6 +25,6 @@ export function openTtlSweeper(
     },
     config.current['storage.ttl-check-poll-interval'],
   )
-  config.onChange((current) => sweeper.changeInterval(current['storage.ttl-check-poll-interval']))
-  return sweeper
+  config.onChange((current) => checker.changeInterval(current['storage.ttl-check-poll-interval']))
+  return checker
 }

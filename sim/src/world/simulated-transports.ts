@@ -20,9 +20,9 @@ const maxConcurrentSnapshots = 8
 export type MessageListener = (from: StoreId, to: StoreId, message: Uint8Array) => void
 
 /** The registry of Raft transports between the stores on a {@link Network}. */
-export class StoreLinks {
+export class SimulatedTransports {
   readonly #network: Network
-  readonly #links = new Map<StoreId, StoreLink>()
+  readonly #transports = new Map<StoreId, SimulatedTransport>()
   readonly #listener: MessageListener
   snapshotCount = 0
 
@@ -33,39 +33,39 @@ export class StoreLinks {
 
   /** Creates a store's transport, which works until it is closed or its process is killed. */
   connect(storeId: StoreId, host: Host, process: ProcessClock): Transport {
-    return new StoreLink({
+    return new SimulatedTransport({
       storeId,
       host,
       process,
       network: this.#network,
-      peers: this.#links,
+      transports: this.#transports,
       owner: this,
       listener: this.#listener,
     })
   }
 }
 
-interface StoreLinkDeps {
+interface SimulatedTransportDeps {
   readonly storeId: StoreId
   readonly host: Host
   readonly process: ProcessClock
   readonly network: Network
-  readonly peers: Map<StoreId, StoreLink>
-  readonly owner: StoreLinks
+  readonly transports: Map<StoreId, SimulatedTransport>
+  readonly owner: SimulatedTransports
   readonly listener: MessageListener
 }
 
-class StoreLink implements Transport {
+class SimulatedTransport implements Transport {
   readonly storeId: StoreId
-  readonly #deps: StoreLinkDeps
+  readonly #deps: SimulatedTransportDeps
   #receiver: TransportReceiver | undefined
   #isClosed = false
-  #sendingCount = 0
-  readonly #unreachableAt = new Map<StoreId, number>()
+  #sendingSnapshotCount = 0
+  readonly #unreachableReportedAt = new Map<StoreId, number>()
   readonly #snapshotAborts = new Set<() => void>()
   #counts: TransportCounts = { sentCount: 0, droppedCount: 0 }
 
-  constructor(deps: StoreLinkDeps) {
+  constructor(deps: SimulatedTransportDeps) {
     this.storeId = deps.storeId
     this.#deps = deps
   }
@@ -77,13 +77,13 @@ class StoreLink implements Transport {
   start(receiver: TransportReceiver): void {
     assert(this.#receiver === undefined, 'a transport must be started only once')
     this.#receiver = receiver
-    this.#deps.peers.set(this.storeId, this)
+    this.#deps.transports.set(this.storeId, this)
   }
 
   send(to: StoreId, _regionId: number, message: Uint8Array): boolean {
     if (!this.#isUp) return false
-    const { network, process, peers, host, listener } = this.#deps
-    const target = peers.get(to)
+    const { network, process, transports, host, listener } = this.#deps
+    const target = transports.get(to)
     listener(this.storeId, to, message)
     // The sender is notified if there is no connection, but not if the network drops the message.
     if (target === undefined || !target.#isUp) {
@@ -109,11 +109,11 @@ class StoreLink implements Transport {
     content: SnapshotChunks,
   ): Promise<SnapshotOutcome> {
     if (!this.#isUp) return 'closed'
-    if (this.#sendingCount >= maxConcurrentSnapshots) return 'busy'
-    this.#sendingCount++
+    if (this.#sendingSnapshotCount >= maxConcurrentSnapshots) return 'busy'
+    this.#sendingSnapshotCount++
     try {
-      await sleep(this.#deps.process, this.#deps.network.delayMs())
-      const target = this.#deps.peers.get(to)
+      await sleep(this.#deps.process, this.#deps.network.sampleLatencyMs())
+      const target = this.#deps.transports.get(to)
       if (target === undefined || !target.#isUp || this.#deps.network.isBlocked(this.#deps.host, target.#deps.host)) {
         this.#reportUnreachable(to)
         return 'unreachable'
@@ -121,11 +121,15 @@ class StoreLink implements Transport {
       this.#deps.owner.snapshotCount++
       return await this.#transferSnapshot(target, header, content)
     } finally {
-      this.#sendingCount--
+      this.#sendingSnapshotCount--
     }
   }
 
-  async #transferSnapshot(target: StoreLink, header: Uint8Array, content: SnapshotChunks): Promise<SnapshotOutcome> {
+  async #transferSnapshot(
+    target: SimulatedTransport,
+    header: Uint8Array,
+    content: SnapshotChunks,
+  ): Promise<SnapshotOutcome> {
     const { network, host, process } = this.#deps
     let hasSourceFailed = false
     const isBroken = () => !this.#isUp || !target.#isUp || network.isBlocked(host, target.#deps.host)
@@ -133,7 +137,7 @@ class StoreLink implements Transport {
     async function* chunks(): AsyncGenerator<Uint8Array> {
       try {
         for await (const chunk of content.open()) {
-          await sleep(network.clock, network.delayMs())
+          await sleep(network.clock, network.sampleLatencyMs())
           if (isBroken()) throw new SnapshotInterruptedError(self.storeId)
           yield chunk.slice()
         }
@@ -171,7 +175,7 @@ class StoreLink implements Transport {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    if (this.#deps.peers.get(this.storeId) === this) this.#deps.peers.delete(this.storeId)
+    if (this.#deps.transports.get(this.storeId) === this) this.#deps.transports.delete(this.storeId)
     for (const abort of this.#snapshotAborts) abort()
   }
 
@@ -182,9 +186,9 @@ class StoreLink implements Transport {
   #reportUnreachable(storeId: StoreId): void {
     if (!this.#isUp) return
     const now = this.#deps.process.now()
-    const reportedAt = this.#unreachableAt.get(storeId)
+    const reportedAt = this.#unreachableReportedAt.get(storeId)
     if (reportedAt !== undefined && now - reportedAt < unreachableIntervalMs) return
-    this.#unreachableAt.set(storeId, now)
+    this.#unreachableReportedAt.set(storeId, now)
     this.#receiver!.onUnreachable(storeId)
   }
 }

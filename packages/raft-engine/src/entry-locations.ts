@@ -1,9 +1,9 @@
 import { assert } from '@stratakv/core'
 
 /** An entry's location occupies five 32-bit words. */
-const wordsPerRow = 5
+const wordsPerEntry = 5
 /** Minimum capacity. Most regions have only a few entries. */
-const minRowCount = 8
+const minEntryCapacity = 8
 /** Set in the length of an entry if its block is compressed. Lengths are below 2^31. */
 const compressedBit = 0x8000_0000
 
@@ -22,7 +22,7 @@ export interface BlockLocation {
  * array. Each location takes 20 bytes, and the array may be twice as large as needed. Entries are addressed by
  * position: the region's first entry is at position 0.
  */
-export class EntryRows {
+export class EntryLocations {
   #words = new Uint32Array(0)
   #capacity = 0
   #head = 0
@@ -41,7 +41,7 @@ export class EntryRows {
    * Appends the locations of `count` consecutive entries in `block`. The first entry starts at offset `begin` in the
    * block, and `ends` holds the end offset of each entry.
    */
-  pushRun(block: BlockLocation, begin: number, ends: ArrayLike<number>, count: number): void {
+  pushEntries(block: BlockLocation, begin: number, ends: ArrayLike<number>, count: number): void {
     const needed = this.#count + count
     if (needed > this.#capacity) this.#resize(nextPowerOfTwo(needed))
     const words = this.#words
@@ -51,7 +51,7 @@ export class EntryRows {
     let entryBegin = begin
     for (let entry = 0; entry < count; entry++) {
       const end = ends[entry]!
-      const at = (position++ & mask) * wordsPerRow
+      const at = (position++ & mask) * wordsPerEntry
       words[at] = block.slot
       words[at + 1] = block.offset
       words[at + 2] = block.storedBytes
@@ -62,8 +62,8 @@ export class EntryRows {
     this.#count = needed
   }
 
-  replace(row: number, block: BlockLocation, entryOffset: number, entryBytes: number): void {
-    const at = this.#at(row)
+  replace(position: number, block: BlockLocation, entryOffset: number, entryBytes: number): void {
+    const at = this.#wordOffset(position)
     const words = this.#words
     words[at] = block.slot
     words[at + 1] = block.offset
@@ -72,28 +72,28 @@ export class EntryRows {
     words[at + 4] = block.isCompressed ? entryBytes | compressedBit : entryBytes
   }
 
-  slot(row: number): number {
-    return this.#words[this.#at(row)]!
+  slot(position: number): number {
+    return this.#words[this.#wordOffset(position)]!
   }
 
-  blockOffset(row: number): number {
-    return this.#words[this.#at(row) + 1]!
+  blockOffset(position: number): number {
+    return this.#words[this.#wordOffset(position) + 1]!
   }
 
-  storedBytes(row: number): number {
-    return this.#words[this.#at(row) + 2]!
+  storedBytes(position: number): number {
+    return this.#words[this.#wordOffset(position) + 2]!
   }
 
-  entryOffset(row: number): number {
-    return this.#words[this.#at(row) + 3]!
+  entryOffset(position: number): number {
+    return this.#words[this.#wordOffset(position) + 3]!
   }
 
-  entryBytes(row: number): number {
-    return this.#words[this.#at(row) + 4]! & ~compressedBit
+  entryBytes(position: number): number {
+    return this.#words[this.#wordOffset(position) + 4]! & ~compressedBit
   }
 
-  isCompressed(row: number): boolean {
-    return this.#words[this.#at(row) + 4]! >= compressedBit
+  isCompressed(position: number): boolean {
+    return this.#words[this.#wordOffset(position) + 4]! >= compressedBit
   }
 
   dropFirst(count: number): void {
@@ -105,36 +105,36 @@ export class EntryRows {
   }
 
   /** Drops the entries at `position` and above. */
-  truncate(row: number): void {
-    assert(row <= this.#count, 'truncation point must be in range')
-    this.#count = row
+  truncate(position: number): void {
+    assert(position <= this.#count, 'truncation point must be in range')
+    this.#count = position
   }
 
   /** Appends all locations in `next` and returns `this`. */
-  appendRows(next: EntryRows): EntryRows {
+  appendAll(next: EntryLocations): EntryLocations {
     const needed = this.#count + next.#count
     if (needed > this.#capacity) this.#resize(nextPowerOfTwo(needed))
-    for (let row = 0; row < next.#count; row++) {
-      const from = next.#at(row)
+    for (let position = 0; position < next.#count; position++) {
+      const from = next.#wordOffset(position)
       this.#count++
-      this.#words.set(next.#words.subarray(from, from + wordsPerRow), this.#at(this.#count - 1))
+      this.#words.set(next.#words.subarray(from, from + wordsPerEntry), this.#wordOffset(this.#count - 1))
     }
     return this
   }
 
-  #at(row: number): number {
-    return ((this.#head + row) & (this.#capacity - 1)) * wordsPerRow
+  #wordOffset(position: number): number {
+    return ((this.#head + position) & (this.#capacity - 1)) * wordsPerEntry
   }
 
   /** `minCapacity` must be a power of two. */
   #resize(minCapacity: number): void {
-    const capacity = Math.max(minRowCount, minCapacity)
+    const capacity = Math.max(minEntryCapacity, minCapacity)
     if (capacity === this.#capacity) return
-    const words = new Uint32Array(capacity * wordsPerRow)
-    const headWords = this.#head * wordsPerRow
-    const firstWords = Math.min(this.#count, this.#capacity - this.#head) * wordsPerRow
+    const words = new Uint32Array(capacity * wordsPerEntry)
+    const headWords = this.#head * wordsPerEntry
+    const firstWords = Math.min(this.#count, this.#capacity - this.#head) * wordsPerEntry
     words.set(this.#words.subarray(headWords, headWords + firstWords))
-    words.set(this.#words.subarray(0, this.#count * wordsPerRow - firstWords), firstWords)
+    words.set(this.#words.subarray(0, this.#count * wordsPerEntry - firstWords), firstWords)
     this.#words = words
     this.#capacity = capacity
     this.#head = 0

@@ -12,7 +12,7 @@ import { firstKeyFrom } from '../txn/region-boundary.ts'
  * for transactional keys. In API V2, all region boundaries include the prefix and are memcomparable-encoded.
  * `toBoundary` converts to the API V2 form, and `clipRegion` converts back.
  */
-export class KeyspaceKeys {
+export class KeyspaceCodec {
   readonly #mode: KeyspaceMode
   readonly #prefix: Uint8Array
   /** The first key after the keyspace. */
@@ -26,11 +26,11 @@ export class KeyspaceKeys {
 
   /** Prefixes a user key. Returns a new array. */
   addPrefix(key: Uint8Array): Uint8Array {
-    const full = new Uint8Array(keyspacePrefixBytes + key.length)
+    const prefixedKey = new Uint8Array(keyspacePrefixBytes + key.length)
     // Copy byte by byte: for short arrays, the call overhead of TypedArray.prototype.set exceeds the cost of copying.
-    for (let at = 0; at < keyspacePrefixBytes; at++) full[at] = this.#prefix[at]!
-    for (let at = 0; at < key.length; at++) full[at + keyspacePrefixBytes] = key[at]!
-    return full
+    for (let index = 0; index < keyspacePrefixBytes; index++) prefixedKey[index] = this.#prefix[index]!
+    for (let index = 0; index < key.length; index++) prefixedKey[index + keyspacePrefixBytes] = key[index]!
+    return prefixedKey
   }
 
   /** Like `addPrefix`, for the exclusive end of a range. An empty end maps to the end of the keyspace. */
@@ -44,20 +44,21 @@ export class KeyspaceKeys {
    */
   stripPrefix(key: Uint8Array): Uint8Array {
     if (key.length === 0) return key
-    for (let at = 0; at < keyspacePrefixBytes; at++) {
-      if (key[at] !== this.#prefix[at]) throw new ProtocolViolationError('a store returned a key from another keyspace')
+    for (let index = 0; index < keyspacePrefixBytes; index++) {
+      if (key[index] !== this.#prefix[index])
+        throw new ProtocolViolationError('a store returned a key from another keyspace')
     }
     return key.subarray(keyspacePrefixBytes)
   }
 
   /** Converts a user key (memcomparable-encoded if transactional) to the encoding of region boundaries. */
   toBoundary(key: Uint8Array): Uint8Array {
-    return encodeBytes(this.addPrefix(this.#userKeyAt(key)))
+    return encodeBytes(this.addPrefix(this.#decodeUserBoundary(key)))
   }
 
   /** Like `toBoundary`, for the exclusive end of a range. */
   toEndBoundary(end: Uint8Array): Uint8Array {
-    return encodeBytes(end.length === 0 ? this.#end : this.addPrefix(this.#userKeyAt(end)))
+    return encodeBytes(end.length === 0 ? this.#end : this.addPrefix(this.#decodeUserBoundary(end)))
   }
 
   /**
@@ -69,17 +70,17 @@ export class KeyspaceKeys {
     const end = firstKeyFrom(endKey)
     assert(compareBytes(start, this.#end) < 0, 'a region located by a key of the keyspace must overlap the keyspace')
     return {
-      startKey: compareBytes(start, this.#prefix) <= 0 ? emptyBytes : this.#userBoundary(start),
-      endKey: endKey.length === 0 || compareBytes(end, this.#end) >= 0 ? emptyBytes : this.#userBoundary(end),
+      startKey: compareBytes(start, this.#prefix) <= 0 ? emptyBytes : this.#toUserBoundary(start),
+      endKey: endKey.length === 0 || compareBytes(end, this.#end) >= 0 ? emptyBytes : this.#toUserBoundary(end),
     }
   }
 
-  #userBoundary(key: Uint8Array): Uint8Array {
+  #toUserBoundary(key: Uint8Array): Uint8Array {
     const userKey = key.subarray(keyspacePrefixBytes)
     return this.#mode === 'raw' ? userKey : encodeBytes(userKey)
   }
 
-  #userKeyAt(boundary: Uint8Array): Uint8Array {
+  #decodeUserBoundary(boundary: Uint8Array): Uint8Array {
     return this.#mode === 'raw' || boundary.length === 0 ? boundary : decodeBytes(boundary).key
   }
 }

@@ -4,7 +4,7 @@ import { StrataCluster } from './strata-cluster.ts'
 import type { TestReporter } from './test-reporter.ts'
 
 /** The line that a test program prints to ask the runner to kill the leader of the first region. */
-const killLine = 'note kill-leader'
+const killLeaderRequestLine = 'note kill-leader'
 
 interface ClusterSuiteOptions {
   /** Additional TOML configuration. Its first lines belong to the `[raftstore]` table. */
@@ -27,14 +27,15 @@ export function clusterSuite(
       try {
         cluster = await StrataCluster.start({ storeCount: 3, config: fastElectionConfig + config })
         const { pdAddress } = cluster
-        const killed: Promise<unknown>[] = []
+        const pendingKills: Promise<unknown>[] = []
         await runChecks(reporter, name, programs.get('clientsHead'), [...argsOf(long), '--pd', pdAddress], (line) => {
-          if (line === killLine) killed.push(cluster!.leader().then((leader) => leader.stop('SIGKILL')))
+          if (line === killLeaderRequestLine)
+            pendingKills.push(cluster!.leader().then((leader) => leader.stop('SIGKILL')))
         })
-        await Promise.all(killed)
+        await Promise.all(pendingKills)
         await after?.(cluster, reporter)
         // A killed store cannot shut down cleanly.
-        if (killed.length > 0) return
+        if (pendingKills.length > 0) return
         await cluster.stop()
         reporter.pass(`${name}/clean-shutdown`)
       } catch (error) {

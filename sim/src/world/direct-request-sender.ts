@@ -8,14 +8,14 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 const timeoutMs = 2000
 
 /** Sends individual transactional requests to region leaders, without the client's retries and lock resolution. */
-export class DirectRequests {
+export class DirectRequestSender {
   readonly #cluster: SimulatedCluster
   readonly #rpc: Rpc
 
   constructor(cluster: SimulatedCluster) {
     const { host, clock } = cluster.addClient()
     this.#cluster = cluster
-    this.#rpc = cluster.servers.from(host, clock)
+    this.#rpc = cluster.servers.createClient(host, clock)
   }
 
   /** Encodes a key for a request, adding the keyspace prefix in API V2. */

@@ -17,22 +17,22 @@ import type {
   RegionResponse,
   StaleRoute,
 } from '../region-requests.ts'
-import { keyFieldsOf } from './key-fields.ts'
-import type { KeyspaceKeys } from './keyspace-keys.ts'
+import { commandCodecFor } from './command-codec.ts'
+import type { KeyspaceCodec } from './keyspace-codec.ts'
 
 /**
  * Scopes region requests to one keyspace, by adding the keyspace prefix to every key in a request and stripping it from
  * every key in a response. Transactions and raw commands thus work with user keys, as in API V1.
  */
-export class KeyspaceRegions implements RegionRequests {
-  readonly #regions: RegionRequests
-  readonly #keys: KeyspaceKeys
+export class KeyspaceDispatcher implements RegionRequests {
+  readonly #inner: RegionRequests
+  readonly #codec: KeyspaceCodec
   /** The clipped regions, cached for the lifetime of the underlying regions. */
   readonly #clippedRegions = new WeakMap<Region, ClippedRegion>()
 
-  constructor(regions: RegionRequests, keys: KeyspaceKeys) {
-    this.#regions = regions
-    this.#keys = keys
+  constructor(inner: RegionRequests, codec: KeyspaceCodec) {
+    this.#inner = inner
+    this.#codec = codec
   }
 
   callKey<Req extends RegionRequest, Res extends RegionResponse>(
@@ -41,12 +41,15 @@ export class KeyspaceRegions implements RegionRequests {
     key: Uint8Array,
     request: Req,
   ): MaybePromise<Res> {
-    const fields = fieldsOf(command)
-    const translated = fields.request(request, this.#keys)
+    const commandCodec = requireCodec(command)
+    const translated = commandCodec.encodeRequest(request, this.#codec)
     // Reuse the key from the translated request, which already has the prefix.
-    const boundary = fields.keyOf === undefined ? this.#keys.toBoundary(key) : encodeBytes(fields.keyOf(translated))
-    const result = this.#regions.callKey(scope, command, boundary, translated)
-    return fields.response === undefined ? result : chain(result, (response) => fields.response!(response, this.#keys))
+    const boundary =
+      commandCodec.keyOf === undefined ? this.#codec.toBoundary(key) : encodeBytes(commandCodec.keyOf(translated))
+    const result = this.#inner.callKey(scope, command, boundary, translated)
+    return commandCodec.decodeResponse === undefined
+      ? result
+      : chain(result, (response) => commandCodec.decodeResponse!(response, this.#codec))
   }
 
   callRegion<Req extends RegionRequest, Res extends RegionResponse>(
@@ -56,39 +59,46 @@ export class KeyspaceRegions implements RegionRequests {
     request: Req,
   ): MaybePromise<Res | StaleRoute> {
     assert(region instanceof ClippedRegion, 'the region must come from locate or groupByRegion')
-    const fields = fieldsOf(command)
-    const result = this.#regions.callRegion(scope, command, region.original, fields.request(request, this.#keys))
-    if (fields.response === undefined) return result
-    return chain(result, (response) => (response === 'stale-route' ? response : fields.response!(response, this.#keys)))
+    const commandCodec = requireCodec(command)
+    const result = this.#inner.callRegion(
+      scope,
+      command,
+      region.original,
+      commandCodec.encodeRequest(request, this.#codec),
+    )
+    if (commandCodec.decodeResponse === undefined) return result
+    return chain(result, (response) =>
+      response === 'stale-route' ? response : commandCodec.decodeResponse!(response, this.#codec),
+    )
   }
 
   locate(scope: CallScope, key: Uint8Array): MaybePromise<Region> {
-    return chain(this.#regions.locate(scope, this.#keys.toBoundary(key)), (region) => this.#clip(region))
+    return chain(this.#inner.locate(scope, this.#codec.toBoundary(key)), (region) => this.#clip(region))
   }
 
   locateWithPrefetch(scope: CallScope, key: Uint8Array, end: Uint8Array): MaybePromise<Region> {
-    const found = this.#regions.locateWithPrefetch(scope, this.#keys.toBoundary(key), this.#keys.toEndBoundary(end))
+    const found = this.#inner.locateWithPrefetch(scope, this.#codec.toBoundary(key), this.#codec.toEndBoundary(end))
     return chain(found, (region) => this.#clip(region))
   }
 
   locateBefore(scope: CallScope, end: Uint8Array): MaybePromise<Region> {
-    return chain(this.#regions.locateBefore(scope, this.#keys.toEndBoundary(end)), (region) => this.#clip(region))
+    return chain(this.#inner.locateBefore(scope, this.#codec.toEndBoundary(end)), (region) => this.#clip(region))
   }
 
   groupByRegion(scope: CallScope, keys: readonly Uint8Array[]): MaybePromise<readonly RegionGroup[]> {
-    const boundaries = keys.map((key) => this.#keys.toBoundary(key))
-    return chain(this.#regions.groupByRegion(scope, boundaries), (groups) =>
+    const boundaries = keys.map((key) => this.#codec.toBoundary(key))
+    return chain(this.#inner.groupByRegion(scope, boundaries), (groups) =>
       groups.map(({ region, indexes }) => ({ region: this.#clip(region), indexes })),
     )
   }
 
   #clip(region: Region): ClippedRegion {
-    let part = this.#clippedRegions.get(region)
-    if (part === undefined) {
-      part = new ClippedRegion(region, this.#keys)
-      this.#clippedRegions.set(region, part)
+    let clipped = this.#clippedRegions.get(region)
+    if (clipped === undefined) {
+      clipped = new ClippedRegion(region, this.#codec)
+      this.#clippedRegions.set(region, clipped)
     }
-    return part
+    return clipped
   }
 }
 
@@ -101,8 +111,8 @@ class ClippedRegion implements Region {
   readonly peers: readonly Peer[]
   readonly original: Region
 
-  constructor(original: Region, keys: KeyspaceKeys) {
-    const { startKey, endKey } = keys.clipRegion(original)
+  constructor(original: Region, codec: KeyspaceCodec) {
+    const { startKey, endKey } = codec.clipRegion(original)
     this.id = original.id
     this.startKey = startKey
     this.endKey = endKey
@@ -112,8 +122,8 @@ class ClippedRegion implements Region {
   }
 }
 
-function fieldsOf<Req extends RegionRequest, Res extends RegionResponse>(command: RegionCommand<Req, Res>) {
-  const fields = keyFieldsOf(command.method)
-  assert(fields !== undefined, 'every command sent in a keyspace must have a key translation')
-  return fields
+function requireCodec<Req extends RegionRequest, Res extends RegionResponse>(command: RegionCommand<Req, Res>) {
+  const commandCodec = commandCodecFor(command.method)
+  assert(commandCodec !== undefined, 'every command sent in a keyspace must have a key translation')
+  return commandCodec
 }

@@ -13,7 +13,7 @@ import { NotStrataKvError } from './errors.ts'
 import { checkHandshake, type Handshake, handshakeHeaders, handshakeMethod } from './handshake.ts'
 import { batchRaftMethod } from './raw-messages.ts'
 
-export interface StoreLinkDeps {
+export interface StoreConnectionDeps {
   readonly rpc: Rpc
   readonly clock: Clock
   readonly random: Random
@@ -28,7 +28,7 @@ export interface StoreLinkDeps {
   readonly onDown: (error: Error, openMs: number, isFirstFailure: boolean) => void
 }
 
-export interface StoreLinkOptions {
+export interface StoreConnectionOptions {
   readonly maxQueueCount: number
   readonly maxQueueBytes: number
   readonly maxBatchCount: number
@@ -46,16 +46,16 @@ type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>
  * Sends Raft messages to one other store over a lazily opened stream. After a failure it backs off, and drops all
  * messages during the backoff. The queue is bounded in count and bytes; messages that do not fit are dropped.
  */
-export class StoreLink {
-  readonly #deps: StoreLinkDeps
-  readonly #options: StoreLinkOptions
+export class StoreConnection {
+  readonly #deps: StoreConnectionDeps
+  readonly #options: StoreConnectionOptions
   readonly #handshake: Handshake
   #queue: Uint8Array[] = []
   #queuedBytes = 0
   #state: 'idle' | 'connecting' | 'open' | 'backoff' | 'closed' = 'idle'
   #stream: BatchStream | undefined
-  #isFull = false
-  #isFlushDue = false
+  #isBackpressured = false
+  #isFlushScheduled = false
   #openedAt: Instant | undefined
   /** Number of consecutive failures. Reset when a stream has stayed open for at least `maxBackoffMs`. */
   #failureCount = 0
@@ -64,7 +64,7 @@ export class StoreLink {
   /** Whether the other store has sent anything during this backoff. */
   #hasSeenActivity = false
 
-  constructor(deps: StoreLinkDeps, handshake: Handshake, options: StoreLinkOptions) {
+  constructor(deps: StoreConnectionDeps, handshake: Handshake, options: StoreConnectionOptions) {
     this.#deps = deps
     this.#handshake = handshake
     this.#options = options
@@ -82,17 +82,17 @@ export class StoreLink {
     this.#queue.push(message)
     this.#queuedBytes += message.length
     if (this.#state === 'idle') this.#connect()
-    else this.#flushSoon()
+    else this.#scheduleFlush()
     return true
   }
 
   flush(): void {
-    this.#isFlushDue = false
+    this.#isFlushScheduled = false
     const stream = this.#stream
     if (stream === undefined || this.#state !== 'open') return
-    while (this.#queue.length > 0 && !this.#isFull) {
+    while (this.#queue.length > 0 && !this.#isBackpressured) {
       const batch = this.#takeBatch()
-      this.#isFull = !stream.write(batch)
+      this.#isBackpressured = !stream.write(batch)
       // The stream may have ended without `onEnd` having been called yet. These messages are then lost, which Raft tolerates.
       this.#deps.onSent(batch.length)
     }
@@ -116,9 +116,9 @@ export class StoreLink {
     this.#stream = undefined
   }
 
-  #flushSoon(): void {
-    if (this.#isFlushDue || this.#state !== 'open') return
-    this.#isFlushDue = true
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled || this.#state !== 'open') return
+    this.#isFlushScheduled = true
     queueMicrotask(() => this.flush())
   }
 
@@ -150,14 +150,14 @@ export class StoreLink {
     const stream = rpc.stream(address, batchRaftMethod, { metadata: handshakeHeaders(this.#handshake) })
     stream.onMessage(() => {})
     stream.onDrain(() => {
-      this.#isFull = false
+      this.#isBackpressured = false
       this.flush()
     })
     stream.onEnd((error) => {
       if (this.#stream === stream) this.#onFailure(error ?? new Error('the store ended the stream'))
     })
     this.#stream = stream
-    this.#isFull = false
+    this.#isBackpressured = false
     this.#state = 'open'
     this.#openedAt = this.#deps.clock.now()
     this.flush()

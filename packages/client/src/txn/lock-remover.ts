@@ -12,11 +12,11 @@ import type { FinalTxnStatus } from './txn-status.ts'
  * If a transaction has at least this many keys in a region, one request removes all its locks there (client-go's
  * bigTxnThreshold).
  */
-const minWholeRegionKeyCount = 16n
+const bigTxnThreshold = 16n
 const maxRequestsInFlight = 16
 
 /** Resolves the locks of finished transactions, by committing or rolling back their keys. Idempotent. */
-export class LockRemoval {
+export class LockRemover {
   readonly #regions: RegionRequests
 
   constructor(regions: RegionRequests) {
@@ -24,16 +24,16 @@ export class LockRemoval {
   }
 
   async remove(scope: CallScope, finished: ReadonlyMap<kvrpcpb.LockInfo, FinalTxnStatus>): Promise<void> {
-    const byStart = new Map<Timestamp, { status: FinalTxnStatus; locks: kvrpcpb.LockInfo[] }>()
+    const locksByStartTs = new Map<Timestamp, { status: FinalTxnStatus; locks: kvrpcpb.LockInfo[] }>()
     for (const [lock, status] of finished) {
-      const found = byStart.get(lock.lockVersion)
-      if (found === undefined) byStart.set(lock.lockVersion, { status, locks: [lock] })
-      else found.locks.push(lock)
+      const group = locksByStartTs.get(lock.lockVersion)
+      if (group === undefined) locksByStartTs.set(lock.lockVersion, { status, locks: [lock] })
+      else group.locks.push(lock)
     }
-    await inParallel([...byStart], maxRequestsInFlight, ([startTs, { status, locks }]) => {
+    await inParallel([...locksByStartTs], maxRequestsInFlight, ([startTs, { status, locks }]) => {
       // `txnSize` is the number of the transaction's keys in one region. The locks of a large transaction are removed
       // together, because readers would otherwise encounter them one by one.
-      const isLarge = locks.some(({ txnSize }) => txnSize >= minWholeRegionKeyCount)
+      const isLarge = locks.some(({ txnSize }) => txnSize >= bigTxnThreshold)
       const keys = locks.map(({ key }) => key)
       return isLarge
         ? this.#resolveRegions(scope.fork(), startTs, keys, status)
@@ -50,15 +50,15 @@ export class LockRemoval {
   ): Promise<void> {
     const groups = await this.#regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
-      const part = scope.fork()
+      const childScope = scope.fork()
       const regionKeys = indexes.map((index) => keys[index]!)
       const request = kvrpcpb.ResolveLockRequest.create({
         startVersion: startTs,
         commitVersion: commitVersionOf(status),
         keys: regionKeys,
       })
-      const response = await this.#regions.callRegion(part, txnCommands.resolveLock, region, request)
-      if (response === 'stale-route') return this.resolveKeys(part, startTs, regionKeys, status)
+      const response = await this.#regions.callRegion(childScope, txnCommands.resolveLock, region, request)
+      if (response === 'stale-route') return this.resolveKeys(childScope, startTs, regionKeys, status)
       if (response.error !== undefined) throw extractKeyError(response.error, startTs)
     })
   }
@@ -72,15 +72,15 @@ export class LockRemoval {
   ): Promise<void> {
     const groups = await this.#regions.groupByRegion(scope, keys.map(encodeBytes))
     await inParallel(groups, maxRequestsInFlight, async ({ region, indexes }) => {
-      const part = scope.fork()
+      const childScope = scope.fork()
       const request = kvrpcpb.ResolveLockRequest.create({
         startVersion: startTs,
         commitVersion: commitVersionOf(status),
       })
-      const response = await this.#regions.callRegion(part, txnCommands.resolveLock, region, request)
+      const response = await this.#regions.callRegion(childScope, txnCommands.resolveLock, region, request)
       if (response === 'stale-route') {
         const regionKeys = indexes.map((index) => keys[index]!)
-        return this.#resolveRegions(part, startTs, regionKeys, status)
+        return this.#resolveRegions(childScope, startTs, regionKeys, status)
       }
       if (response.error !== undefined) throw extractKeyError(response.error, startTs)
     })

@@ -19,7 +19,7 @@ const shrinkFactor = 8
  * Adapts the number of pairs that a scan requests per page. Requests are limited by pair count but responses by bytes,
  * so the count is derived from the pair sizes in the last response.
  */
-export class PageSize {
+export class AdaptivePageSize {
   readonly #maxCount: number
   #count: number
 

@@ -1,9 +1,9 @@
 import { emptyBytes, type PlacementDriver, type Rpc } from '@stratakv/core'
-import type { DeadlockLink, DeadlockStream, DeadlockStreamListener } from '@stratakv/pessimistic-lock'
+import type { DeadlockClient, DeadlockStream, DeadlockStreamListener } from '@stratakv/pessimistic-lock'
 import { deadlockMethods } from '@stratakv/proto'
 import { deadlockFromMessage, requestToMessage } from './deadlock-messages.ts'
 
-export interface DeadlockLinkDeps {
+export interface DeadlockClientDeps {
   /** Used to find the store that leads the first region. */
   readonly placementDriver: PlacementDriver
   /** If `undefined`, other stores are unreachable. */
@@ -11,7 +11,7 @@ export interface DeadlockLinkDeps {
 }
 
 /** Creates a client that connects to the deadlock detector leader over `deadlock.Deadlock/Detect`, as TiKV does. */
-export function createDeadlockLink({ placementDriver, rpc }: DeadlockLinkDeps): DeadlockLink {
+export function createDeadlockClient({ placementDriver, rpc }: DeadlockClientDeps): DeadlockClient {
   return {
     async connect(listener) {
       try {

@@ -4,7 +4,7 @@ import type { RocksdbDatabase, RocksdbSession } from './rocksdb-binding.ts'
  * A reference-counted RocksDB snapshot, shared by all readers that start between two writes. Even point reads need a
  * snapshot: they run on another thread some time after the call, and must not see writes made in the meantime.
  */
-export class RocksdbVersion {
+export class RocksdbSharedSnapshot {
   readonly session: RocksdbSession
   #refCount = 0
   /** True once the database has changed. A retired snapshot is not given to new readers. */
@@ -20,16 +20,16 @@ export class RocksdbVersion {
 
   release(): void {
     this.#refCount--
-    this.#free()
+    this.#closeIfUnused()
   }
 
   /** Must be called when the database has changed. The snapshot must not be given to new readers afterwards. */
   retire(): void {
     this.#retired = true
-    this.#free()
+    this.#closeIfUnused()
   }
 
-  #free(): void {
+  #closeIfUnused(): void {
     // Not awaited, because releasing a snapshot cannot fail. Running reads can still use it.
     if (this.#refCount === 0 && this.#retired) void this.session.close()
   }

@@ -21,14 +21,14 @@ export type BackoffKind =
 export type Jitter = 'none' | 'equal'
 
 /** Exponential backoff parameters. The first delay is `baseMs`, and each further delay doubles, up to `capMs`. */
-export interface BackoffCurve {
+export interface BackoffConfig {
   readonly baseMs: number
   readonly capMs: number
   readonly jitter: Jitter
 }
 
 /** The backoff parameters for each kind, taken from client-go. */
-export const backoffCurves: Readonly<Record<BackoffKind, BackoffCurve>> = {
+export const backoffConfigs: Readonly<Record<BackoffKind, BackoffConfig>> = {
   'tikv-rpc': { baseMs: 100, capMs: 2000, jitter: 'equal' },
   'pd-rpc': { baseMs: 500, capMs: 3000, jitter: 'equal' },
   'region-miss': { baseMs: 2, capMs: 500, jitter: 'none' },
@@ -57,9 +57,9 @@ export function requestedBackoffMs(retryAfterMs: number, random: Random): number
  * Returns the backoff before the next attempt, in integer milliseconds, after `backoffCount` earlier backoffs of this
  * kind.
  */
-export function backoffMs(curve: BackoffCurve, waitCount: number, random: Random): number {
-  const fullMs = Math.min(curve.capMs, curve.baseMs * 2 ** waitCount)
-  if (curve.jitter === 'none') return fullMs
-  const halfMs = Math.floor(fullMs / 2)
-  return fullMs - halfMs + randomBelow(random, halfMs + 1)
+export function backoffMs(config: BackoffConfig, backoffCount: number, random: Random): number {
+  const delayMs = Math.min(config.capMs, config.baseMs * 2 ** backoffCount)
+  if (config.jitter === 'none') return delayMs
+  const halfMs = Math.floor(delayMs / 2)
+  return delayMs - halfMs + randomBelow(random, halfMs + 1)
 }

@@ -10,7 +10,7 @@ const pairCount = 2
  * locks both rows, reads the other row, and writes only its own. If the lock on the unwritten row were ineffective,
  * both doctors could go off duty concurrently. Rows are locked one at a time in random order, to provoke deadlocks.
  */
-export class DutyWorkload implements Workload {
+export class WriteSkewWorkload implements Workload {
   readonly name = 'duty'
   readonly clientCount = 2
   readonly concurrency = 2
@@ -19,7 +19,7 @@ export class DutyWorkload implements Workload {
 
   async prepare(client: TikvClient): Promise<void> {
     await client.txn((txn) => {
-      for (let at = 0; at < 2 * pairCount; at++) txn.put(keyOf(at), 'on')
+      for (let index = 0; index < 2 * pairCount; index++) txn.put(keyOf(index), 'on')
     })
   }
 
@@ -34,8 +34,8 @@ export class DutyWorkload implements Workload {
           async (txn) => {
             if (isOwnFirst) await txn.lock([keyOf(own)])
             const [theirs, mine] = [await txn.getForUpdate(keyOf(other)), await txn.getForUpdate(keyOf(own))]
-            if (!isOn(mine)) txn.put(keyOf(own), 'on')
-            else if (isOn(theirs)) txn.put(keyOf(own), 'off')
+            if (!isOnDuty(mine)) txn.put(keyOf(own), 'on')
+            else if (isOnDuty(theirs)) txn.put(keyOf(own), 'off')
           },
           { mode: 'pessimistic', lockWaitTimeoutMs: maxLockWaitMs },
         )
@@ -49,11 +49,11 @@ export class DutyWorkload implements Workload {
 
   async #checkSnapshot(client: TikvClient): Promise<void> {
     const snapshot = await client.snapshot()
-    const rows = await snapshot.batchGet(Array.from({ length: 2 * pairCount }, (_, at) => keyOf(at)))
-    for (let at = 0; at < rows.length; at += 2) {
-      if (!isOn(rows[at]) && !isOn(rows[at + 1]))
+    const rows = await snapshot.batchGet(Array.from({ length: 2 * pairCount }, (_, index) => keyOf(index)))
+    for (let index = 0; index < rows.length; index += 2) {
+      if (!isOnDuty(rows[index]) && !isOnDuty(rows[index + 1]))
         this.#violations.push(
-          `at ${snapshot.timestamp} neither ${keyOf(at)} nor ${keyOf(at + 1)} was on duty: write skew`,
+          `at ${snapshot.timestamp} neither ${keyOf(index)} nor ${keyOf(index + 1)} was on duty: write skew`,
         )
     }
   }
@@ -64,5 +64,5 @@ export class DutyWorkload implements Workload {
   }
 }
 
-const keyOf = (at: number): string => `t/duty/${at}`
-const isOn = (value: Uint8Array | undefined): boolean => value !== undefined && decodeUtf8(value) === 'on'
+const keyOf = (index: number): string => `t/duty/${index}`
+const isOnDuty = (value: Uint8Array | undefined): boolean => value !== undefined && decodeUtf8(value) === 'on'

@@ -2,7 +2,7 @@ import { fromHex, toEscapedText } from '@stratakv/core'
 import { Link } from '../shell/link.tsx'
 import { formatTime, timestampMs } from '../ui/time-format.ts'
 
-interface LockNoteProps {
+interface LockNoticeProps {
   readonly lock: { readonly kind: string; readonly start_ts: string; readonly primary: string }
 }
 
@@ -13,7 +13,7 @@ const lockKindLabels: Readonly<Record<string, string>> = {
 }
 
 /** Shows which transaction has locked a key, and the lock type. */
-export function LockNote({ lock: { kind, start_ts, primary } }: LockNoteProps) {
+export function LockNotice({ lock: { kind, start_ts, primary } }: LockNoticeProps) {
   return (
     <p class="failure">
       Locked since {formatTime(timestampMs(start_ts))} by transaction <span class="key">{start_ts}</span>,{' '}

@@ -22,7 +22,7 @@ export interface DeadlockStream {
 }
 
 /** The client through which a store's deadlock detector connects to the detector leader. */
-export interface DeadlockLink {
+export interface DeadlockClient {
   /**
    * Looks up which store leads the region with the empty start key, and opens a stream to it. Returns `undefined` if
    * the store is unknown or unreachable. Must not reject. The lookup must bypass caches, because this is called when an
@@ -37,13 +37,13 @@ export interface DeadlockServer {
   serve(request: DeadlockRequest): Deadlock | undefined
 }
 
-export const deadlockLinkCheck = is.implementing('DeadlockLink', 'connect')
+export const deadlockClientCheck = is.implementing('DeadlockClient', 'connect')
 
 /**
  * Creates a client for stores that run in the same process. `stores` is iterated again for each new stream, so stores
  * may be added later.
  */
-export function inProcessDeadlockLink(stores: Iterable<DeadlockServer>): DeadlockLink {
+export function inProcessDeadlockClient(stores: Iterable<DeadlockServer>): DeadlockClient {
   checkArgument('stores', stores, is.iterable)
   return {
     connect({ onDeadlock }) {

@@ -16,7 +16,7 @@ export function commandPath(): string {
   return join(dirname(fileURLToPath(import.meta.resolve('stratakv/package.json'))), 'dist', 'main.js')
 }
 
-export interface ReadyOptions extends ProgramOptions {
+export interface StartupOptions extends ProgramOptions {
   /** Called as soon as the process is spawned, before it is ready. */
   readonly onSpawn?: (program: ChildProgram) => void
 }
@@ -31,30 +31,33 @@ export async function startAndWaitForReady(
   args: readonly string[],
   log: LogTail,
   clock: Clock = systemClock(),
-  options: ReadyOptions = {},
+  options: StartupOptions = {},
 ): Promise<ChildProgram> {
-  let ready = (): void => {}
-  const serving = new Promise<void>((resolve) => {
-    ready = resolve
+  let resolveReady = (): void => {}
+  const ready = new Promise<void>((resolve) => {
+    resolveReady = resolve
   })
   const program = new ChildProgram(process.execPath, args, {
     ...options,
     onLine: (line) => {
       options.onLine?.(line)
       log.append(line)
-      if (/\bready\b/.test(line)) ready()
+      if (/\bready\b/.test(line)) resolveReady()
     },
   })
   options.onSpawn?.(program)
   const timeout = clock.after(maxStartMs, () => program.signal('SIGKILL'))
-  const ended = program.exited.then((end) => {
-    throw new ProgramFailedError(name, `exited (${end.signal ?? end.code}) before it was ready\n${log.text}`)
+  const rejectOnExit = program.exited.then((exitStatus) => {
+    throw new ProgramFailedError(
+      name,
+      `exited (${exitStatus.signal ?? exitStatus.code}) before it was ready\n${log.text}`,
+    )
   })
   try {
-    await Promise.race([serving, ended])
+    await Promise.race([ready, rejectOnExit])
     return program
   } finally {
-    ended.catch(() => {})
+    rejectOnExit.catch(() => {})
     timeout.cancel()
   }
 }

@@ -1,6 +1,6 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import type { Profile } from 'pprof-format'
-import { type LocateFrame, nanosInMs, type ProfileTimes } from '../stacks/profile-builder.ts'
+import { type LocateFrame, nanosPerMs, type ProfileTimes } from '../stacks/profile-builder.ts'
 import { decodeProfile } from '../stacks/profile-codec.ts'
 import { ProfileMerger } from '../stacks/profile-merge.ts'
 import type { WorkerCommand, WorkerResponse } from './worker-recorder.ts'
@@ -9,7 +9,7 @@ import type { WorkerCommand, WorkerResponse } from './worker-recorder.ts'
  * The main-thread side of {@link profileThread}: sends commands to the profiled workers and buffers their profiles
  * until they are collected.
  */
-export class WorkerProfiles {
+export class WorkerProfileCollector {
   readonly #frequencyHz: number
   readonly #locate: LocateFrame
   readonly #ports = new Set<MessagePort>()
@@ -62,14 +62,14 @@ export class WorkerProfiles {
     const received = this.#received
     this.#received = []
     for (const role of new Set(received.map((response) => response.role))) {
-      const merge = new ProfileMerger(this.#locate)
+      const merger = new ProfileMerger(this.#locate)
       for (const response of received.filter((other) => other.role === role)) {
         const profile = await decodeProfile(response.profile)
-        profile.timeNanos = BigInt(times.unixMs) * nanosInMs
+        profile.timeNanos = BigInt(times.unixMs) * nanosPerMs
         profile.durationNanos = times.durationMs * 1e6
-        merge.add(profile)
+        merger.add(profile)
       }
-      yield { role, parts: merge.parts() }
+      yield { role, parts: merger.parts() }
     }
   }
 

@@ -14,7 +14,7 @@ export interface Scenario {
   readonly name: string
   readonly formatVersions: readonly (1 | 2)[]
   /** Requires a writer that can rewrite queues on demand. */
-  readonly onDemand?: boolean
+  readonly needsOnDemandRewrite?: boolean
   /** Whether data is rewritten. Rewritten data may reappear after a purge: see `firstDifferenceAfterPurge`. */
   readonly rewritesData: boolean
   readonly overwritesLogTails: boolean
@@ -22,16 +22,16 @@ export interface Scenario {
    * Whether the directory contains atomic groups. If so, readers that do not support them are skipped, because they
    * would mistake the group markers for user data.
    */
-  readonly atomicGroups?: boolean
+  readonly hasAtomicGroups?: boolean
   readonly open?: Omit<OpenOptions, 'formatVersion' | 'compressionThreshold'>
   readonly writeCount: number
   readonly maxDataBytes: number
-  readonly between?: RandomScriptOptions['between']
+  readonly periodicSteps?: RandomScriptOptions['periodicSteps']
   /** If set, the engine is closed and reopened once per this many writes. */
   readonly reopenEvery?: number
   /** Format version with which the engine is first opened, if it differs from the test case's format version. */
   readonly firstFormatVersion?: 1
-  readonly end?: (model: LogModel) => Script
+  readonly finalSteps?: (model: LogModel) => Script
   /**
    * Checks that the directory is in the state that this scenario should produce. Returns a description of what is
    * missing, or `undefined`.
@@ -39,7 +39,7 @@ export interface Scenario {
   findMissingProperty(summary: DirectorySummary, writer: LogImplementation): string | undefined
 }
 
-export const smallFiles = { targetFileSize: 16_384, purgeThreshold: 65_536, purgeRewriteThreshold: 32_768 }
+export const smallFileOptions = { targetFileSize: 16_384, purgeThreshold: 65_536, purgeRewriteThreshold: 32_768 }
 
 export const scenarios: readonly Scenario[] = [
   {
@@ -72,7 +72,7 @@ export const scenarios: readonly Scenario[] = [
     overwritesLogTails: true,
     writeCount: 60,
     maxDataBytes: 20_000,
-    end: () => [{ type: 'crash' }],
+    finalSteps: () => [{ type: 'crash' }],
     findMissingProperty: ({ hasZeroTail }, { preallocates }) => {
       return hasZeroTail === preallocates
         ? undefined
@@ -84,10 +84,10 @@ export const scenarios: readonly Scenario[] = [
     formatVersions: [1, 2],
     rewritesData: true,
     overwritesLogTails: false,
-    open: smallFiles,
+    open: smallFileOptions,
     writeCount: 400,
     maxDataBytes: 4_000,
-    between: [{ step: { type: 'purge' }, every: 10 }],
+    periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
     findMissingProperty: ({ isPurged, rewrittenCount }) =>
       isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged',
   },
@@ -96,10 +96,10 @@ export const scenarios: readonly Scenario[] = [
     formatVersions: [1, 2],
     rewritesData: true,
     overwritesLogTails: true,
-    open: smallFiles,
+    open: smallFileOptions,
     writeCount: 400,
     maxDataBytes: 4_000,
-    between: [{ step: { type: 'purge' }, every: 10 }],
+    periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
     findMissingProperty: ({ isPurged, rewrittenCount }) =>
       isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged',
   },
@@ -110,11 +110,11 @@ export const scenarios: readonly Scenario[] = [
     overwritesLogTails: true,
     // The purge threshold is large enough for the engine to recycle every file that a purge frees, so no gap arises
     // between the sequence numbers of the recycled files and those of the log.
-    open: { ...smallFiles, purgeThreshold: 262_144 },
+    open: { ...smallFileOptions, purgeThreshold: 262_144 },
     writeCount: 400,
     maxDataBytes: 4_000,
-    between: [{ step: { type: 'purge' }, every: 10 }],
-    end: (model) => [
+    periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
+    finalSteps: (model) => [
       compactAll(model),
       { type: 'purge' },
       // The first put fills the file. The second goes into a recycled file, whose old contents remain after it.
@@ -128,29 +128,33 @@ export const scenarios: readonly Scenario[] = [
   {
     name: 'rewritten',
     formatVersions: [1, 2],
-    onDemand: true,
+    needsOnDemandRewrite: true,
     rewritesData: true,
     overwritesLogTails: false,
     writeCount: 120,
     maxDataBytes: 4_000,
-    between: [{ step: { type: 'rewrite-append' }, every: 25 }],
+    periodicSteps: [{ step: { type: 'rewrite-append' }, every: 25 }],
     findMissingProperty: ({ rewrittenCount }) => (rewrittenCount > 0 ? undefined : 'nothing was rewritten'),
   },
   {
     name: 'atomic-groups',
     formatVersions: [1, 2],
-    onDemand: true,
+    needsOnDemandRewrite: true,
     rewritesData: true,
     overwritesLogTails: true,
-    atomicGroups: true,
+    hasAtomicGroups: true,
     writeCount: 150,
     maxDataBytes: 120_000,
-    between: [
+    periodicSteps: [
       { step: { type: 'rewrite-append' }, every: 30 },
       { step: { type: 'rewrite-rewrite' }, every: 45 },
     ],
     // Append enough to one region that its rewrite cannot fit in one batch.
-    end: (model) => [createAppendStep(model, 8, 50_000), { type: 'rewrite-append' }, { type: 'rewrite-rewrite' }],
+    finalSteps: (model) => [
+      createAppendStep(model, 8, 50_000),
+      { type: 'rewrite-append' },
+      { type: 'rewrite-rewrite' },
+    ],
     findMissingProperty: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
   },
   {
@@ -158,17 +162,17 @@ export const scenarios: readonly Scenario[] = [
     formatVersions: [1, 2],
     rewritesData: true,
     overwritesLogTails: true,
-    atomicGroups: true,
-    open: smallFiles,
+    hasAtomicGroups: true,
+    open: smallFileOptions,
     writeCount: 100,
     maxDataBytes: 4_000,
-    between: [{ step: { type: 'purge' }, every: 10 }],
-    end: createAtomicGroupPurgeSteps,
+    periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
+    finalSteps: createAtomicGroupPurgeSteps,
     findMissingProperty: ({ hasAtomicGroups }) => (hasAtomicGroups ? undefined : 'no atomic group'),
   },
 ]
 
-export interface ExchangeCase {
+export interface InteropCase {
   readonly writer: LogImplementation
   /** All implementations, including the writer. */
   readonly implementations: readonly LogImplementation[]
@@ -179,8 +183,8 @@ export interface ExchangeCase {
 }
 
 /** A directory has unexpected contents. */
-export class ExchangeError extends Error {
-  override readonly name = 'ExchangeError'
+export class InteropError extends Error {
+  override readonly name = 'InteropError'
 }
 
 /**
@@ -188,60 +192,62 @@ export class ExchangeError extends Error {
  * find exactly what was written. Each reader then appends more writes to its own copy of the directory, and all readers
  * must agree on the result. Returns the readers.
  */
-export async function exchange(testCase: ExchangeCase): Promise<readonly LogImplementation[]> {
+export async function runInteropCase(testCase: InteropCase): Promise<readonly LogImplementation[]> {
   const { writer, scenario, formatVersion } = testCase
   const readers = testCase.implementations.filter((implementation) => canRead(implementation, scenario, formatVersion))
   const random = seededRandom(testCase.seed)
-  const open: OpenOptions = { formatVersion, compressionThreshold: testCase.compressed ? 1 : 0 }
+  const openOptions: OpenOptions = { formatVersion, compressionThreshold: testCase.compressed ? 1 : 0 }
   const directory = await mkdtemp(join(tmpdir(), 'stratakv-exchange-'))
   try {
     const dir = join(directory, 'written')
     const model = new LogModel()
-    const reopen = { type: 'open' as const, options: { ...open, ...scenario.open } } satisfies Step
+    const reopen = { type: 'open' as const, options: { ...openOptions, ...scenario.open } } satisfies Step
     const script = randomScript({
       writeCount: scenario.writeCount,
       maxDataBytes: scenario.maxDataBytes,
       overwritesLogTails: scenario.overwritesLogTails,
       emptiesLogs: !scenario.rewritesData,
-      between: [
-        ...(scenario.between ?? []),
+      periodicSteps: [
+        ...(scenario.periodicSteps ?? []),
         ...(scenario.reopenEvery === undefined ? [] : [{ step: reopen, every: scenario.reopenEvery }]),
       ],
       random: random.fork('write'),
       model,
       open: { ...reopen.options, formatVersion: scenario.firstFormatVersion ?? formatVersion },
     })
-    const end = scenario.end?.(model) ?? []
-    for (const step of end) if (step.type === 'write') for (const change of step.changes) model.apply(change)
-    await writer.run(dir, [...script, ...end], join(directory, 'written.script'))
+    const finalSteps = scenario.finalSteps?.(model) ?? []
+    for (const step of finalSteps) if (step.type === 'write') for (const change of step.changes) model.apply(change)
+    await writer.run(dir, [...script, ...finalSteps], join(directory, 'written.script'))
     const summary = await summarizeDirectory(dir)
     failIf(scenario.findMissingProperty(summary, writer))
     failIf(summary.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
     const compressed = summary.compressedCount > 0
     failIf(compressed === testCase.compressed ? undefined : `${summary.compressedCount} batches are compressed`)
-    const found = await readByAll(directory, dir, readers, model.dump(), scenario.rewritesData)
+    const found = await verifyWithAllReaders(directory, dir, readers, model.dump(), scenario.rewritesData)
 
     for (const implementation of readers) {
-      const next = join(directory, `continued-${implementation.name}`)
-      await cp(dir, next, { recursive: true })
+      const continuedDir = join(directory, `continued-${implementation.name}`)
+      await cp(dir, continuedDir, { recursive: true })
       // Data that reappeared after a purge is part of the log for the next writer.
       const nextModel = LogModel.from(found)
       const continuation = randomScript({
         random: random.fork(`continue ${implementation.name}`),
         model: nextModel,
-        open,
+        open: openOptions,
         overwritesLogTails: scenario.overwritesLogTails,
         emptiesLogs: !scenario.rewritesData,
         writeCount: 30,
         maxDataBytes: 20_000,
       })
-      await implementation.run(next, continuation, join(directory, `continued-${implementation.name}.script`))
-      await readByAll(directory, next, readers, nextModel.dump(), scenario.rewritesData).catch((error: unknown) => {
-        throw new ExchangeError(`continued by ${implementation.name}: ${errorMessage(error)}`, { cause: error })
-      })
+      await implementation.run(continuedDir, continuation, join(directory, `continued-${implementation.name}.script`))
+      await verifyWithAllReaders(directory, continuedDir, readers, nextModel.dump(), scenario.rewritesData).catch(
+        (error: unknown) => {
+          throw new InteropError(`continued by ${implementation.name}: ${errorMessage(error)}`, { cause: error })
+        },
+      )
     }
   } catch (error) {
-    throw new ExchangeError(`${errorMessage(error)} (seed ${testCase.seed})`, { cause: error })
+    throw new InteropError(`${errorMessage(error)} (seed ${testCase.seed})`, { cause: error })
   } finally {
     await rm(directory, { recursive: true, force: true })
   }
@@ -252,12 +258,12 @@ export async function exchange(testCase: ExchangeCase): Promise<readonly LogImpl
 export function canWrite(implementation: LogImplementation, scenario: Scenario, formatVersion: 1 | 2): boolean {
   if (!scenario.formatVersions.includes(formatVersion) || !canRead(implementation, scenario, formatVersion))
     return false
-  if (scenario.atomicGroups && !implementation.atomicGroupFormatVersions.includes(formatVersion)) return false
-  return implementation.rewritesOnDemand || !scenario.onDemand
+  if (scenario.hasAtomicGroups && !implementation.atomicGroupFormatVersions.includes(formatVersion)) return false
+  return implementation.rewritesOnDemand || !scenario.needsOnDemandRewrite
 }
 
 function canRead(implementation: LogImplementation, scenario: Scenario, formatVersion: 1 | 2): boolean {
-  if (scenario.atomicGroups && !implementation.supportsAtomicGroups) return false
+  if (scenario.hasAtomicGroups && !implementation.supportsAtomicGroups) return false
   if (scenario.rewritesData && scenario.overwritesLogTails && !implementation.recoversOverwrittenTails) return false
   return implementation.formatVersions.includes(formatVersion)
 }
@@ -266,31 +272,31 @@ function canRead(implementation: LogImplementation, scenario: Scenario, formatVe
  * Checks that all readers find the expected contents, and returns those contents. Each reader gets its own copy,
  * because opening a directory may modify it.
  */
-async function readByAll(
-  directory: string,
+async function verifyWithAllReaders(
+  tempDir: string,
   dir: string,
   readers: readonly LogImplementation[],
   expected: readonly RegionDump[],
   rewritesData: boolean,
 ): Promise<readonly RegionDump[]> {
-  let agreed: readonly RegionDump[] | undefined
+  let firstDump: readonly RegionDump[] | undefined
   for (const reader of readers) {
-    const copy = join(directory, `read-${reader.name}`)
+    const copy = join(tempDir, `read-${reader.name}`)
     await cp(dir, copy, { recursive: true })
     const dump = await reader.dump(copy)
     await rm(copy, { recursive: true, force: true })
     const difference = rewritesData ? firstDifferenceAfterPurge(expected, dump) : firstDifference(expected, dump)
     failIf(difference && `read by ${reader.name}: ${difference}`)
-    const disagreement = agreed && firstDifference(agreed, dump)
+    const disagreement = firstDump && firstDifference(firstDump, dump)
     failIf(disagreement && `${reader.name} and ${readers[0]?.name} disagree: ${disagreement}`)
-    agreed ??= dump
+    firstDump ??= dump
   }
-  assert(agreed !== undefined, 'no implementation can read what was written')
-  return agreed
+  assert(firstDump !== undefined, 'no implementation can read what was written')
+  return firstDump
 }
 
 function failIf(failure: string | undefined): void {
-  if (failure !== undefined) throw new ExchangeError(failure)
+  if (failure !== undefined) throw new InteropError(failure)
 }
 
 function errorMessage(error: unknown): string {
