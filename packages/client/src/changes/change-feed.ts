@@ -319,7 +319,7 @@ export class ChangeFeed implements SubscriptionOwner {
     const stream: EventStream = new EventStream({
       rpc: this.#deps.rpc,
       address,
-      onMessageDispatched: () => this.#onStreamMessage(stream),
+      onMessageDispatched: () => this.onProgress(stream),
       onEnd: () => {
         this.#streams.delete(streamKey)
       },
@@ -334,7 +334,8 @@ export class ChangeFeed implements SubscriptionOwner {
     return this.#deps.scopes.open({ maxBackoffMs: Number.POSITIVE_INFINITY, signal: this.#abortController.signal })
   }
 
-  #onStreamMessage(sender: EventStream): void {
+  /** Delivers the next batch if the consumer is waiting. `sender` is the stream that sent a message, if any. */
+  onProgress(sender?: EventStream): void {
     if (this.#closeReason !== undefined) return
     this.#enforceMemoryLimit()
     const pendingNext = this.#pendingNext
@@ -351,7 +352,7 @@ export class ChangeFeed implements SubscriptionOwner {
    * resolved timestamps, once per blocked change. `sender`, the stream that just delivered a message, is skipped,
    * because a store advances its resolved timestamp promptly after sending a change anyway.
    */
-  #requestResolvedTsFromOthers(sender: EventStream): void {
+  #requestResolvedTsFromOthers(sender: EventStream | undefined): void {
     const { blockedTs } = this.merger
     if (blockedTs === undefined || blockedTs === this.#resolvedTsRequestedFor) return
     this.#resolvedTsRequestedFor = blockedTs

@@ -12,7 +12,7 @@ import type { Span } from './span.ts'
  */
 const protocolVersion = '6.1.0'
 
-/** The feed that owns a subscription. Each `on...` callback ends the subscription. */
+/** The feed that owns a subscription. Each `on...` callback except `onProgress` ends the subscription. */
 export interface SubscriptionOwner {
   readonly merger: ChangeMerger
   readonly rowReaderDeps: RowReaderDeps
@@ -28,6 +28,8 @@ export interface SubscriptionOwner {
    * changes would be discarded.
    */
   onCutoffReached(subscription: RegionSubscription): void
+  /** The resolved timestamp may have advanced outside of a stream message. */
+  onProgress(): void
   /** A non-retryable error occurred. */
   onFailed(error: unknown): void
 }
@@ -148,8 +150,16 @@ export class RegionSubscription implements Subscription {
     }
     try {
       const checked = this.#owner.checkSafePoint(this.request.checkpointTs)
-      if (isPromise(checked)) checked.then(goLive, (error: unknown) => this.#owner.onFailed(error))
-      else goLive()
+      if (isPromise(checked)) {
+        checked.then(
+          () => {
+            goLive()
+            // If this subscription was the last to reach the cutoff, no further message will wake the consumer.
+            this.#owner.onProgress()
+          },
+          (error: unknown) => this.#owner.onFailed(error),
+        )
+      } else goLive()
     } catch (error) {
       this.#owner.onFailed(error)
     }

@@ -30,7 +30,7 @@ async function follow(maxBufferBytes?: number) {
   }
   read().catch((error: unknown) => delivered.push(String(error)))
   await settle()
-  return { store, delivered, settle }
+  return { store, clock, delivered, settle }
 }
 
 it('keeps every range subscribed when a region merges and splits before its epoch error arrives', async () => {
@@ -59,4 +59,17 @@ it('rereads a dropped change that an earlier subscription had delivered', async 
   store.rollback(held, ['h'])
   await settle()
   expect(delivered).toEqual(['b1', 'b2', 'b3', 'a', 'b4'])
+})
+
+it('delivers when the last subscription reaches the cutoff after an asynchronous safe point check', async () => {
+  const { store, clock, delivered, settle } = await follow(4500)
+  const keys = ['h1', 'h2', 'h3', 'h4', 'h5', 'h6', 'h7']
+  // Expires the cached safe point, so that the next check has to wait for PD.
+  await clock.advance(10_000)
+  store.congest('a')
+  for (const key of keys) store.write(new Map([[key, 'x'.repeat(700)]]))
+  // Every region receives a change above the cutoff, so no subscription remains to send a further message.
+  for (const key of 'ba') store.write(new Map([[key, '1']]))
+  await settle()
+  expect(delivered).toEqual([...keys, 'b', 'a'])
 })
