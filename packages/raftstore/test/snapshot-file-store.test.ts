@@ -48,6 +48,7 @@ describe('a completely received snapshot', () => {
         snapshotFiles,
         transport: { send() {}, sendSnapshot() {} },
         findOverlaps: () => ({ blockers: [], replaced: [] }),
+        predatesRemovedSource: () => false,
         onFailed: (error) => failures.push(error),
       },
       { chunkBytes: 100 },

@@ -24,6 +24,8 @@ export interface SnapshotManagerDeps extends ApplySnapshotDeps {
   readonly checksum: Checksum
   readonly transport: PeerTransport
   readonly findOverlaps: (region: Region) => SnapshotOverlaps
+  /** See `ReplicaTable.predatesRemovedSource`. Such a snapshot is discarded, and the leader sends a newer one. */
+  readonly predatesRemovedSource: (region: Region) => boolean
   readonly onFailed: (error: Error) => void
 }
 
@@ -172,6 +174,7 @@ export class SnapshotManager {
   canStep({ message: { snapshot } }: PeerMessage): boolean {
     if (snapshot === undefined) return false
     const region = decodeSnapshotData(snapshot.data)
+    if (this.#deps.predatesRemovedSource(region)) return false
     return !this.#accepted.overlaps(region) && this.#deps.findOverlaps(region).blockers.length === 0
   }
 

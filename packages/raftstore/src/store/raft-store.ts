@@ -150,7 +150,13 @@ export class RaftStore {
     const onCompactionNeeded = (regions: readonly RegionId[]) => this.#gcLogs(regions)
     this.#purger = new LogPurger({ ...deps, onCompactionNeeded, onFailed }, { intervalMs: options.logPurgeIntervalMs })
     this.#snapshots = new SnapshotManager(
-      { ...deps, snapshotFiles, findOverlaps: (region) => findSnapshotOverlaps(region, this.replicas), onFailed },
+      {
+        ...deps,
+        snapshotFiles,
+        findOverlaps: (region) => findSnapshotOverlaps(region, this.replicas),
+        predatesRemovedSource: (region) => this.replicas.predatesRemovedSource(region),
+        onFailed,
+      },
       { chunkBytes: options.snapshotChunkBytes },
     )
     this.#lifecycle = new ReplicaLifecycle(

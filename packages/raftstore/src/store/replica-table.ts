@@ -118,6 +118,17 @@ export class ReplicaTable {
     return this.#tombstones.get(regionId)
   }
 
+  /**
+   * True if this state of `region` is from before a merge whose source has been removed from this store. A replica in
+   * that state could not apply the merge.
+   */
+  predatesRemovedSource({ id, epoch }: Region): boolean {
+    for (const { mergedInto } of this.#tombstones.values()) {
+      if (mergedInto?.id === id && epoch.version < mergedInto.epoch.version) return true
+    }
+    return false
+  }
+
   /** True if `peer`, or a newer peer of the region, was removed from this store. */
   isRemoved(regionId: RegionId, peer: Peer): boolean {
     return peer.id <= (this.#removedPeerIds.get(regionId) ?? 0)

@@ -16,11 +16,13 @@ export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): Sn
   const mergeSources = [...replicas.valuesIncludingInactive()].filter(
     ({ merging: merge, knownMergedInto, regionId }) => {
       if (regionId === region.id) return false
-      if (knownMergedInto?.id === region.id) return true
+      // After a snapshot from before the merge, the target still has to apply the merge, and needs its source.
+      if (knownMergedInto?.id === region.id) return region.epoch.version >= knownMergedInto.epoch.version
       return merge?.target.id === region.id && isNewerEpoch(region.epoch, merge.target.epoch)
     },
   )
-  return classifyOverlaps(region.id, [...new Set([...replicas.overlapping(region), ...mergeSources])], replicas)
+  const overlapping = [...new Set([...replicas.overlapping(region), ...mergeSources])]
+  return classifyOverlaps(region.id, region.epoch.version, overlapping, replicas)
 }
 
 /**
@@ -32,21 +34,27 @@ export function findCreationBlocker(
   region: Pick<Region, 'id' | 'startKey' | 'endKey'>,
   replicas: ReplicaTable,
 ): Replica | undefined {
-  return classifyOverlaps(region.id, replicas.overlapping(region), replicas).blockers[0]
+  return classifyOverlaps(region.id, Number.POSITIVE_INFINITY, replicas.overlapping(region), replicas).blockers[0]
 }
 
 function classifyOverlaps(
   regionId: RegionId,
+  snapshotVersion: number,
   overlapping: readonly Replica[],
   replicas: ReplicaTable,
 ): SnapshotOverlaps {
+  const isMergedOverlap = (replica: Replica) => overlapping.includes(replica) && replica.knownMergedInto !== undefined
   const isReplaceable = ({ stopped, knownMergedInto: target }: Replica) => {
     // A replica that is being removed will delete its range, and must do so before the snapshot writes there.
     if (stopped !== undefined || target === undefined) return false
-    if (target.id === regionId) return true
+    if (target.id === regionId) return snapshotVersion >= target.epoch.version
     // The local replica of the target may still absorb the region by applying the merge.
     const replica = replicas.getIncludingInactive(target.id)
-    return replica === undefined || (overlapping.includes(replica) && replica.knownMergedInto !== undefined)
+    if (replica !== undefined) return isMergedOverlap(replica)
+    // So may a target that does not exist yet: a lagging replica in its range can still create it by applying a split.
+    return replicas
+      .overlapping(target)
+      .every((other) => other.region.epoch.version >= target.epoch.version || isMergedOverlap(other))
   }
   return {
     blockers: overlapping.filter((replica) => !isReplaceable(replica)),
