@@ -53,6 +53,8 @@ const minSearchIntervalMs = 50
  * members may have been replaced by then.
  */
 const refreshIntervalMs = 5000
+/** Delay before a failed refresh is retried. It doubles with each failure, up to the refresh interval. */
+const refreshRetryMs = 250
 
 /**
  * Tracks the PD leader and rediscovers it by querying the members. The configured endpoints are only seeds: advertised
@@ -135,14 +137,15 @@ export class PdMembers {
     this.#refreshTimer?.cancel()
   }
 
-  #scheduleRefresh(): void {
+  #scheduleRefresh(failureCount = 0): void {
     if (this.#isClosed) return
-    this.#refreshTimer ??= this.#deps.clock.after(refreshIntervalMs, () => {
+    const backoffMs = Math.min(refreshIntervalMs, refreshRetryMs * 2 ** (failureCount - 1))
+    this.#refreshTimer ??= this.#deps.clock.after(failureCount === 0 ? refreshIntervalMs : backoffMs, () => {
       this.#refreshTimer = undefined
       // Query the leader first, because a follower's member list may be stale.
       this.#lastResponder = this.#leader?.address ?? this.#lastResponder
       this.#refresh().catch((error) => {
-        if (!(error instanceof ClosedError)) this.#scheduleRefresh()
+        if (!(error instanceof ClosedError)) this.#scheduleRefresh(failureCount + 1)
       })
     })
   }

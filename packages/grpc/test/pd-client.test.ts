@@ -54,6 +54,19 @@ describe('PD client', () => {
     pds.clock.assertIdle()
   })
 
+  it('retries a failed refresh of the member list before the next interval', async () => {
+    const pds = scriptedPds()
+    const pd = pds.client()
+    await pd.clusterId()
+    for (const address of addresses) pds.stop(address)
+    await pds.clock.advance(5100)
+    for (const address of addresses) pds.start(address)
+    const { memberCalls } = pds
+    await pds.clock.advance(500)
+    expect(pds.memberCalls).toBeGreaterThan(memberCalls)
+    pd.close()
+  })
+
   it('reports why the members could not be reached', async () => {
     const pds = scriptedPds()
     const pd = pds.client({ maxBackoffMs: 1000 })
