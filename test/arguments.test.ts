@@ -30,7 +30,7 @@ async function expectRejected(argument: string, target: object, method: string, 
 describe('exported functions and constructors', async () => {
   /** Control-flow primitives that accept any value, the checks themselves, and a parser with an error of its own. */
   const acceptsAnything =
-    /^(assert|unreachable|chain|isPromise|wait|settle|runSteps|withDefaults|check(Argument|Bytes|NoSurplus)|\w+Check|valid[A-Z]\w+|fromHex)$/
+    /^(assert|unreachable|chain|isPromise|wait|awaitPromise|runSteps|withDefaults|check(Argument|Bytes|NoExtraArguments)|\w+Check|valid[A-Z]\w+|fromHex)$/
   const readme = await readFile(join(root, 'README.md'), 'utf8')
   const directories = [...readme.matchAll(/^\| \[`@stratakv\/[^`]+`\]\(([^)]+)\)/gm)].map(([, path]) => path!)
 

@@ -59,7 +59,7 @@ describe('store metadata', () => {
       pd.putStore(storeMeta(1)),
       pd.storeHeartbeat(stats(1)),
     ])
-    expect(pd.storeRecord(1)).toMatchObject({ meta: { state: 'offline', labels }, report: stats(1) })
+    expect(pd.storeRecord(1)).toMatchObject({ meta: { state: 'offline', labels }, stats: stats(1) })
     await sample.reopen()
     expect(await sample.pd.store(1)).toMatchObject({ state: 'offline', labels })
   })

@@ -6,22 +6,22 @@ const minute = 60_000
 describe('nextBoundaries', () => {
   it('aligns windows and intervals to the wall clock', () => {
     expect(nextBoundaries(5 * minute + 12_345, minute, 10_000)).toEqual({
-      window: 5 * minute + 20_000,
-      interval: 6 * minute,
+      windowEndMs: 5 * minute + 20_000,
+      intervalEndMs: 6 * minute,
     })
   })
 
   it('returns the next boundary when a timer fires a few milliseconds early', () => {
     expect(nextBoundaries(5 * minute - 3, minute, 10_000)).toEqual({
-      window: 5 * minute + 10_000,
-      interval: 6 * minute,
+      windowEndMs: 5 * minute + 10_000,
+      intervalEndMs: 6 * minute,
     })
     expect(intervalStart(5 * minute - 3, minute)).toBe(5 * minute)
   })
 
   it('ends the last window with its interval', () => {
-    expect(nextBoundaries(25_000, 30_000, 7_000)).toEqual({ window: 28_000, interval: 30_000 })
-    expect(nextBoundaries(28_000, 30_000, 7_000)).toEqual({ window: 30_000, interval: 30_000 })
+    expect(nextBoundaries(25_000, 30_000, 7_000)).toEqual({ windowEndMs: 28_000, intervalEndMs: 30_000 })
+    expect(nextBoundaries(28_000, 30_000, 7_000)).toEqual({ windowEndMs: 30_000, intervalEndMs: 30_000 })
   })
 })
 

@@ -5,7 +5,13 @@ import { ReplicaTable } from '../src/store/replica-table.ts'
 import { findSnapshotOverlaps } from '../src/store/snapshot-overlaps.ts'
 
 function region(id: number, start: string, end: string, version: number): Region {
-  return { id, startKey: Buffer.from(start), endKey: Buffer.from(end), epoch: { version, confVer: 1 }, peers: [{ id, storeId: 1, role: 'voter' }] }
+  return {
+    id,
+    startKey: Buffer.from(start),
+    endKey: Buffer.from(end),
+    epoch: { version, confVer: 1 },
+    peers: [{ id, storeId: 1, role: 'voter' }],
+  }
 }
 
 /** Region 1 has been merged into region 2 on the other stores. */

@@ -223,7 +223,7 @@ const subjects: Record<string, Subject> = {
 }
 
 /** `protected` exists only at compile time. */
-const notPublic: unknown[] = ['constructor', 'commitBuffer', 'releaseLocks', 'abandon', 'checkActive']
+const notPublic: unknown[] = ['constructor', 'commitBuffer', 'releaseLocks', 'abort', 'checkActive']
 
 function methodsOf(target: object): (string | symbol)[] {
   if (target === Object.prototype) return []

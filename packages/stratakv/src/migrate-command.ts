@@ -34,7 +34,7 @@ export function migrateCommand(): Command {
     .description('Stop serving API V1 clients and remove the old data. Irreversible.')
     .action((_: MigrateFlags, command: Command) => commitMigration(command.optsWithGlobals()))
   const rollback = withConnectionFlags(new Command('rollback'))
-    .description('Return to API V1, keeping all writes from both V1 and V2 clients. Possible until "commit".')
+    .description('Return to API V1, keeping all writes from both V1 and V2 clients. Not available after "commit".')
     .action((_: MigrateFlags, command: Command) => rollBack(command.optsWithGlobals()))
   return new Command('migrate')
     .description('Migrate a running cluster to another format.')

@@ -15,9 +15,9 @@ it('round-trips every quoted key', () => {
 })
 
 it('identifies the word to complete', () => {
-  expect(parsePartialWord('ge')).toEqual({ kind: 'command', text: 'ge', typed: 'ge' })
-  expect(parsePartialWord('get ')).toEqual({ kind: 'key', text: '', typed: '' })
-  expect(parsePartialWord('get ci')).toEqual({ kind: 'key', text: 'ci', typed: 'ci' })
-  expect(parsePartialWord('get "two wo')).toEqual({ kind: 'key', text: 'two wo', typed: '"two wo' })
-  expect(parsePartialWord('')).toEqual({ kind: 'command', text: '', typed: '' })
+  expect(parsePartialWord('ge')).toEqual({ kind: 'command', text: 'ge', rawText: 'ge' })
+  expect(parsePartialWord('get ')).toEqual({ kind: 'key', text: '', rawText: '' })
+  expect(parsePartialWord('get ci')).toEqual({ kind: 'key', text: 'ci', rawText: 'ci' })
+  expect(parsePartialWord('get "two wo')).toEqual({ kind: 'key', text: 'two wo', rawText: '"two wo' })
+  expect(parsePartialWord('')).toEqual({ kind: 'command', text: '', rawText: '' })
 })

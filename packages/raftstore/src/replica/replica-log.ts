@@ -181,7 +181,7 @@ export class ReplicaLog implements RaftStorage {
     this.#fetched = []
   }
 
-  /** Removes entries up to and including `index` from memory. They must be applied. */
+  /** Removes entries up to and including `index` from memory. They must already have been applied. */
   evictTo(index: LogIndex): void {
     const count = Math.min(index - this.#cacheFirstIndex + 1, this.#cache.length)
     if (count <= 0) return
