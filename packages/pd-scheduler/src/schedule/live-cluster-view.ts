@@ -49,7 +49,10 @@ const maxRecentSplits = 100_000
 export class LiveClusterView implements ClusterView {
   readonly #deps: LiveClusterViewDeps
   readonly #settings: PlacementSettings
-  /** Regions whose plan is waiting for peer ids to be allocated. */
+  /**
+   * Regions for which an operator has been chosen but not started, because ids for new peers are still being allocated.
+   * The value is the operator's kind.
+   */
   readonly #reserved = new Map<RegionId, OperatorKind>()
   readonly #splitAt = new Map<RegionId, Instant>()
   #stores: readonly StoreView[] | undefined

@@ -193,8 +193,9 @@ export class ReplicaLog implements RaftStorage {
     if (index > this.#lastIndex) return
     this.#fetched = []
     if (index < this.#cacheFirstIndex) {
-      // Raft replaces only uncommitted entries. Those have not been applied, so they cannot have been evicted from the
-      // cache.
+      // This branch runs only if an evicted entry is replaced, which takes a bug elsewhere: only applied entries are
+      // evicted, and Raft replaces only uncommitted ones. An empty cache is then restarted at `index`; any other cache
+      // fails the assertion.
       assert(this.#cache.length === 0 || index >= this.#cacheFirstIndex, 'entries that are replaced are in memory')
       this.#cacheFirstIndex = index
     }

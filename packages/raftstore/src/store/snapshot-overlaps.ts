@@ -7,10 +7,13 @@ import type { ReplicaTable } from './replica-table.ts'
 /**
  * Finds the local replicas of other regions that a snapshot of `region` overlaps. Two regions must never cover the same
  * key on a store, so an overlapping replica blocks the snapshot. The exception is a replica whose region another store
- * has reported as merged; the snapshot replaces that replica.
+ * has reported as merged. The snapshot replaces that replica, unless it is already being removed or may still be needed
+ * to apply the merge: by `region`, if the snapshot is from before the merge, or by another target on this store.
  *
- * A region that is merging into `region` also blocks the snapshot, because the merge may be among the entries that the
- * snapshot skips.
+ * A source of a merge into `region` counts as overlapping even outside the snapshot's range, if the snapshot may skip
+ * the merge. For a reported merge, that means the snapshot's epoch version is at least that of the reported target, and
+ * the source is replaced as above. For an unreported one, it means the snapshot's epoch is newer than the one for which
+ * the merge was prepared, and the source blocks the snapshot.
  */
 export function findSnapshotOverlaps(region: Region, replicas: ReplicaTable): SnapshotOverlaps {
   const mergeSources = [...replicas.valuesIncludingInactive()].filter(

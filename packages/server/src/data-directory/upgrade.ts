@@ -36,8 +36,8 @@ export const upgradeSteps: readonly UpgradeStep[] = [
   {
     from: 2,
     name: 'add the list of required directories to the marker',
-    // Format 3 adds a Raft log, but this step does not create it. The node creates the log when it opens, starting at
-    // the index after the state applied in kv/, and then adds the log's directory to the marker.
+    // Format 3 adds a Raft log, but this step does not create it. When the node opens, it creates an empty log (the
+    // existing data stays in kv/ and is not copied into it), and then adds the log's directory to the marker.
     run: async (_context, marker) => ({ ...marker, format: 3 }),
   },
 ]
