@@ -54,7 +54,7 @@ describe('a store does not open', () => {
 
 describe('a message is dropped', () => {
   const vote = newMessage('vote', 3, 9, 40, { index: 90, logTerm: 39 })
-  const stranger = { id: 9, storeId: 5, role: 'voter' } as const
+  const nonMember = { id: 9, storeId: 5, role: 'voter' } as const
 
   it('if it is for another store, an older peer, or an unknown region', async () => {
     const store = await openSingleStore(await newEngine(), createMemoryRaftLog())
@@ -84,9 +84,9 @@ describe('a message is dropped', () => {
     })
     const { term } = store.replicas.get(1)!
     for (const type of ['append-response', 'heartbeat-response', 'read-index-response'] as const) {
-      const response = newMessage(type, voter.id, stranger.id, term, { index: 1 })
+      const response = newMessage(type, voter.id, nonMember.id, term, { index: 1 })
       store.receive(
-        anyPeerMessage(response, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 9, version: 9 } }),
+        anyPeerMessage(response, { regionId: 1, from: nonMember, to: voter, epoch: { confVer: 9, version: 9 } }),
       )
     }
     await flushPromises()
@@ -102,10 +102,10 @@ describe('a message is dropped', () => {
     const store = await openSingleStore(engine, createMemoryRaftLog(), sent)
     await store.waitForSoleVoterLeaders()
     const { term } = store.replicas.get(1)!
-    store.receive(anyPeerMessage(vote, { regionId: 1, from: stranger, to: voter, epoch: { confVer: 4, version: 1 } }))
+    store.receive(anyPeerMessage(vote, { regionId: 1, from: nonMember, to: voter, epoch: { confVer: 4, version: 1 } }))
     await Promise.resolve()
     await Promise.resolve()
-    expect(sent).toEqual([expect.objectContaining({ isTombstone: true, to: stranger, regionId: 1 })])
+    expect(sent).toEqual([expect.objectContaining({ isTombstone: true, to: nonMember, regionId: 1 })])
     expect(store.replicas.get(1)!.term).toBe(term)
     await store.close()
   })
