@@ -8,11 +8,11 @@ import { fileURLToPath } from 'node:url'
 /** The compiler that TypeDoc itself has loaded. */
 const ts = createRequire(new URL('../tools/package.json', import.meta.url))('typescript')
 
-/** The modules of a package that others import, by the name after the package's: none for a command. */
+/** The modules of a package that others import, by the name after the package's: none for a command. `./internal` is not a public API. */
 function exportsOf(directory) {
   const { exports = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
   return Object.entries(exports)
-    .filter(([, target]) => target['stratakv-source'] !== undefined)
+    .filter(([name, target]) => name !== './internal' && target['stratakv-source'] !== undefined)
     .map(([name, target]) => ({
       displayName: name.replace(/^\.\/?/, ''),
       path: join(directory, target['stratakv-source']),

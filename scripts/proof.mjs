@@ -58,7 +58,7 @@ outcomes.push({
   what: 'histories of clients',
   code: await run(
     'npx',
-    ['vitest', 'run', 'packages/server/test/client-txn/histories', '-t', 'of several clients'],
+    ['vitest', 'run', 'packages/tikv-service/test/client-txn/histories', '-t', 'of several clients'],
     join(root, histories),
     {
       STRATA_SEED: '1..5000',

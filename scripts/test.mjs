@@ -33,7 +33,7 @@ function packageHashes() {
 
 /** Tests of whole clusters in a few lines each. They take up to a minute. */
 const longFiles = [
-  'packages/pd-scheduler/test/placement.test.ts',
+  'packages/pd-server/test/placement.test.ts',
   'packages/raft-engine/test/crash/power-cut.test.ts',
   'packages/raftstore/test/cluster/random-clusters.test.ts',
   'packages/raftstore/test/cluster/replication.test.ts',

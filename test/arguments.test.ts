@@ -30,7 +30,7 @@ async function expectRejected(argument: string, target: object, method: string, 
 describe('exported functions and constructors', async () => {
   /** Control-flow primitives that accept any value, the checks themselves, and a parser with an error of its own. */
   const acceptsAnything =
-    /^(assert|unreachable|chain|isPromise|wait|awaitPromise|runSteps|withDefaults|check(Argument|Bytes|NoExtraArguments)|\w+Check|valid[A-Z]\w+|fromHex)$/
+    /^(assert|unreachable|chain|isPromise|wait|awaitPromise|runSteps|withDefaults|formatValueForError|check(Argument|Bytes|NoExtraArguments)|\w+Check|valid[A-Z]\w+|fromHex)$/
   const readme = await readFile(join(root, 'README.md'), 'utf8')
   const directories = [...readme.matchAll(/^\| \[`@stratakv\/[^`]+`\]\(([^)]+)\)/gm)].map(([, path]) => path!)
 
@@ -56,7 +56,7 @@ describe('exported functions and constructors', async () => {
       const unchecked: string[] = []
       for (const entry of Object.values<Record<string, string>>(manifest.exports)) {
         const source = entry['stratakv-source']
-        if (source === undefined || /compliance|\/gen\//.test(source)) continue
+        if (source === undefined || /compliance|\/gen\/|\/internal\.ts$/.test(source)) continue
         for (const [name, value] of Object.entries(await import(join(root, directory, source)))) {
           if (typeof value !== 'function' || value.prototype instanceof Error || acceptsAnything.test(name)) continue
           // A class with static factories has a private constructor.

@@ -1,8 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { dashboard } from '@stratakv/dashboard'
 import * as proto from '@stratakv/proto'
 import * as tikvpb from '@stratakv/proto/tikvpb'
-import { StorageNode } from '@stratakv/server'
+import { defaultModules, StorageNode } from '@stratakv/server'
+import { statusServer } from '@stratakv/status-server'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { GrpcProbe, unimplementedStatus } from './grpc-probe.ts'
 import { tableRows } from './markdown-table.ts'
@@ -29,6 +31,7 @@ let statusUrl: string
 
 beforeAll(async () => {
   node = await StorageNode.open({
+    modules: [...defaultModules(), statusServer(), dashboard()],
     config: {
       'storage.engine': 'memory',
       'server.addr': '127.0.0.1:0',

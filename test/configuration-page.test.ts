@@ -1,13 +1,20 @@
-import { describeKeys, onlineKeys } from '@stratakv/server'
+import { configSchema } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
+import { standardModules } from '../packages/stratakv/src/node-modules.ts'
+
+const modules = standardModules()
+const keys = configSchema(modules).describe()
+const onlineKeys = keys.filter(({ isOnline }) => isOnline).map(({ key }) => key)
 
 /** `npx vitest run test/configuration-page.test.ts -u` regenerates the page. */
 function page(): string {
   const tables = new Map<string, string[]>()
-  for (const { key, default: value, doc } of describeKeys()) {
+  for (const { key, default: value, doc } of keys) {
     const table = key.slice(0, Math.max(0, key.lastIndexOf('.')))
     const rows = tables.get(table) ?? []
-    rows.push(`| \`${key}\` | \`${value}\` | ${doc.replaceAll('|', '\\|')} |`)
+    const owner = modules.find(({ config = {} }) => key in config)
+    const meaning = owner === undefined ? doc : `${doc} (Module \`${owner.name}\`.)`
+    rows.push(`| \`${key}\` | \`${value}\` | ${meaning.replaceAll('|', '\\|')} |`)
     tables.set(table, rows)
   }
   const sections = [...tables].map(
@@ -22,6 +29,7 @@ const intro = `<!-- Generated from the configuration keys by test/configuration-
 # Configuration
 
 This page lists all configuration keys. The file uses TiKV's TOML format, and keys that also exist in TiKV have the same names.
+A key that is marked with a module exists only in a node with that [module](guides/embed.md#modules). The \`stratakv\` command has all of them.
 
 \`stratakv config\` prints a file with all keys, and \`stratakv server --config FILE\` loads one. Command-line flags, such as
 \`--data-dir\`, override the file.

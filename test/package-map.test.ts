@@ -14,15 +14,16 @@ const mayImport: Record<string, readonly string[]> = Object.fromEntries(
 )
 const layerOf = new Map(mapRows.map(([layer, name]) => [name!, Number(layer)]))
 
-/** gRPC services, and packages whose stored format is protobuf. */
+/** gRPC services and their interceptors, and packages whose stored format is protobuf. */
 const mayImportProto = [
   'client/src',
+  'fault-injection/src',
   'grpc/src',
-  'pd-scheduler/src/service',
+  'pd-server/src/service',
   'raft/src/wire',
   'raftstore/src/state-records.ts',
   'raftstore/src/wire',
-  'server/src/service',
+  'tikv-service/src',
   'proto',
 ]
 
@@ -70,6 +71,12 @@ function packageOf(specifier: string): string {
 const examples = readdirSync(join(root, 'examples'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory())
   .map(({ name }) => name)
+
+const workspaces = [
+  ...Object.keys(mayImport).map(directoryOf),
+  ...examples.map((name) => join(root, 'examples', name)),
+  ...['bench', 'conformance', 'fuzz', 'sim'].map((name) => join(root, name)),
+]
 
 describe('package map', () => {
   it('has a directory for every package, and a package for every directory', () => {
@@ -125,7 +132,11 @@ describe('package map', () => {
       expect(manifest.name).toBe(`@stratakv-examples/${name}`)
       expect(manifest.private).toBe(true)
       expect(existsSync(join(directory, 'README.md')), 'README.md').toBe(true)
-      const declared = [...Object.keys({ ...manifest.dependencies, ...manifest.devDependencies }), 'vitest']
+      const declared = [
+        ...Object.keys({ ...manifest.dependencies, ...manifest.devDependencies }),
+        manifest.name,
+        'vitest',
+      ]
       // An example of a test is nothing but a test.
       const parts = ['src', 'test'].map((part) => join(directory, part)).filter((part) => existsSync(part))
       for (const path of parts.flatMap(sourcesBelow)) {
@@ -144,17 +155,26 @@ describe('package map', () => {
   }
 
   it('has no import cycles', () => {
-    const directories = [
-      ...Object.keys(mayImport).map(directoryOf),
-      ...examples.map((name) => join(root, 'examples', name)),
-      ...['bench', 'conformance', 'fuzz', 'sim'].map((name) => join(root, name)),
-    ]
-    const sources = directories
+    const sources = workspaces
       .flatMap((directory) => ['src', 'compliance'].map((part) => join(directory, part)))
       .filter((directory) => existsSync(directory))
       .flatMap(sourcesBelow)
     const cycles = importCycles(sources, relativeImports)
     expect(cycles.map((cycle) => cycle.map((path) => relative(root, path)).join(' -> '))).toEqual([])
+  })
+
+  it('has no dependency cycles between workspaces, even through devDependencies', () => {
+    const manifests = workspaces.map(
+      (directory): Manifest => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')),
+    )
+    const dependenciesOf = new Map(
+      manifests.map(({ name, dependencies, devDependencies, optionalDependencies }) => [
+        name,
+        Object.keys({ ...dependencies, ...devDependencies, ...optionalDependencies }),
+      ]),
+    )
+    const cycles = importCycles([...dependenciesOf.keys()], (name) => dependenciesOf.get(name) ?? [])
+    expect(cycles.map((cycle) => cycle.join(' -> '))).toEqual([])
   })
 
   it('detects import cycles', () => {
@@ -173,5 +193,25 @@ describe('package map', () => {
         ).toBe(true)
       }
     }
+  })
+})
+
+describe('the kernel in packages/server', () => {
+  const directory = join(directoryOf('server'), 'src')
+  const lineCount = (text: string) => text.trimEnd().split('\n').length
+
+  it('has at most 7,000 lines', () => {
+    const counts = sourcesBelow(directory).map((path) => lineCount(readFileSync(path, 'utf8')))
+    expect(counts.reduce((sum, count) => sum + count)).toBeLessThanOrEqual(7000)
+  })
+
+  it('has at most 12 top-level entries', () => {
+    expect(readdirSync(directory).length).toBeLessThanOrEqual(12)
+  })
+
+  it('assembles a node in at most 100 lines', () => {
+    const source = readFileSync(join(directory, 'node', 'assemble-node.ts'), 'utf8')
+    const [assembleNode] = /^export async function assembleNode\([\s\S]*?^\}$/m.exec(source)!
+    expect(lineCount(assembleNode)).toBeLessThanOrEqual(100)
   })
 })

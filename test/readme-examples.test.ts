@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { examplesIn, makeExampleDirectory } from './markdown-examples.ts'
 
@@ -24,7 +24,8 @@ describe('README examples run', () => {
       // RocksDB's binding is large, and not installed by default.
       const tags = path.includes('rocksdb') ? ['tools'] : []
       it(`${path}, example ${index + 1}`, { tags }, async () => {
-        const file = join(directory, `${dirname(path).replaceAll('/', '-')}-${index}.ts`)
+        // Imports are cached, so each example needs a file name of its own.
+        const file = join(directory, `${path.replaceAll('/', '-')}-${index}.ts`)
         writeFileSync(file, code)
         // A top-level await in the example finishes before the import does; what it throws fails the test.
         expect(await import(file)).toBeDefined()

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 
@@ -7,6 +7,8 @@ const root = join(import.meta.dirname, '..')
 const sources = execFileSync('git', ['ls-files', '-co', '--exclude-standard', '*.ts'], { cwd: root, encoding: 'utf8' })
   .split('\n')
   .filter((path) => /^(packages\/[^/]+|wasm)\/(src|compliance)\//.test(path) && !path.includes('/gen/'))
+  // Git still lists a deleted file until its removal is staged.
+  .filter((path) => existsSync(join(root, path)))
 
 /** Comments may name what code may not do. */
 function codeOf(path: string): string {
@@ -44,6 +46,8 @@ const rules: readonly Rule[] = [
     title: 'these packages also run in browsers',
     banned: /from 'node:/,
     except: [
+      'admin',
+      'client/src/pd-http',
       'dashboard',
       'file-io',
       'file-io-native',
@@ -52,7 +56,10 @@ const rules: readonly Rule[] = [
       'profiler',
       'rocksdb-engine',
       'server',
+      'status-server',
       'stratakv',
+      'telemetry',
+      'tikv-service',
     ].map((name) => `packages/${name}/`),
   },
 ]

@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util'
+import { formatColumns } from './columns.ts'
 import { benches } from './registry.ts'
 import { createReport } from './report.ts'
 
@@ -22,8 +23,7 @@ async function main(args: string[]): Promise<number> {
   const name = positionals[0]
   if (name === undefined) {
     console.log(usage)
-    const nameWidth = Math.max(...benches.map((each) => each.name.length))
-    for (const each of benches) console.log(`  ${each.name.padEnd(nameWidth)}  ${each.summary}`)
+    for (const line of formatColumns(benches.map((each) => [each.name, each.summary]))) console.log(`  ${line}`)
     return 0
   }
   const bench = benches.find((each) => each.name === name)

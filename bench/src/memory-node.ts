@@ -5,5 +5,4 @@ export const memoryNodeConfig = {
   'storage.engine': 'memory',
   'server.addr': anyPort,
   'embedded-pd.addr': anyPort,
-  'server.status-addr': anyPort,
 } as const

@@ -1,6 +1,6 @@
 import { noTelemetry, type PlacementDriver, type Random, systemClock } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
+import { openPlacementDriver } from '@stratakv/pd-server'
 import type { StoreDescription } from '@stratakv/raftstore'
 
 /** Opens an in-memory PD for a new cluster. */

@@ -1,4 +1,5 @@
 import { cpus } from 'node:os'
+import { formatColumns } from './columns.ts'
 
 /** Whether higher or lower values of a metric are better. */
 export type Better = 'higher' | 'lower'
@@ -132,16 +133,7 @@ function formatTable(measurements: readonly Measurement[], ratios: readonly Rati
       ratio ? `${ratio.ratio.toFixed(2)} (${ratio.better} is better)` : '',
     ]
   })
-  const widths = titles.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column]!.length)))
-  const numericColumns = new Set([2, ...extraTitles.map((_, index) => 4 + index)])
-  const formatRow = (cells: readonly string[]): string =>
-    cells
-      .map((cell, column) =>
-        numericColumns.has(column) ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!),
-      )
-      .join('  ')
-      .trimEnd()
-  return [formatRow(titles), formatRow(widths.map((width) => '-'.repeat(width))), ...rows.map(formatRow)]
+  return formatColumns(rows, titles, ['left', 'left', 'right', 'left', ...extraTitles.map(() => 'right' as const)])
 }
 
 /** Rounds to four significant digits. Further digits would be noise. */

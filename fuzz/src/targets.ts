@@ -1,4 +1,11 @@
 import type { FuzzTarget } from '@stratakv/testkit'
+import {
+  backupBlockHeaderTarget,
+  backupFileHeaderTarget,
+  backupJsonChecksumTarget,
+  backupManifestTarget,
+  backupPairsTarget,
+} from '../../packages/admin/test/backup.fuzz.ts'
 import { logCheckTarget, snappyTarget, tableCheckTarget } from '../../packages/level-engine/test/files.fuzz.ts'
 import { keyTarget, lockTarget, writeTarget } from '../../packages/mvcc/test/records.fuzz.ts'
 import {
@@ -10,7 +17,7 @@ import {
   regionRecordTarget,
   serviceSafePointTarget,
   storeRecordTarget,
-} from '../../packages/pd-scheduler/test/metadata.fuzz.ts'
+} from '../../packages/pd-server/test/metadata.fuzz.ts'
 import { wireTargets } from '../../packages/proto/test/wire.fuzz.ts'
 import {
   batchTarget,
@@ -27,13 +34,6 @@ import {
 } from '../../packages/raftstore/test/state-records.fuzz.ts'
 import { addressTarget, configFileTarget, quantitiesTarget } from '../../packages/server/test/config.fuzz.ts'
 import { markerTarget } from '../../packages/server/test/data-directory.fuzz.ts'
-import {
-  backupBlockHeaderTarget,
-  backupFileHeaderTarget,
-  backupJsonChecksumTarget,
-  backupManifestTarget,
-  backupPairsTarget,
-} from '../../packages/stratakv/test/backup.fuzz.ts'
 import { lz4Target } from '../../wasm/test/lz4.fuzz.ts'
 import { memcomparableTarget } from '../../wasm/test/memcomparable.fuzz.ts'
 

@@ -21,6 +21,13 @@ describe('fuzz targets', () => {
     expect(new Set(targets.map(({ name }) => name)).size).toBe(targets.length)
   })
 
+  it('replay every directory of the regression corpus', () => {
+    const directories = readdirSync(corpus).flatMap((group) =>
+      readdirSync(join(corpus, group)).map((name) => `${group}/${name}`),
+    )
+    expect(targets.map(({ name }) => name)).toEqual(expect.arrayContaining(directories))
+  })
+
   for (const target of targets) {
     // The samples of protobuf messages are made from their definitions, which buf reads.
     const tags = target.name.startsWith('proto/') ? ['tools'] : []

@@ -1,7 +1,7 @@
-// Bundles the browser code into dist/site: the main script, the profile worker, one style sheet and index.html. The
-// package ships them prebuilt.
-import { copyFile, mkdir, writeFile } from 'node:fs/promises'
-import { join, relative, resolve } from 'node:path'
+// Bundles the browser code (the main script, the profile worker, one style sheet and index.html) into a module that
+// replaces src/built-pages.ts. The package ships it prebuilt, and reads no files at run time.
+import { readFile, rm, writeFile } from 'node:fs/promises'
+import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
@@ -9,12 +9,9 @@ const root = join(import.meta.dirname, '..', '..')
 const pagesDir = join(import.meta.dirname, 'pages')
 
 /**
- * Writes the bundled pages to a directory.
- *
- * @param {string} directory
- * @returns {Promise<string[]>} the input files, relative to the repository root
+ * @returns {Promise<{ code: string, inputs: string[] }>} the module, and its input files relative to the repository root
  */
-export async function bundlePages(directory) {
+export async function bundlePages() {
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [
@@ -22,7 +19,7 @@ export async function bundlePages(directory) {
       { in: join(pagesDir, 'profiles', 'profile-worker.ts'), out: 'profile-worker' },
       { in: join(pagesDir, 'style.css'), out: 'dashboard' },
     ],
-    outdir: directory,
+    outdir: 'site',
     bundle: true,
     minify: true,
     platform: 'browser',
@@ -36,13 +33,17 @@ export async function bundlePages(directory) {
     write: false,
     logLevel: 'warning',
   })
-  await mkdir(directory, { recursive: true })
-  for (const { path, contents } of outputFiles) await writeFile(path, contents)
   const indexHtml = join(pagesDir, 'index.html')
-  await copyFile(indexHtml, join(directory, 'index.html'))
-  return [...Object.keys(metafile.inputs), relative(root, indexHtml), relative(root, import.meta.filename)]
+  const pages = Object.fromEntries(outputFiles.map(({ path, text }) => [basename(path), text]))
+  pages['index.html'] = await readFile(indexHtml, 'utf8')
+  return {
+    code: `export const builtPages = ${JSON.stringify(pages)}\n`,
+    inputs: [...Object.keys(metafile.inputs), relative(root, indexHtml), relative(root, import.meta.filename)],
+  }
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  await bundlePages(resolve(process.argv[2] ?? join(import.meta.dirname, 'dist', 'site')))
+  const output = join(import.meta.dirname, 'dist', 'built-pages.js')
+  await writeFile(output, (await bundlePages()).code)
+  await rm(`${output}.map`, { force: true })
 }

@@ -24,6 +24,11 @@ export async function bundleCli() {
   if (await isUpToDate()) return output
   const startedAt = new Date()
   const { build } = await import('esbuild')
+  const pages = await bundlePages()
+  const builtPages = {
+    name: 'built-pages',
+    setup: ({ onLoad }) => onLoad({ filter: /[\\/]built-pages\.ts$/ }, () => ({ contents: pages.code })),
+  }
   const { metafile, outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: [join(packageDirectory, 'src', 'main.ts')],
@@ -34,15 +39,18 @@ export async function bundleCli() {
     target: 'node20.19',
     conditions: ['stratakv-source'],
     external,
+    plugins: [builtPages],
     banner: { js: banner },
     sourcemap: 'linked',
     metafile: true,
     write: false,
     logLevel: 'warning',
   })
-  // The dashboard loads its static assets from the directory of the bundle.
-  const site = await bundlePages(join(packageDirectory, 'dist', 'site'))
-  const inputs = [...Object.keys(metafile.inputs), ...site, relative(root, join(packageDirectory, 'line-table.mjs'))]
+  const inputs = [
+    ...Object.keys(metafile.inputs),
+    ...pages.inputs,
+    relative(root, join(packageDirectory, 'line-table.mjs')),
+  ]
   for (const { path, contents, text } of outputFiles) {
     await replaceFile(path, contents)
     if (path === `${output}.map`)

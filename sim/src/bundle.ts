@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { applyPlantedBug, codeChangesOf } from './bugs/plant.ts'
 import type { PlantedBug } from './bugs/planted-bugs.ts'
-import { injectLimits, tinyLimits } from './limits.ts'
+import { filesWithLimits, injectLimits } from './limits.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 
@@ -14,7 +14,7 @@ const root = join(import.meta.dirname, '..', '..')
  * @throws Error if a file or pattern to be changed is not in the bundle
  */
 export async function bundleWorker(outfile: string, bug: PlantedBug | undefined): Promise<void> {
-  const files = [...Object.keys(tinyLimits), ...(bug === undefined ? [] : codeChangesOf(bug).map(({ file }) => file))]
+  const files = [...filesWithLimits, ...(bug === undefined ? [] : codeChangesOf(bug).map(({ file }) => file))]
   const pending = new Map(files.map((file) => [join(root, 'packages', file), file]))
   const rewrite: Plugin = {
     name: 'rewrite',

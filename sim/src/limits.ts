@@ -1,12 +1,11 @@
 import type { RaftEngineOptions } from '@stratakv/raft-engine'
-import type { Config } from '@stratakv/server'
 
 const tinyCounts = [1, 2, 5]
 const tinyByteSizes = [1, 200, 2000]
 
 /**
  * Very small values for the limits that have a configuration key, so that short runs reach them. Some are below the
- * minimum that a user may configure.
+ * minimum that a user may configure: see {@link loweredMinimums}.
  */
 export const tinyConfig = {
   'raftstore.raft-max-size-per-msg': [64, 1024],
@@ -17,9 +16,18 @@ export const tinyConfig = {
   'cdc.incremental-scan-concurrency-limit': [2, 5],
   'cdc.sink-memory-quota': [16_384, 65_536],
   'causal-ts.renew-batch-min-size': tinyCounts,
-} satisfies { [Key in keyof Config]?: readonly number[] }
+} satisfies Record<string, readonly number[]>
 
-export const tinyLogEngineOptions = {
+/**
+ * The size keys of {@link tinyConfig} whose minimum {@link injectLimits} lowers to one byte, by the source file that
+ * defines them.
+ */
+const loweredMinimums: Readonly<Record<string, keyof typeof tinyConfig>> = {
+  'server/src/config/raft-keys.ts': 'raftstore.raft-max-size-per-msg',
+  'server/src/modules/cdc.ts': 'cdc.sink-memory-quota',
+}
+
+export const tinyRaftLogOptions = {
   targetFileSize: [4096, 16_384],
   purgeThreshold: [65_536],
   batchCompressionThreshold: [1, 200],
@@ -32,8 +40,8 @@ export const tinyLogEngineOptions = {
  * simulator's bundle only. A limit with an empty list of values is never randomized; it is listed so that a feature can
  * set it explicitly.
  */
-export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
-  'api-v2/src/migration/migration-steps.ts': { minV1IdleSeconds: [] },
+const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
+  'api-migration/src/migration-steps.ts': { minV1IdleSeconds: [] },
   'change-feed/src/change-queue.ts': { scanHighWaterBytes: tinyByteSizes, maxBatchBytes: tinyByteSizes },
   'change-feed/src/change-scan.ts': { maxPageRecords: tinyCounts, maxPageBytes: tinyByteSizes, seekBound: tinyCounts },
   'change-feed/src/resolved-timestamps.ts': { locksPerYield: tinyCounts },
@@ -63,19 +71,19 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'mvcc/src/record-cache/index-cursor.ts': { maxPendingKeys: tinyCounts },
   'mvcc/src/record-cache/sorted-key-index.ts': { recentChangeCount: [2, 8] },
   'mvcc/src/version-cursor.ts': { stepsBeforeSeek: tinyCounts },
-  'pd-scheduler/src/id-allocator.ts': { idAllocStep: tinyCounts },
-  'pd-scheduler/src/member/member-raft-log.ts': { maxEntries: [4, 20] },
-  'pd-scheduler/src/member/member-raft-client.ts': { maxInflightPackets: [2, 4] },
-  'pd-scheduler/src/member/member-node.ts': { maxApplyingBytes: tinyByteSizes },
-  'pd-scheduler/src/member/snapshot-transfer.ts': { chunkBytes: [200, 2000] },
-  'pd-scheduler/src/metadata-store.ts': { snapshotRecordBytes: tinyByteSizes },
-  'pd-scheduler/src/placement-driver.ts': { defaultRewriteAfterBytes: [200, 2000] },
-  'pd-scheduler/src/region-saver.ts': {
+  'pd-server/src/id-allocator.ts': { idAllocStep: tinyCounts },
+  'pd-server/src/member/member-raft-log.ts': { maxEntries: [4, 20] },
+  'pd-server/src/member/member-raft-client.ts': { maxInflightBatches: [2, 4] },
+  'pd-server/src/member/member-node.ts': { maxApplyingBytes: tinyByteSizes },
+  'pd-server/src/member/snapshot-transfer.ts': { chunkBytes: [200, 2000] },
+  'pd-server/src/metadata-store.ts': { snapshotRecordBytes: tinyByteSizes },
+  'pd-server/src/placement-driver.ts': { defaultRewriteAfterBytes: [200, 2000] },
+  'pd-server/src/region-saver.ts': {
     flushBatchSize: tinyCounts,
     maxRegionsPerCommit: tinyCounts,
     maxCommitBytes: tinyByteSizes,
   },
-  'pd-scheduler/src/region-tree.ts': { maxLeafEntries: [4] },
+  'pd-scheduler/src/regions/region-tree.ts': { maxLeafEntries: [4] },
   'pessimistic-lock/src/lock-table.ts': { maxHandoverWriteBytes: tinyByteSizes, defaultMaxRegionBytes: [100, 300] },
   'pessimistic-lock/src/waiter-manager.ts': { maxWaitCount: tinyCounts },
   'raft-engine/src/rewriter.ts': { maxRewriteBatchRegions: tinyCounts, maxTombstonesPerBatch: tinyCounts },
@@ -94,17 +102,17 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   },
   'raftstore/src/store/replica-table.ts': { maxPendingVotes: tinyCounts },
   'raftstore/src/store/tick-slots.ts': { replicasPerSlot: [2, 5] },
-  'server/src/api-migration/copy-tracker.ts': { maxDirtyKeys: [10, 20] },
-  'server/src/api-migration/key-copier.ts': { dirtyBatchSize: [5], copiesPageSize: [5, 20] },
-  'server/src/api-migration/migration-runner.ts': { idlePollIntervalMs: [], reportIntervalMs: [] },
-  'server/src/api-migration/open-api-migration.ts': { maxCopyBatchBytes: tinyByteSizes },
-  'server/src/api-migration/raw-request-router.ts': { maxWaitingRequests: tinyCounts },
-  'server/src/api-migration/region-scan.ts': { maxPageSize: [2, 5], maxPageBytes: [50, 200] },
-  'server/src/api-migration/v2-on-v1.ts': { maxPageSize: [2, 5] },
-  'server/src/service/change-data/event-feed.ts': { pauseThresholdEventCount: tinyCounts },
-  'server/src/service/change-data/event-message.ts': { maxMessageBytes: tinyByteSizes },
-  'server/src/gc/gc-coordinator.ts': { safePointCacheIntervalMs: [] },
-  'server/src/memory-budgets.ts': { maxRecordCacheBudgetBytes: [16_384, 65_536] },
+  'api-migration/src/copy-tracker.ts': { maxDirtyKeys: [10, 20] },
+  'api-migration/src/key-copier.ts': { dirtyBatchSize: [5], copiesPageSize: [5, 20] },
+  'api-migration/src/migration-runner.ts': { idlePollIntervalMs: [], reportIntervalMs: [] },
+  'api-migration/src/open-api-migration.ts': { maxCopyBatchBytes: tinyByteSizes },
+  'api-migration/src/raw-request-router.ts': { maxWaitingRequests: tinyCounts },
+  'api-migration/src/region-scan.ts': { maxPageSize: [2, 5], maxPageBytes: [50, 200] },
+  'api-migration/src/v2-on-v1.ts': { maxPageSize: [2, 5] },
+  'tikv-service/src/change-data/event-feed.ts': { pauseThresholdEventCount: tinyCounts },
+  'tikv-service/src/change-data/event-message.ts': { maxMessageBytes: tinyByteSizes },
+  'storage/src/gc-coordinator.ts': { safePointCacheIntervalMs: [] },
+  'server/src/config/memory-budgets.ts': { maxRecordCacheBudgetBytes: [16_384, 65_536] },
   'storage/src/commands/command-yielder.ts': { keysPerClockCheck: tinyCounts },
   'storage/src/commands/scan-and-resolve-locks.ts': { resolveBatchLockCount: tinyCounts },
   'storage/src/commands/prewrite.ts': { minBulkCheckMutationCount: [1, 2] },
@@ -119,6 +127,9 @@ export const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonl
   'storage/src/storage.ts': { maxPendingCommandCount: [4, 16] },
   'storage/src/txn-reads.ts': { pageEntryCount: tinyCounts },
 }
+
+/** The source files that {@link injectLimits} changes. */
+export const filesWithLimits = Object.keys({ ...tinyLimits, ...loweredMinimums })
 
 /** Limit overrides, keyed by `file#name`. An omitted limit has its production value. */
 export type LimitValues = Readonly<Record<string, number>>
@@ -151,9 +162,18 @@ export function setLimits(values: LimitValues): void {
   for (const set of registry.limitSetters ?? []) set(values)
 }
 
-/** Rewrites a source file so that {@link setLimits} controls its limits. @throws Error when a limit is not found exactly once */
+/**
+ * Rewrites a source file so that {@link setLimits} controls its limits, and its config keys accept tiny values.
+ *
+ * @throws Error when a limit is not found exactly once
+ */
 export function injectLimits(file: string, source: string): string {
   let changed = source
+  const key = loweredMinimums[file]
+  if (key !== undefined) {
+    changed = source.replace(new RegExp(`('${key}': size\\(\\s*'\\w+',\\s*\\{ min: )'\\w+'`), "$1'1B'")
+    if (changed === source) throw new Error(`the minimum of ${key} is not in ${file}; update sim/src/limits.ts`)
+  }
   for (const name of Object.keys(tinyLimits[file] ?? {})) {
     const matches = [
       ...changed.matchAll(new RegExp(`^(?:(?:export )?const ${name} =|  ${name}: (?:\\d|[KM]iB).*,$)`, 'gm')),

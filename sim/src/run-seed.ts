@@ -3,13 +3,14 @@ import { inspect } from 'node:util'
 import {
   FileIoError,
   GiB,
+  type Logger,
   NoSpaceError,
   RpcStatusError,
   type SeededRandom,
   StrataError,
   seededRandom,
+  silentLogger,
 } from '@stratakv/core'
-import { type Logger, silentLogger } from '@stratakv/server'
 import { findStuckCommands } from './check/commands.ts'
 import { findFlowControlProblem } from './check/flow-control.ts'
 import { findReplicaMismatch } from './check/replicas.ts'
@@ -114,7 +115,7 @@ function mergeClusterOptions(features: readonly FeatureInstance[], logger: Logge
     logger,
     limits: {},
     config: acceleratedStoreConfig,
-    placement: acceleratedPlacementConfig,
+    placement: acceleratedPdConfig,
   }
   for (const { cluster } of features) {
     const config = { ...options.config, ...cluster?.config }
@@ -269,7 +270,7 @@ function sumCounts(workloads: readonly Workload[]): SeedReport['calls'] {
   return totals
 }
 
-const acceleratedPlacementConfig = {
+const acceleratedPdConfig = {
   maxReplicas: 3,
   splitMergeIntervalMs: 8000,
   maxStoreDownTimeMs: 30_000,

@@ -4,7 +4,7 @@ import { transform } from 'esbuild'
 import { describe, expect, it } from 'vitest'
 import { applyPlantedBug, codeChangesOf } from '../src/bugs/plant.ts'
 import { plantedBugs } from '../src/bugs/planted-bugs.ts'
-import { injectLimits, setLimits, tinyLimits } from '../src/limits.ts'
+import { filesWithLimits, injectLimits, setLimits } from '../src/limits.ts'
 
 const sourceOf = (file: string) => readFileSync(join(import.meta.dirname, '..', '..', 'packages', file), 'utf8')
 
@@ -27,7 +27,7 @@ describe('tiny limits', () => {
   const file = 'client/src/region-cache.ts'
 
   it('are all in the sources', () => {
-    for (const each of Object.keys(tinyLimits)) expect(injectLimits(each, sourceOf(each))).not.toBe(sourceOf(each))
+    for (const each of filesWithLimits) expect(injectLimits(each, sourceOf(each))).not.toBe(sourceOf(each))
   })
 
   it('cannot be injected when a limit has moved', () => {

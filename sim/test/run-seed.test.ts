@@ -11,12 +11,12 @@ function openRunner(options?: SeedRunnerOptions): SeedRunner {
 
 /** Runs `code` when a store starts. */
 function atStartup(code: string): PlantedBug {
-  const find = 'gcWorker.start()'
+  const find = 'worker.start()'
   const seedOptions = { only: true, roundCount: 1 }
   return {
     name: 'test',
     summary: '',
-    file: 'server/src/compose-node.ts',
+    file: 'server/src/modules/gc.ts',
     find,
     replacement: `${code}; ${find}`,
     seedOptions,
@@ -34,7 +34,7 @@ describe('a seed', { tags: 'long' }, () => {
   })
 
   it.each([
-    ['a loop of microtasks', 'for (;;) await undefined', /^livelock/],
+    ['a loop of microtasks', 'void (async () => { for (;;) await undefined })()', /^livelock/],
     ['a loop of timers without delay', 'const spin = () => clock.after(0, spin); spin()', /^livelock/],
     ['an unhandled rejection', 'void Promise.reject(new Error("planted"))', /unhandled rejection.*planted/],
   ])('fails on %s', async (_, code, violation) => {

@@ -1,9 +1,10 @@
 import { FileIoError, noTelemetry, seededRandom } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
+import { openPlacementDriver } from '@stratakv/pd-server'
+import { StorageNode } from '@stratakv/server'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { completeConfig, composeNode } from '../../packages/server/src/index.ts'
+import { simulatedParts } from '../../packages/server/test/support/simulated-node.ts'
 
 const maxCommitMs = 60_000
 
@@ -13,20 +14,26 @@ it('a commit whose sync fails is reported as undetermined, and may be visible af
     { fs: createMemoryDisk({ random: seededRandom(1) }), clock, random: seededRandom(1), telemetry: noTelemetry() },
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
-  const [engine, logEngine] = [createMemoryEngine(), createMemoryRaftLog()]
+  const [engine, raftLog] = [createMemoryEngine(), createMemoryRaftLog()]
   // They are the disk, which outlives the node.
   engine.close = async () => {}
-  logEngine.close = async () => {}
-  const write = logEngine.write.bind(logEngine)
+  raftLog.close = async () => {}
+  const write = raftLog.write.bind(raftLog)
   let appendsUntilFailure = Number.POSITIVE_INFINITY
-  logEngine.write = async (changes, options) => {
+  raftLog.write = async (changes, options) => {
     const bytes = await write(changes, options)
     if (changes.some(({ type }) => type === 'append') && --appendsUntilFailure === 0) {
       throw new FileIoError('/raft', 'sync', 'EIO')
     }
     return bytes
   }
-  const open = () => composeNode({ engine, logEngine, placementDriver, clock }, completeConfig({}))
+  const parts = {
+    ...simulatedParts(clock, seededRandom(1)),
+    engine: () => engine,
+    raftLog: () => raftLog,
+    placementDriver: () => placementDriver,
+  }
+  const open = () => StorageNode.open({ parts, config: { 'storage.engine': 'memory' } })
 
   let node = await open()
   const txn = await node.begin({ asyncCommit: false, onePhaseCommit: false })

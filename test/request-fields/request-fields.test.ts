@@ -90,7 +90,6 @@ describe('a node', () => {
       config: {
         'storage.engine': 'memory',
         'server.addr': anyPort,
-        'server.status-addr': anyPort,
         'embedded-pd.addr': anyPort,
       },
     })

@@ -12,6 +12,7 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
  * @typedef {object} Archive
  * @property {string} name of the package
  * @property {object} manifest content of package.json
+ * @property {string} directory of the package in the repository
  * @property {string} path of the .tgz file
  * @property {readonly string[]} files in the archive
  * @property {readonly string[]} entries names that a program can import, such as `@stratakv/core/compliance`; none for a command
@@ -60,6 +61,7 @@ async function pack(directories, into, isWanted) {
       return {
         name: manifest.name,
         manifest,
+        directory,
         path: join(into, filename),
         files: files.map(({ path }) => path),
         entries: entriesOf(manifest),

@@ -1,7 +1,10 @@
 // A project that uses the packages as a user does: it is outside the repository, installs the archives with npm, and cannot see the
 // sources.
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { root, run } from './archives.mjs'
 import { installedClosure } from './installed-closure.mjs'
 
@@ -86,6 +89,73 @@ export class Consumer {
     await this.#write('run-programs.js', runnerOf(programs))
     await this.#run(process.execPath, ['run-programs.js'])
     return JSON.parse(await readFile(join(this.#directory, 'failures.json'), 'utf8'))
+  }
+
+  /**
+   * Runs the test of each example, `test/NAME.test.ts`, against the installed packages. Only the test runner comes from the repository:
+   * installing it would take longer than the tests.
+   */
+  async runExampleTests(examples) {
+    const files = examples.map(({ directory }) => join('tests', basename(directory), `${basename(directory)}.test.ts`))
+    for (const [index, { directory }] of examples.entries())
+      await cp(join(directory, 'test'), join(this.#directory, dirname(files[index])), { recursive: true })
+    const timeout = 120_000
+    const test = {
+      include: files,
+      tags: [{ name: 'long' }],
+      // The tests mostly wait for elections and heartbeats.
+      maxWorkers: files.length,
+      testTimeout: timeout,
+      expect: { poll: { timeout } },
+    }
+    await this.#write('vitest.config.mjs', `export default ${JSON.stringify({ test, oxc: { target: 'node20.19' } })}`)
+    await this.#run(join(root, 'node_modules', '.bin', 'vitest'), ['run'])
+  }
+
+  /** Bundles a program of the repository with the installed packages, as CommonJS and as an ES module, and runs both bundles. */
+  async runBundled(program, external) {
+    await cp(program, join(this.#directory, 'app.js'))
+    const flags = ['--bundle', '--platform=node', ...external.map((name) => `--external:${name}`)]
+    for (const [format, file] of Object.entries({ cjs: 'app.cjs', esm: 'app.mjs' })) {
+      const esbuild = join(root, 'node_modules', '.bin', 'esbuild')
+      const { stderr } = await this.#run(esbuild, [
+        'app.js',
+        ...flags,
+        `--format=${format}`,
+        `--outfile=${file}`,
+        '--log-level=warning',
+      ])
+      if (stderr !== '') throw new Error(stderr)
+      await this.#run(process.execPath, [file])
+    }
+  }
+
+  /** Returns those of the packages that are installed. */
+  installedOf(names) {
+    return names.filter((name) => existsSync(join(this.#directory, 'node_modules', name)))
+  }
+
+  /** Starts a command, passes its output to `use` as soon as that includes `readyText`, and then kills it. */
+  async whileRunning(name, args, readyText, use) {
+    const command = join(this.#directory, 'node_modules', '.bin', name)
+    const child = spawn(command, args, { cwd: this.#directory, timeout: 300_000 })
+    const closed = once(child, 'close')
+    let output = ''
+    try {
+      await new Promise((resolve, reject) => {
+        for (const stream of [child.stdout, child.stderr]) {
+          stream.on('data', (chunk) => {
+            output += chunk
+            if (output.includes(readyText)) resolve()
+          })
+        }
+        closed.then(() => reject(new Error(output)), reject)
+      })
+      return await use(output)
+    } finally {
+      child.kill('SIGKILL')
+      await closed
+    }
   }
 
   async runCommand(name, args) {

@@ -2,6 +2,7 @@
 // - publint and are-the-types-wrong check the content of each archive.
 // - Each package must work when it is installed alone, with the dependencies that its manifest names.
 // - All packages are installed together. Then every entry point must import and type-check, and every example of a README must run.
+//   So must the tests of the examples that compose a node, and an application that esbuild has bundled.
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +10,7 @@ import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/co
 import { problemKindInfo } from '@arethetypeswrong/core/problems'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
-import { closureOf, packExamples, packPublished, readGuides } from './archives.mjs'
+import { closureOf, packExamples, packPublished, readGuides, root } from './archives.mjs'
 import { Consumer, programsOf } from './consumer.mjs'
 
 /** Our packages have ES modules only. So it does not matter what CommonJS, or the resolution before Node 16, makes of their types. */
@@ -63,8 +64,32 @@ async function checkInstalledAlone(archive, archives, everything, into) {
     await consumer.checkTypes(archive.entries, 'NodeNext')
   }
   for (const command of Object.keys(archive.manifest.bin ?? {})) await consumer.runCommand(command, ['--version'])
-  return archive.name === '@stratakv/server' ? consumer.runPrograms([withoutNative]) : []
+  if (archive.name === 'stratakv') return checkCommandIsComplete(consumer)
+  if (archive.name !== '@stratakv/server') return []
+  const unwanted = consumer.installedOf(optionalFeatures).map((name) => `the kernel must not install ${name}`)
+  return [...unwanted, ...(await consumer.runPrograms([withoutNative]))]
 }
+
+const optionalFeatures = ['@stratakv/dashboard', '@stratakv/status-server', '@stratakv/profiler', '@datadog/pprof']
+
+/** Checks that the installed command serves the dashboard and profiles. */
+function checkCommandIsComplete(consumer) {
+  const ports = ['--addr', '--pd-addr', '--status-addr'].flatMap((flag) => [flag, '127.0.0.1:0'])
+  return consumer.whileRunning('stratakv', ['server', ...ports], 'Press Ctrl-C', async (output) => {
+    const dashboard = /http:\S+\/dashboard\//.exec(output)?.[0]
+    if (dashboard === undefined) return [`the command does not print the dashboard's URL: ${output}`]
+    const failures = consumer.installedOf(['@datadog/pprof']).length === 0 ? ['@datadog/pprof is not installed'] : []
+    for (const path of ['', 'dashboard.js', '/debug/pprof/profile?seconds=1', '/debug/pprof/heap']) {
+      const response = await fetch(new URL(path, dashboard))
+      const body = await response.text()
+      if (!response.ok || body === '') failures.push(`${response.url}: status ${response.status}: ${body}`)
+    }
+    return failures
+  })
+}
+
+/** The examples whose tests run against the installed packages. */
+const composingExamples = ['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log']
 
 /** A program that imports all entry points. */
 function importing(entries) {
@@ -129,10 +154,17 @@ try {
   await check(`${entryPoints} and ${programs.length} examples, type-checked as Node resolves, and run`, () =>
     consumer.runPrograms([importing(entries), ...programs]),
   )
-
-  await checkAll(archives, (archive) =>
-    check(`${archive.name}, alone`, () => checkInstalledAlone(archive, archives, consumer, into)),
-  )
+  const tested = composingExamples.map((name) => examples.find((each) => each.name === `@stratakv-examples/${name}`))
+  // The examples' tests mostly wait, so the remaining checks run meanwhile.
+  await Promise.all([
+    check(`the tests of ${composingExamples.join(', ')}`, () => consumer.runExampleTests(tested).then(() => [])),
+    check('an application, bundled with esbuild', () =>
+      consumer.runBundled(join(root, 'test', 'bundled-app.mjs'), ['classic-level', '@datadog/pprof']).then(() => []),
+    ),
+    checkAll(archives, (archive) =>
+      check(`${archive.name}, alone`, () => checkInstalledAlone(archive, archives, consumer, into)),
+    ),
+  ])
 } finally {
   await rm(into, { recursive: true })
 }

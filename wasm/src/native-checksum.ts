@@ -14,6 +14,9 @@ interface HostProcess {
   getBuiltinModule?(id: 'node:module'): { createRequire(from: string): (id: string) => unknown }
 }
 
+/** A bundle in CommonJS format has this instead of `import.meta`. */
+declare const __filename: string
+
 /**
  * Finds the optional peer dependency `@node-rs/crc32`. Returns `undefined` if it is not installed, or if this is not
  * Node: the WASM kernels then handle all inputs. zlib's crc32 is not used, because it is never even 10% faster than the
@@ -23,7 +26,7 @@ export function findNativeChecksum(): NativeChecksum | undefined {
   // Load node:module through the global `process`, because importing it would break every browser bundle.
   const { process } = globalThis as { readonly process?: HostProcess }
   try {
-    const require = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)
+    const require = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url ?? __filename)
     return require?.('@node-rs/crc32') as NativeChecksum | undefined
   } catch {
     // The package is not installed, or has no binary for this platform. Neither is an error.

@@ -12,7 +12,7 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { joinCluster, RaftStore, StoreTransport } from '@stratakv/raftstore'
-import { completeConfig, raftStoreOptions } from '@stratakv/server'
+import { configSchema, raftStoreOptions } from '@stratakv/server'
 import { createReferenceChecksum } from '@stratakv/wasm'
 import { describeStore } from '../placement-driver.ts'
 
@@ -50,7 +50,7 @@ export async function openIdleStore(deps: IdleStoreDeps, address: string): Promi
   const storeTransport = new StoreTransport(transport)
   const store = await RaftStore.open(
     { engine, logEngine, fileSystem, checksum: createReferenceChecksum(), transport: storeTransport, clock, random },
-    raftStoreOptions(completeConfig({ 'raftstore.raft-base-tick-interval': tickMs }), {
+    raftStoreOptions(configSchema().complete({ 'raftstore.raft-base-tick-interval': tickMs }), {
       storeId,
       snapshotDirectory: `${directory}/snapshots`,
     }),

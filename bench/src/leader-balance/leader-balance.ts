@@ -1,4 +1,4 @@
-import type { PlacementConfig } from '@stratakv/pd-scheduler'
+import type { PdConfig } from '@stratakv/pd-server'
 import type { Bench, BenchContext } from '../bench.ts'
 import { createEvenRegions, rebalanceLeaders } from './restarted-store.ts'
 
@@ -13,7 +13,7 @@ export const leaderBalanceBench: Bench = {
 
 interface Variant {
   readonly impl: string
-  readonly placement: Partial<PlacementConfig>
+  readonly placement: Partial<PdConfig>
   readonly settings: { readonly batch?: number }
 }
 

@@ -1,6 +1,6 @@
 import type { Peer, Region, RegionId, RegionOperator, StoreId, StoreStats } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { openPlacementDriver, type PlacementConfig } from '@stratakv/pd-scheduler'
+import { openPlacementDriver, type PdConfig } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describeStore } from '../placement-driver.ts'
 import { simulateEventLoop } from './simulated-event-loop.ts'
@@ -13,7 +13,7 @@ export interface RestartedStoreCase {
   readonly transferMs: number
   /** Time for which one scheduling pass keeps PD busy, in milliseconds. */
   readonly passMs: number
-  readonly placement: Partial<PlacementConfig>
+  readonly placement: Partial<PdConfig>
   readonly settings: { readonly batch?: number }
   readonly seed: number
 }

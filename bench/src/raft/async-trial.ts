@@ -18,7 +18,7 @@ import { createNodeFileSystem } from '@stratakv/file-io'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { DiskSpaceGuard, prepareRegions, RaftKv, RaftStore, StoreTransport } from '@stratakv/raftstore'
-import { completeConfig, raftStoreOptions } from '@stratakv/server'
+import { configSchema, raftStoreOptions } from '@stratakv/server'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import type { AsyncTrialResult } from './async-io.ts'
 
@@ -60,7 +60,7 @@ async function openStore(
   const engine = await openLevelEngine({ path: join(directory, `kv-${storeId}`) })
   await prepareRegions(engine, regions)
   const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: join(directory, `log-${storeId}`) })
-  const config = completeConfig({
+  const config = configSchema().complete({
     'raftstore.raft-base-tick-interval': 100,
     'raftstore.store-io-pool-size': poolSize,
   })

@@ -16,7 +16,7 @@ import { findNativeFileSystem } from '@stratakv/file-io-native'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { DiskSpaceGuard, joinCluster, loadRegions, RaftKv, RaftStore } from '@stratakv/raftstore'
-import { completeConfig, raftStoreOptions } from '@stratakv/server'
+import { configSchema, raftStoreOptions } from '@stratakv/server'
 import { LocalKv } from '@stratakv/testkit'
 import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
 import type { BenchContext } from '../bench.ts'
@@ -147,7 +147,7 @@ async function openRaft(directory: string): Promise<Variant> {
       transport: { send() {}, sendSnapshot() {} },
       schedule: (task) => setImmediate(task),
     },
-    raftStoreOptions(completeConfig({}), { storeId, snapshotDirectory: `${directory}-snap` }),
+    raftStoreOptions(configSchema().complete({}), { storeId, snapshotDirectory: `${directory}-snap` }),
   )
   await store.waitForSoleVoterLeaders()
   const kv = new RaftKv({ store, diskSpace: createDiskSpaceGuard() }, { raftEntryMaxBytes })

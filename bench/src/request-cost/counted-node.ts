@@ -56,7 +56,7 @@ async function end(): Promise<Counts> {
 const anyPort = '127.0.0.1:0'
 const node = await StorageNode.open({
   dataDir: process.argv[2]!,
-  config: { 'server.addr': anyPort, 'embedded-pd.addr': anyPort, 'server.status-addr': anyPort },
+  config: { 'server.addr': anyPort, 'embedded-pd.addr': anyPort },
 })
 const { pd } = await node.serve()
 

@@ -2,8 +2,8 @@
 import { MiB, noTelemetry, systemClock, systemRandom } from '@stratakv/core'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { startRpcServer } from '@stratakv/grpc'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { pdServices } from '@stratakv/pd-scheduler/service'
+import { openPlacementDriver } from '@stratakv/pd-server'
+import { pdServices } from '@stratakv/pd-server/service'
 import { countingFileSystem } from '@stratakv/testkit'
 
 /** The resource usage of the process since it started. */

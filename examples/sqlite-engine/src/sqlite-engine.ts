@@ -126,7 +126,7 @@ class SqliteEngine implements KvEngine {
   async approximateSizeBytes(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<number> {
     this.#checkOpen()
     const family = columnFamilies.indexOf(cf)
-    return Number(this.#statements.size.get([family, start, ...toUpperBound(family, end)])!.bytes)
+    return Number(this.#statements.size.all([family, start, ...toUpperBound(family, end)])[0]!.bytes)
   }
 
   async close(): Promise<void> {
@@ -140,8 +140,9 @@ class SqliteEngine implements KvEngine {
 
   getAt(version: number, cf: ColumnFamily, key: Uint8Array): Uint8Array | undefined {
     this.#checkOpen()
-    const row = this.#statements.get.get([columnFamilies.indexOf(cf), key, version, version])
-    return row === null ? undefined : (row.value as Uint8Array)
+    // The library's `get` leaves its statement running, which would keep SQLite from ever checkpointing its WAL.
+    const [row] = this.#statements.get.all([columnFamilies.indexOf(cf), key, version, version])
+    return row?.value as Uint8Array | undefined
   }
 
   pin(): Pin {

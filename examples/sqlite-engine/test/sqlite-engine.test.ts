@@ -40,6 +40,19 @@ describe('SQLite engine', () => {
       await engine.close()
     }))
 
+  it('checkpoints its write-ahead log after reads', () =>
+    inDirectory(async (directory) => {
+      const engine = await openSqliteEngine({ fs }, directory)
+      await engine.write([change('a')], { sync: false })
+      await engine.get('default', Buffer.from('a'))
+      await engine.approximateSizeBytes('default', Buffer.from('a'), Buffer.from('b'))
+      // SQLite checkpoints once the log has 4 MB.
+      const value = new Uint8Array(5_000_000)
+      await engine.write([{ type: 'put', cf: 'default', key: Buffer.from('b'), value }], { sync: false })
+      expect((await fs.stat(join(directory, 'engine.sqlite')))?.sizeBytes).toBeGreaterThan(value.length)
+      await engine.close()
+    }))
+
   it('keeps no unreachable old versions', () =>
     inDirectory(async (directory) => {
       const engine = await openSqliteEngine({ fs }, directory)

@@ -1,22 +1,20 @@
-import { createClient } from '@stratakv/client'
-import { noTelemetry, systemClock, systemRandom } from '@stratakv/core'
-import { grpcRpc } from '@stratakv/grpc/channel'
+import { connect } from '@stratakv/client/grpc'
+import { faultInjection } from '@stratakv/fault-injection'
 import { StorageNode } from '@stratakv/server'
 import { afterAll, expect, test } from 'vitest'
 
 const at = '127.0.0.1:0' // any free port
+const faults = faultInjection({ seed: 7 })
 const node = await StorageNode.open({
-  config: { 'storage.engine': 'memory', 'server.addr': at, 'embedded-pd.addr': at, 'server.status-addr': '' },
-  faults: { seed: 7 },
+  config: { 'storage.engine': 'memory', 'server.addr': at, 'embedded-pd.addr': at },
+  modules: [faults],
 })
-await node.serve()
-const [clock, random, telemetry] = [systemClock(), systemRandom(), noTelemetry()]
-const rpc = grpcRpc({ clock, random })
-const client = createClient({ rpc, placementDriver: node.placementDriver, clock, random, telemetry })
-afterAll(() => Promise.all([client.close(), rpc.close(), node.close()]))
+const { pd } = await node.serve()
+const client = await connect({ pd: [pd] })
+afterAll(() => client.close().then(() => node.close()))
 
 test('the client finds a lost leader again', async () => {
-  node.faults.add('RawPut: NotLeader times 2')
+  node.module(faults).add('RawPut: NotLeader times 2')
   await client.raw.put('city', 'Ulm')
-  expect(node.faults.list()).toMatchObject([{ matchedCount: 3, firedCount: 2 }])
+  expect(node.module(faults).list()).toMatchObject([{ matchedCount: 3, firedCount: 2 }])
 })

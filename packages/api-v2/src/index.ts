@@ -19,42 +19,13 @@ export {
   maxKeyspaceId,
   splitKeyspaceKey,
 } from './keyspace.ts'
-export { intersection, isEmpty, KeyRangeSet, subtract } from './migration/key-range-set.ts'
 export {
-  initialMigrationState,
   type MigrationPhase,
   MigrationRecordError,
   type MigrationState,
-  migrationRecordPrefix,
   migrationStateName,
   parseMigrationState,
-  type StoreReport,
-  storeIdOfReport,
-  storeReportName,
-  type V1ClientActivity,
-} from './migration/migration-record.ts'
-export {
-  commitBlockers,
-  enterPhase,
-  laggingStores,
-  type MigrationView,
-  minV1IdleSeconds,
-  nextState,
-  pendingRanges,
-  persistentBlockers,
-} from './migration/migration-steps.ts'
-export {
-  isReservedKey,
-  isTidbKey,
-  isVersionedKey,
-  migrationTargetRange,
-  toV1Range,
-  toV2Key,
-  toV2Range,
-  type V1KeyKind,
-  v1KeyKindOf,
-  v1KeyOf,
-} from './migration/v1-key.ts'
+} from './migration-state.ts'
 export { requestVersionName } from './request-version.ts'
 export { v1 } from './v1.ts'
 export { v1Ttl } from './v1-ttl.ts'

@@ -8,6 +8,8 @@
  * resolved.onAdvance((regions) => console.log(regions))
  * await resolved.advance()
  */
+
+export { AbandonedLockResolver, type AbandonedLockResolverDeps } from './abandoned-lock-resolver.ts'
 export { ChangeCapture, type ChangeCaptureDeps } from './change-capture.ts'
 export type { ChangedRows, ChangeEvent, SubscriptionId } from './change-event.ts'
 export { ChangeQueue, type ChangeQueueOptions } from './change-queue.ts'
@@ -22,5 +24,6 @@ export {
   type ResolvedTimestampsDeps,
   type ResolvedTimestampsOptions,
 } from './resolved-timestamps.ts'
+export { ResolvedTsAdvancer, type ResolvedTsAdvancerOptions } from './resolved-ts-advancer.ts'
 export { type ReadState, SafeTimestamps } from './safe-timestamps.ts'
 export { Subscription, type SubscriptionDeps, type SubscriptionRequest } from './subscription.ts'

@@ -55,7 +55,7 @@ export class RawScan implements ChangeScan {
     }
     if (!cursor.valid) return undefined
     const { rawVersions } = apiVersion
-    assert(rawVersions !== undefined, 'raw keys of this API version have no history')
+    assert(rawVersions !== undefined, 'a raw CDC scan requires an API version with versioned raw keys (API V2)')
     const rows: ChangeRow[] = []
     const arena = new RowArena(maxPageBytes)
     let pageBytes = 0

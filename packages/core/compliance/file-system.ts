@@ -50,6 +50,10 @@ export function fileSystemCompliance(t: TestApi, options: FileSystemComplianceOp
         }
       })
     }
+    diskTest('declares each of its capabilities', async ({ fs }) => {
+      const { link, allocate, durable } = fs.supports
+      t.expect([typeof link, typeof allocate, typeof durable]).toEqual(['boolean', 'boolean', 'boolean'])
+    })
     fileIoTests(t, diskTest)
     fileNamespaceTests(t, diskTest)
     fileSpaceAndLockTests(t, diskTest, options.exclusiveDisk ?? false)

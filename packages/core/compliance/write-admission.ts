@@ -1,11 +1,18 @@
 import type { Instant } from '../src/clock.ts'
-import type { WriteAdmission } from '../src/write-admission.ts'
+import type { AdmissionRequest, WriteAdmission } from '../src/write-admission.ts'
 import type { TestApi } from './test-api.ts'
 
 type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
 
 /** Maximum time that `charge` may block. The command holds its latches meanwhile. */
 const maxChargeWaitMs = 10_000
+
+const request: AdmissionRequest = {
+  requestSource: 'compliance',
+  writeBytes: 100,
+  firstKey: Uint8Array.of(0x6b),
+  isHighPriority: false,
+}
 
 /** Simulates a compaction backlog, for an implementation that throttles writes. */
 export interface AdmissionPressure {
@@ -55,10 +62,21 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
     it('admits writes while the engine has no backlog', async () => {
       const { admission, now, advance } = await options.create()
       for (const writeBytes of [0, 1, 4_096, 100_000]) {
-        expect(admission.admit()).toBe('admitted')
+        expect(admission.admit(request)).toBe('admitted')
         const result = admission.charge(writeBytes, now() + 10_000, 'normal')
         await advance(0)
         expect(await result).toBe('charged')
+      }
+    })
+
+    it('admits writes of either priority, with any key or none, and does not modify the key', async () => {
+      const { admission } = await options.create()
+      for (const isHighPriority of [false, true]) {
+        for (const bytes of [undefined, [], [0xff, 0, 0x2f]]) {
+          const firstKey = bytes && Uint8Array.from(bytes)
+          expect(admission.admit({ requestSource: '', writeBytes: 0, firstKey, isHighPriority })).toBe('admitted')
+          expect(firstKey && [...firstKey]).toEqual(bytes)
+        }
       }
     })
 
@@ -69,7 +87,7 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
         admission.refund(10_000)
       }
       admission.refund(0)
-      expect(admission.admit()).toBe('admitted')
+      expect(admission.admit(request)).toBe('admitted')
     })
 
     it('charges concurrent writes immediately, in call order', async () => {
@@ -155,12 +173,12 @@ export function writeAdmissionCompliance(t: TestApi, options: WriteAdmissionComp
       const { admission, advance, pressure } = await options.create()
       if (pressure?.overload === undefined) return
       await pressure.overload()
-      const result = admission.admit()
+      const result = admission.admit(request)
       expect(result === 'admitted').toBe(false)
       expectRetryTime(result)
       await pressure.relieve()
       await advance(60_000)
-      expect(admission.admit()).toBe('admitted')
+      expect(admission.admit(request)).toBe('admitted')
     })
   })
 }

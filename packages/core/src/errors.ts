@@ -11,8 +11,37 @@ export abstract class StrataError extends Error {
 
   constructor(message: string, options?: ErrorOptions) {
     super(message, options)
-    this.name = new.target.name
+    this.name = sourceName(new.target)
   }
+
+  /**
+   * Makes `instanceof` also recognize errors from another copy of the packages, such as a plugin's next to the bundled
+   * `stratakv` command. Such an error matches if the class and all its base classes have the same names.
+   */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (!(value instanceof Error)) return false
+    // biome-ignore lint/complexity/noThisInStatic: `this` is the subclass on the right of `instanceof`
+    const { prototype } = this
+    if (inherits(value, StrataError.prototype)) return inherits(value, prototype)
+    const classes = classPath(value)
+    return classes.includes('/StrataError/') && classes.startsWith(classPath(prototype))
+  }
+}
+
+function inherits(value: object, prototype: object): boolean {
+  return Object.prototype.isPrototypeOf.call(prototype, value)
+}
+
+/** The name of a class in its source file. Bundlers turn `X` into `_X` or `X2` to keep names unique. */
+function sourceName({ name }: { readonly name: string }): string {
+  return name.replace(/^_|(?<=Error)\$?\d+$/g, '')
+}
+
+/** The classes of an object or prototype, such as `Object/Error/StrataError/ClosedError/`. */
+function classPath(object: object | null): string {
+  if (object === null) return ''
+  const name = Object.hasOwn(object, 'constructor') ? `${sourceName(object.constructor)}/` : ''
+  return classPath(Object.getPrototypeOf(object)) + name
 }
 
 /** An invariant does not hold. This is a bug in StrataKV, never the caller's fault. */

@@ -9,6 +9,8 @@ export interface FileSystemSupports {
   readonly link: boolean
   /** True when `allocate` reserves disk blocks. Otherwise `allocate` only makes the file longer. */
   readonly allocate: boolean
+  /** True when synced files survive the process. False for a volatile file system, such as one in memory. */
+  readonly durable: boolean
 }
 
 /** The precondition and access mode for `open`. */

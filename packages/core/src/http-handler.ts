@@ -32,6 +32,36 @@ export interface HttpResponse {
  */
 export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpResponse | undefined>
 
+/**
+ * Who may call an HTTP route:
+ *
+ * - `anyone`: for responses that contain no data, such as static files and the sign-in form.
+ * - `scrapers`: for metrics and status without user keys. Unauthenticated as in TiKV 6.1, because Prometheus and TiKV's
+ *   tools send no token.
+ * - `pd-clients`: for PD's HTTP API. Unauthenticated as in PD, whose clients send no token.
+ * - `operators`: for everything that exposes keys or modifies state. Unless the port listens on loopback only, the
+ *   caller needs the cluster token or a client certificate.
+ */
+export type HttpAccess = 'anyone' | 'scrapers' | 'pd-clients' | 'operators'
+
+/** A request that has matched an {@link HttpRoute}. */
+export interface RoutedRequest extends HttpRequest {
+  /** The path segments that matched the route's `:name` parameters, still percent-encoded. */
+  readonly params: Readonly<Record<string, string>>
+}
+
+/** One HTTP endpoint. */
+export interface HttpRoute {
+  /** `GET` also serves `HEAD`. `ALL` matches every method. */
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'ALL'
+  /** A path in Hono's syntax: `/locks`, `/region/:id`, `/region/:id{[0-9]+}` or `/dashboard/*`. */
+  readonly path: string
+  /** Default: `operators`. */
+  readonly access?: HttpAccess
+  /** Returning `undefined` results in status 404, and throwing in status 500. */
+  handle(request: RoutedRequest): MaybePromise<HttpResponse | undefined>
+}
+
 /** Creates a plain text response. */
 export function textResponse(status: number, text: string): HttpResponse {
   checkArgument('status', status, is.anyNumber)

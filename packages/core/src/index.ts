@@ -69,8 +69,18 @@ export {
 } from './file-system.ts'
 export type { CompactionBacklog, FlowSignals, WriteStallThreshold, WriteStallThresholds } from './flow-signals.ts'
 export { compactionBacklogCheck, writeStallThresholdsCheck } from './flow-signals.ts'
+export { formatValueForError } from './format-value.ts'
 export { fromHex, InvalidHexError, toHex } from './hex.ts'
-export { type HttpHandler, type HttpRequest, type HttpResponse, jsonResponse, textResponse } from './http-handler.ts'
+export {
+  type HttpAccess,
+  type HttpHandler,
+  type HttpRequest,
+  type HttpResponse,
+  type HttpRoute,
+  jsonResponse,
+  type RoutedRequest,
+  textResponse,
+} from './http-handler.ts'
 export {
   InProcessAddressInUseError,
   type InProcessRpcDeps,
@@ -110,8 +120,18 @@ export {
   type WaitForEdge,
   waitForEdgeCheck,
 } from './lock-waits.ts'
+export {
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  logLevels,
+  silentLogger,
+  validLogger,
+  withComponent,
+} from './logger.ts'
+export type { LoopDelayMonitor } from './loop-delay.ts'
 export { chain, isPromise, type MaybePromise } from './maybe-promise.ts'
-export type { MemoryLockTable } from './memory-lock-table.ts'
+export type { MemoryLockTable, RegionLock } from './memory-lock-table.ts'
 export {
   type LockRemoval,
   type MemoryLock,
@@ -128,7 +148,7 @@ export type {
   PlacementDriver,
   RegionHeartbeat,
   RegionHeartbeats,
-  RegionReads,
+  RegionReadStats,
   RegionWithLeader,
   ServiceSafePoint,
   SplitIds,
@@ -136,7 +156,7 @@ export type {
   StoreMeta,
   StoreStats,
 } from './placement-driver.ts'
-export { builtInGcCaller, externalGcRecord, storeLabelCheck, storeMetaCheck } from './placement-driver.ts'
+export { builtInGcCaller, externalGcMarkerKey, storeLabelCheck, storeMetaCheck } from './placement-driver.ts'
 export {
   RaftLogBatchTooLargeError,
   type RaftLogChange,
@@ -257,6 +277,7 @@ export {
 } from './varint.ts'
 export {
   type AdmissionRejection,
+  type AdmissionRequest,
   unlimitedAdmission,
   type WriteAdmission,
   type WritePurpose,

@@ -1,6 +1,11 @@
-import type { MemoryLocks } from './memory-locks.ts'
-import type { Region, Term } from './region.ts'
+import type { MemoryLockEntry, MemoryLocks } from './memory-locks.ts'
+import type { Region, RegionId, Term } from './region.ts'
 import type { RegionObserver } from './region-observer.ts'
+
+/** An in-memory lock, and the region that it is in. */
+export interface RegionLock extends MemoryLockEntry {
+  readonly regionId: RegionId
+}
 
 /** The in-memory pessimistic locks of all regions that one store leads. */
 export interface MemoryLockTable {
@@ -16,4 +21,9 @@ export interface MemoryLockTable {
    * store's disk without going through Raft. Keys are encoded keys.
    */
   removeRange(start: Uint8Array, end: Uint8Array): void
+  /**
+   * Returns the locks of all regions that this store leads, in any order, for diagnostics such as `GET /locks`. Later
+   * changes to the table do not affect the array. The caller must not modify the locks.
+   */
+  locks(): readonly RegionLock[]
 }

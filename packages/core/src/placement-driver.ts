@@ -28,7 +28,7 @@ export interface StoreMeta {
 }
 
 /** Read statistics of one region on one store. */
-export interface RegionReads {
+export interface RegionReadStats {
   readonly regionId: RegionId
   /** Total size of the keys and values that were found. */
   readonly bytesRead: number
@@ -53,14 +53,14 @@ export interface StoreStats {
    * The most heavily read regions in this interval, whether or not the store leads them. Omitted if there are no hot
    * regions.
    */
-  readonly hotReads?: readonly RegionReads[]
+  readonly hotReads?: readonly RegionReadStats[]
   /** TiKV's slow score for the store's disk, from 1 (healthy) to 100. Omitted if unknown. */
   readonly slowScore?: number
   /**
    * P99 latency from proposal to commit since the last heartbeat, in ms. Omitted if there were no writes or it is not
    * measured.
    */
-  readonly proposeWaitMs?: number
+  readonly commitLatencyMs?: number
   /** P99 event loop delay since the last heartbeat, in ms. Omitted if not measured. */
   readonly loopDelayMs?: number
   /** Numbers of Raft snapshots currently being sent, received and applied. Default: 0. */
@@ -129,7 +129,7 @@ export const builtInGcCaller = 'stratakv-gc'
  * Name of the cluster record that exists while an external application, rather than the built-in GC, manages the GC
  * safe point.
  */
-export const externalGcRecord = '/stratakv/gc/external'
+export const externalGcMarkerKey = '/stratakv/gc/external'
 
 /** A request by a service, e.g. a backup, to retain all versions needed by reads at `safePoint` or later. */
 export interface ServiceSafePoint {
@@ -233,7 +233,7 @@ export interface PlacementDriver {
    * `safePoint`.
    *
    * Any `caller` other than {@link builtInGcCaller} counts as an application that manages GC itself. When such a caller
-   * passes a non-zero `safePoint`, StrataKV's PD creates {@link externalGcRecord} and ignores further updates from the
+   * passes a non-zero `safePoint`, StrataKV's PD creates {@link externalGcMarkerKey} and ignores further updates from the
    * built-in GC.
    */
   updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp>

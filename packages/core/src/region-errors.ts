@@ -179,10 +179,9 @@ export class RaftEntryTooLargeError extends RegionError {
   readonly entryBytes: number
   readonly limitBytes: number
 
-  constructor(regionId: RegionId, entryBytes: number, limitBytes: number) {
-    super(
-      `raft entry is too large, region ${regionId}, entry size ${entryBytes}, limit ${limitBytes} (raftstore.raft-entry-max-size)`,
-    )
+  /** @param limitName names the exceeded limit in the message */
+  constructor(regionId: RegionId, entryBytes: number, limitBytes: number, limitName = 'raftstore.raft-entry-max-size') {
+    super(`raft entry is too large, region ${regionId}, entry size ${entryBytes}, limit ${limitBytes} (${limitName})`)
     this.regionId = regionId
     this.entryBytes = entryBytes
     this.limitBytes = limitBytes

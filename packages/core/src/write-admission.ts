@@ -2,7 +2,23 @@ import { is } from './arguments.ts'
 import type { Instant } from './clock.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
-/** A write was rejected because of the engine's compaction backlog. */
+/** Describes a write that requests admission. */
+export interface AdmissionRequest {
+  /** kvrpcpb.Context.request_source, or `''` if there is none. The client chooses it, and it is not authenticated. */
+  readonly requestSource: string
+  /** Estimated size of the write, including keys and values. The size passed to `charge` may differ. */
+  readonly writeBytes: number
+  /**
+   * The first key of the request or the start of its range, as the client sent it: not encoded, and with the keyspace
+   * prefix in API V2. The other keys are in the same region, but need not have the same prefix. Undefined for garbage
+   * collection and for a request without keys. Do not modify it, and copy it to keep it after the call.
+   */
+  readonly firstKey: Uint8Array | undefined
+  /** True if kvrpcpb.Context.priority is High. Any client can set it, so the admission decides whether it matters. */
+  readonly isHighPriority: boolean
+}
+
+/** A write was rejected, for example because of the engine's compaction backlog. */
 export interface AdmissionRejection {
   /** How long the client should wait before retrying. Always finite. If 0, the client uses its own backoff. */
   readonly retryAfterMs: number
@@ -16,12 +32,15 @@ export interface AdmissionRejection {
 export type WritePurpose = 'normal' | 'release'
 
 /**
- * Flow control for writes: decides whether a write may start while the engine has a compaction backlog. It never
- * accesses the engine's data.
+ * Flow control for writes: decides whether a write may start, for example by the engine's compaction backlog or by
+ * a tenant's quota. It never accesses the engine's data.
  */
 export interface WriteAdmission {
-  /** Called before a command acquires its latches. A rejected command fails with a ServerIsBusyError. */
-  admit(): 'admitted' | AdmissionRejection
+  /**
+   * Called before a `normal` write of any priority acquires its latches, and never for a `release` write. A rejected
+   * command fails with a ServerIsBusyError.
+   */
+  admit(request: AdmissionRequest): 'admitted' | AdmissionRejection
   /**
    * Counts `writeBytes` against the write rate limit. Called once the size of the write is known and the command holds
    * its latches. Waits while writes are throttled, and rejects the write if waiting would hold the latches for too long

@@ -1,24 +1,11 @@
 /**
- * The web dashboard that a node serves on its status port, and its HTTP API. The node provides cluster access through
- * {@link ClusterAccess}; the dashboard itself is stateless.
+ * A module that adds the web dashboard to a StrataKV node.
  *
  * @packageDocumentation
+ * @example
+ * await using node = await StorageNode.open({ modules: [...defaultModules(), statusServer(), dashboard()] })
+ * await node.serve()
+ * console.log(node.module(dashboard()).url)
  */
-export type {
-  ClusterStatus,
-  OperatorCount,
-  RegionCounts,
-  SchedulerStatus,
-  StoreStatus,
-} from './cluster-status.ts'
-export { type ClusterAccess, dashboardHttp } from './dashboard-http.ts'
-export type { HistoryReport } from './history-report.ts'
-export {
-  type ActiveWaitReport,
-  expiredLocks,
-  type LockReport,
-  type LocksReport,
-  type WaitReport,
-} from './locks-report.ts'
-export { type SignInFailure, signInPage } from './sign-in-page.ts'
-export { openSite, type Site } from './site.ts'
+
+export { type Dashboard, dashboard } from './dashboard-module.ts'

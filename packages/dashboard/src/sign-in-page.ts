@@ -1,19 +1,16 @@
-import { checkArgument, type HttpResponse, is } from '@stratakv/core'
+import type { HttpResponse } from '@stratakv/core'
 import { securityHeaders } from './site.ts'
 
 /** Why sign-in failed: the token is `wrong`, or its validity is `unknown` because PD is unreachable. */
-export type SignInFailure = 'wrong' | 'unknown'
+type SignInFailure = 'wrong' | 'unknown'
 
 const failureMessages: Record<SignInFailure, string> = {
   wrong: 'Invalid access token. It may have been rotated.',
   unknown: 'PD is unreachable, so the token cannot be verified. Try again shortly.',
 }
 
-const signInFailureCheck = is.keyOf<SignInFailure>({ unknown: true, wrong: true })
-
 /** Returns the sign-in page, which needs no JavaScript. The form posts `token=TOKEN` to the page's own URL. */
 export function signInPage(failure?: SignInFailure): HttpResponse {
-  if (failure !== undefined) checkArgument('failure', failure, signInFailureCheck)
   const alert =
     failure === undefined ? '' : `<p class="failure" role="alert" id="failure">${failureMessages[failure]}</p>`
   const body = `<!doctype html>

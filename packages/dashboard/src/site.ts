@@ -1,10 +1,8 @@
 import { createHash } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
-import { extname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { extname } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
-import { checkArgument, type HttpRequest, type HttpResponse, is } from '@stratakv/core'
+import type { HttpRequest, HttpResponse } from '@stratakv/core'
 
 /** Static files in memory. */
 export interface Site {
@@ -30,24 +28,15 @@ export const securityHeaders = {
   'referrer-policy': 'no-referrer',
 }
 
-/** The build puts the pages in a directory next to the bundle that contains this module. */
-const defaultSiteDirectory = fileURLToPath(new URL('site', import.meta.url))
-
-export const siteCheck = is.implementing('Site', 'respond')
-
 /**
- * Loads the pages (less than 1 MiB) into memory. Browsers cache and revalidate them. A missing directory yields an
- * empty site.
+ * Prepares static files for serving. Browsers cache and revalidate them.
+ *
+ * @param pages the text of each file by name. Default: the built pages, which are part of this package's JavaScript so
+ * that bundlers include them.
  */
-export async function openSite(directory = defaultSiteDirectory): Promise<Site> {
-  checkArgument('directory', directory, is.string)
-  const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return []
-    throw error
-  })
-  const files = new Map(
-    await Promise.all(names.map(async (name) => [name, await loadFile(join(directory, name))] as const)),
-  )
+export async function openSite(pages?: Readonly<Record<string, string>>): Promise<Site> {
+  const texts = Object.entries(pages ?? (await import('./built-pages.ts')).builtPages)
+  const files = new Map(await Promise.all(texts.map(async ([name, text]) => [name, await encodeFile(text)] as const)))
   return {
     respond(name, { headers }) {
       const file = files.get(name)
@@ -74,9 +63,9 @@ interface EncodedFile {
   readonly etag: string
 }
 
-/** Reads a file and compresses it up front, so that it need not be compressed on every request. */
-async function loadFile(path: string): Promise<{ readonly plain: EncodedFile; readonly gzipped: EncodedFile }> {
-  const body = await readFile(path)
+/** Compresses a file up front, so that it need not be compressed on every request. */
+async function encodeFile(text: string): Promise<{ readonly plain: EncodedFile; readonly gzipped: EncodedFile }> {
+  const body = Buffer.from(text)
   const hash = createHash('sha256').update(body).digest('base64url')
   return { plain: { body, etag: `"${hash}"` }, gzipped: { body: await gzipAsync(body), etag: `"${hash}-gzip"` } }
 }

@@ -1,15 +1,21 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { type HttpHandler, jsonResponse, textResponse } from '@stratakv/core'
-import { type ClusterAccess, dashboardHttp, openSite } from '@stratakv/dashboard'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { routeHandler } from '@stratakv/grpc/http-router'
+import { describe, expect, it } from 'vitest'
+import type { ClusterAccess } from '../src/cluster-access.ts'
+import { dashboardRoutes } from '../src/dashboard-http.ts'
+import { openSite, type Site } from '../src/site.ts'
 
 /** Echoes each request. */
 const echo: ClusterAccess = {
   requestPlacementDriver: async (path) => jsonResponse(200, { pd: path }),
   requestStore: async (storeId, path) => jsonResponse(200, { storeId, path }),
+  postToStore: () => expect.unreachable('the proxy only reads'),
+}
+
+function dashboardHttp(cluster: ClusterAccess, site?: Site): HttpHandler {
+  const { routes, index } = dashboardRoutes(cluster, site)
+  return routeHandler([...routes, { method: 'GET', path: '/dashboard/', handle: index }])
 }
 
 async function get(handle: HttpHandler, target: string, headers: Record<string, string> = {}, method = 'GET') {
@@ -18,16 +24,9 @@ async function get(handle: HttpHandler, target: string, headers: Record<string, 
   return response && { ...response, text: String(response.body) }
 }
 
-async function siteOf(files: Record<string, string>) {
-  const directory = await mkdtemp(join(tmpdir(), 'stratakv-site-'))
-  onTestFinished(() => rm(directory, { recursive: true }))
-  for (const [name, text] of Object.entries(files)) await writeFile(join(directory, name), text)
-  return openSite(directory)
-}
-
 describe('the pages', () => {
   it('are served with headers that block third-party scripts', async () => {
-    const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>', 'dashboard.js': 'go()' }))
+    const handle = dashboardHttp(echo, await openSite({ 'index.html': '<p>', 'dashboard.js': 'go()' }))
     const page = await get(handle, '/dashboard/')
     expect(page).toMatchObject({ status: 200, text: '<p>', contentType: 'text/html; charset=utf-8' })
     expect(page?.headers?.['content-security-policy']).toContain("default-src 'self'")
@@ -36,14 +35,14 @@ describe('the pages', () => {
   })
 
   it('are not sent again to a browser that has cached them', async () => {
-    const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>' }))
+    const handle = dashboardHttp(echo, await openSite({ 'index.html': '<p>' }))
     const etag = (await get(handle, '/dashboard/'))!.headers!.etag!
     expect(await get(handle, '/dashboard/', { 'if-none-match': etag })).toMatchObject({ status: 304, text: '' })
   })
 
   it('are compressed for browsers that accept gzip', async () => {
     const text = 'go()\n'.repeat(1000)
-    const handle = dashboardHttp(echo, await siteOf({ 'dashboard.js': text }))
+    const handle = dashboardHttp(echo, await openSite({ 'dashboard.js': text }))
     const plain = (await get(handle, '/dashboard/dashboard.js'))!
     const zipped = (await get(handle, '/dashboard/dashboard.js', { 'accept-encoding': 'gzip, deflate, br' }))!
     expect([plain.text, plain.headers!['content-encoding']]).toEqual([text, undefined])
@@ -54,7 +53,7 @@ describe('the pages', () => {
   })
 
   it('are the only files that are served', async () => {
-    const handle = dashboardHttp(echo, await siteOf({ 'index.html': '<p>' }))
+    const handle = dashboardHttp(echo, await openSite({ 'index.html': '<p>' }))
     for (const name of ['../site.ts', '%2e%2e/site.ts', '/etc/passwd', 'missing.js']) {
       expect(await get(handle, `/dashboard/${name}`), name).toBeUndefined()
     }
@@ -63,7 +62,7 @@ describe('the pages', () => {
   })
 
   it('explain how to build them when they are missing', async () => {
-    expect(await get(dashboardHttp(echo, await siteOf({})), '/dashboard/')).toMatchObject({
+    expect(await get(dashboardHttp(echo, await openSite({})), '/dashboard/')).toMatchObject({
       status: 404,
       text: 'the pages are not built: run `npm run build`\n',
     })
@@ -112,7 +111,7 @@ describe('the API paths', () => {
     const away = async () => {
       throw new Error('connect ECONNREFUSED')
     }
-    const handle = dashboardHttp({ requestPlacementDriver: away, requestStore: away })
+    const handle = dashboardHttp({ ...echo, requestPlacementDriver: away, requestStore: away })
     expect(await get(handle, '/dashboard/api/pd/stores')).toMatchObject({ status: 502, text: 'connect ECONNREFUSED\n' })
   })
 })

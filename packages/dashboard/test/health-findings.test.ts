@@ -1,7 +1,7 @@
+import type { ClusterStatus, StoreStatus } from '@stratakv/client/pd-http'
 import { expect, it } from 'vitest'
 import type { StoreHistory } from '../pages/data/store-histories.ts'
 import { checkClusterHealth, clockSkewMs } from '../pages/overview/health-findings.ts'
-import type { ClusterStatus, StoreStatus } from '../src/cluster-status.ts'
 
 const now = Date.UTC(2026, 11, 23, 3, 12)
 

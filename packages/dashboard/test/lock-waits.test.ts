@@ -1,6 +1,6 @@
+import { expiredLocks, type LockReport } from '@stratakv/status-server/reports'
 import { describe, expect, it } from 'vitest'
 import { findRootBlockers } from '../pages/transactions/lock-waits.ts'
-import { expiredLocks, type LockReport } from '../src/locks-report.ts'
 
 const wait = (start_ts: string, waits_for_ts: string, key: string, waited_ms = 10) => ({
   storeId: 1,

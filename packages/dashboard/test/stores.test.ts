@@ -1,8 +1,8 @@
+import type { StoreStatus } from '@stratakv/client/pd-http'
 import { expect, it } from 'vitest'
 import { flattenConfig } from '../pages/stores/config-list.ts'
 import { formatRemaining, parseOperator } from '../pages/stores/operator.ts'
 import { buildTopology } from '../pages/stores/topology.ts'
-import type { StoreStatus } from '../src/cluster-status.ts'
 
 it('stores are grouped by location label, with unlabeled stores alongside', () => {
   const store = (id: number, labels: Record<string, string>) => ({ id, labels }) as unknown as StoreStatus

@@ -79,12 +79,14 @@ export function loadBinding(packageDirectory = installedDirectory()): BindingLoa
  * code may run from a bundle, which has no binaries next to it.
  */
 function installedDirectory(): URL {
+  // A bundle in CommonJS format has `__filename` instead of `import.meta`.
+  const ownUrl = import.meta.url ?? pathToFileURL(__filename)
   try {
-    const manifest = createRequire(import.meta.url).resolve('@stratakv/file-io-native/package.json')
+    const manifest = createRequire(ownUrl).resolve('@stratakv/file-io-native/package.json')
     return new URL('./', pathToFileURL(manifest))
   } catch {
     // This package is not installed, which can happen because it is an optional dependency.
-    return new URL('./', import.meta.url)
+    return new URL('./', ownUrl)
   }
 }
 

@@ -99,7 +99,7 @@ const openModeCodes: Readonly<Record<OpenMode, number>> = { read: 0, write: 1, c
  * locking mechanism.
  */
 class RustFileSystem implements NativeFileSystem {
-  readonly supports: FileSystemSupports = { link: true, allocate: process.platform === 'linux' }
+  readonly supports: FileSystemSupports = { link: true, allocate: process.platform === 'linux', durable: true }
   readonly backend: NativeBackend
   readonly fallback: string | undefined
   readonly #nodeFileSystem = createNodeFileSystem()

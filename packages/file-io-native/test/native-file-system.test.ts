@@ -202,6 +202,7 @@ describeNative('a native file system', () => {
     for (const { options } of configurations) {
       const { fs, root, dispose } = await nativeDisk(options)
       expect(fs.supports.allocate).toBe(true)
+      expect(fs.supports.durable).toBe(true)
       const file = await fs.open(`${root}/a`, 'create')
       await file.allocate(0, 1_000_000)
       const { size, blocks } = await stat(`${root}/a`)

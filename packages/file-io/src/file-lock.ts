@@ -45,7 +45,8 @@ export async function lockFile(path: string): Promise<FileLock> {
 function loadAddon(path: string): { tryLock(fd: number): boolean } {
   try {
     // The version is pinned because 1.6.0 crashes on Node 20.
-    return createRequire(import.meta.url)('fs-native-extensions')
+    // A bundle in CommonJS format has `__filename` instead of `import.meta`.
+    return createRequire(import.meta.url ?? __filename)('fs-native-extensions')
   } catch (cause) {
     const error = new FileIoError(path, 'lock', 'ENOTSUP', { cause })
     error.message +=

@@ -38,7 +38,7 @@ export function createNodeFileSystem(): FileSystem {
 
 class NodeFileSystem implements FileSystem {
   /** Node has no fallocate, so `allocate` only extends the file and does not reserve disk blocks. */
-  readonly supports: FileSystemSupports = { link: true, allocate: false }
+  readonly supports: FileSystemSupports = { link: true, allocate: false, durable: true }
 
   async open(path: string, mode: OpenMode): Promise<File> {
     checkArgument('path', path, is.string)

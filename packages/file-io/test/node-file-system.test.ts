@@ -109,3 +109,7 @@ describe('large transfers', () => {
     await file.close()
   })
 })
+
+it('is durable', () => {
+  expect(createNodeFileSystem().supports.durable).toBe(true)
+})

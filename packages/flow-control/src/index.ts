@@ -7,6 +7,7 @@
 export { AdaptivePolicy, type AdaptiveThresholds } from './adaptive/adaptive-policy.ts'
 export { adaptiveThresholds } from './adaptive/adaptive-thresholds.ts'
 export { FlowController, type FlowControllerDeps, type RecordedFlowAction } from './controller/flow-controller.ts'
+export { ThrottleLogger } from './controller/throttle-logger.ts'
 export {
   type FlowAction,
   type FlowDecision,

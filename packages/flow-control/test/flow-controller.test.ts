@@ -5,6 +5,7 @@ import { AdaptivePolicy, FlowController, type FlowLimits, type FlowPolicy, noLim
 import { idleSignals } from './support/idle-signals.ts'
 
 const far = 3_600_000
+const normal = { isHighPriority: false }
 let clock: SimulatedClock
 let limits: FlowLimits
 let observed: { chargedBytes: number; wasLimitReached: boolean }[]
@@ -52,7 +53,14 @@ describe('flow controller', () => {
     await limitTo(16_384)
     expect(await controller.charge(8_000_000, far, 'normal')).toBe('charged')
     expect(await controller.charge(1, far, 'normal')).toEqual({ retryAfterMs: 5_000 })
-    expect(controller.admit()).toEqual({ retryAfterMs: 5_000 })
+    expect(controller.admit(normal)).toEqual({ retryAfterMs: 5_000 })
+  })
+
+  it('admits a high-priority write while it rejects others', async () => {
+    await limitTo(16_384)
+    await controller.charge(8_000_000, far, 'normal')
+    expect(controller.admit(normal)).not.toBe('admitted')
+    expect(controller.admit({ isHighPriority: true })).toBe('admitted')
   })
 
   it('ends a wait after a second when the engine got slower meanwhile', async () => {
@@ -81,14 +89,14 @@ describe('flow controller', () => {
   it('absorbs bursts of a second, but rejects commands early under sustained overload', async () => {
     await limitTo(10_000)
     await controller.charge(5_000, far, 'normal')
-    expect(controller.admit()).toBe('admitted')
+    expect(controller.admit(normal)).toBe('admitted')
     for (let passed = 0; passed < 1_500; passed += 100) {
       await clock.advance(100)
       void controller.charge(1_000, far, 'normal')
     }
-    expect(controller.admit()).toMatchObject({ retryAfterMs: expect.any(Number) })
+    expect(controller.admit(normal)).toMatchObject({ retryAfterMs: expect.any(Number) })
     await clock.advance(2_000)
-    expect(controller.admit()).toBe('admitted')
+    expect(controller.admit(normal)).toBe('admitted')
   })
 
   it('refunds a failed write', async () => {
@@ -118,7 +126,7 @@ describe('flow controller', () => {
     const waiting = controller.charge(1_000, far, 'normal')
     controller.policy = undefined
     expect(await waiting).toBe('charged')
-    expect(controller.admit()).toBe('admitted')
+    expect(controller.admit(normal)).toBe('admitted')
     controller.close()
     controller.close()
     clock.assertIdle()

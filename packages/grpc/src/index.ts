@@ -10,6 +10,8 @@
  */
 export { AddressInUseError, ListenError } from './errors.ts'
 export { healthService } from './health-service.ts'
+export { type AwaitPlacementDriverDeps, awaitPlacementDriver, PdConnection } from './pd-connection.ts'
+export { PdErrorLog } from './pd-error-log.ts'
 export { type RpcServer, type RpcServerDeps, type RpcServerOptions, startRpcServer } from './rpc-server.ts'
 export type { UnexpectedErrorHandler } from './server-call.ts'
 export {

@@ -9,7 +9,7 @@ import {
 } from '@stratakv/grpc/pd-client'
 import { flushPromises } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { stats } from '../../pd-scheduler/test/sample-driver.ts'
+import { stats } from '../../pd-server/test/sample-driver.ts'
 import { addresses, scriptedPds, timestampAt } from './scripted-pd.ts'
 
 const failureOf = (call: Promise<unknown>) => call.then(() => undefined).catch((error) => error)

@@ -34,6 +34,11 @@ export interface MemoryDiskOptions {
    * count.
    */
   readonly capacityBytes?: number
+  /**
+   * The value of `supports.durable`. Set it in a test or simulation in which the disk models a real one and outlives
+   * the node that uses it. The data is in memory either way. Default: false.
+   */
+  readonly durable?: boolean
 }
 
 /** A sync event. Each sync emits two: `before` anything becomes durable, and `after`. */
@@ -72,7 +77,7 @@ export interface MemoryDisk extends FileSystem {
 }
 
 const memoryDiskDepsCheck = is.object<MemoryDiskDeps>({ random: is.random })
-const memoryDiskOptionsCheck = is.options<MemoryDiskOptions>({ capacityBytes: is.nonNegative })
+const memoryDiskOptionsCheck = is.options<MemoryDiskOptions>({ capacityBytes: is.nonNegative, durable: is.boolean })
 
 export function createMemoryDisk(deps: MemoryDiskDeps, options: MemoryDiskOptions = {}): MemoryDisk {
   checkArgument('deps', deps, memoryDiskDepsCheck)
@@ -90,7 +95,7 @@ interface ResolvedPath {
 }
 
 class SimulatedDisk implements MemoryDisk, FileHost {
-  readonly supports: FileSystemSupports = { link: true, allocate: true }
+  readonly supports: FileSystemSupports
   readonly usage: DiskUsage
   readonly #deps: MemoryDiskDeps
   readonly #options: MemoryDiskOptions
@@ -102,6 +107,7 @@ class SimulatedDisk implements MemoryDisk, FileHost {
   constructor(deps: MemoryDiskDeps, options: MemoryDiskOptions) {
     this.#deps = deps
     this.#options = options
+    this.supports = { link: true, allocate: true, durable: options.durable ?? false }
     this.usage = new DiskUsage(options.capacityBytes ?? GiB(4))
   }
 

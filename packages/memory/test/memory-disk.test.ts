@@ -101,3 +101,10 @@ it('releases its locks in a power failure', async () => {
   const lock = await disk.cloneAfterPowerFailure().lock('/LOCK')
   await lock.release()
 })
+
+it('is durable only if it models a real disk, also after a power failure', () => {
+  const deps = { random: seededRng(7) }
+  const disks = [createMemoryDisk(deps), createMemoryDisk(deps, { durable: true })]
+  expect(disks.map((disk) => disk.supports.durable)).toEqual([false, true])
+  expect(disks.map((disk) => disk.cloneAfterPowerFailure().supports.durable)).toEqual([false, true])
+})

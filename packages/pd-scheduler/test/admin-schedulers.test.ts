@@ -1,16 +1,16 @@
-import { InvalidSchedulerError } from '@stratakv/pd-scheduler'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { ClusterScheduler, ScheduleResult } from '../src/schedule/cluster-scheduler.ts'
-import type { OperatorPlan } from '../src/schedule/operator-plan.ts'
-import { grantLeaderScheduler } from '../src/schedule/schedulers/grant-leader.ts'
-import { labelScheduler } from '../src/schedule/schedulers/label.ts'
-import { scatterRangeScheduler } from '../src/schedule/schedulers/scatter-range.ts'
-import { shuffleLeaderScheduler } from '../src/schedule/schedulers/shuffle-leader.ts'
-import { shuffleRegionScheduler } from '../src/schedule/schedulers/shuffle-region.ts'
+import { InvalidSchedulerError } from '../src/errors.ts'
+import type { OperatorPlan } from '../src/operator-plan.ts'
+import type { ScheduleResult, SchedulerInstance } from '../src/scheduler.ts'
+import { grantLeaderScheduler } from '../src/schedulers/grant-leader.ts'
+import { labelScheduler } from '../src/schedulers/label.ts'
+import { scatterRangeScheduler } from '../src/schedulers/scatter-range.ts'
+import { shuffleLeaderScheduler } from '../src/schedulers/shuffle-leader.ts'
+import { shuffleRegionScheduler } from '../src/schedulers/shuffle-region.ts'
 import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
-function runOnce(scheduler: ClusterScheduler, view: SampleView, seed = 1): ScheduleResult {
+function runOnce(scheduler: SchedulerInstance, view: SampleView, seed = 1): ScheduleResult {
   return scheduler.plan(view, { now: 0, freeSlots: 64, random: seededRandom(seed) })
 }
 

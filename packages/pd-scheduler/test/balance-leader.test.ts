@@ -1,13 +1,13 @@
 import { forSeeds, type SeededRandom, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { ClusterScheduler, ScheduleResult } from '../src/schedule/cluster-scheduler.ts'
-import { noInfluence, type StoreInfluence } from '../src/schedule/cluster-view.ts'
-import { balanceLeaderScheduler } from '../src/schedule/schedulers/balance-leader.ts'
+import { noInfluence, type StoreInfluence } from '../src/cluster-view.ts'
+import type { ScheduleResult, SchedulerInstance } from '../src/scheduler.ts'
+import { balanceLeaderScheduler } from '../src/schedulers/balance-leader.ts'
 import { leadersOf, type SampleView, sampleStore, sampleView, spread } from './sample-view.ts'
 
 /** A scheduler whose plans stay in flight until the test finishes them. */
 function running(view: SampleView, settings = {}, random: SeededRandom = seededRandom(1)) {
-  const scheduler: ClusterScheduler = balanceLeaderScheduler.create(settings)
+  const scheduler: SchedulerInstance = balanceLeaderScheduler.create(settings)
   const influences = new Map<number, StoreInfluence>()
   view.influence = (id) => influences.get(id) ?? noInfluence
   const inflight: { readonly id: number; readonly source: number; readonly target: number }[] = []
@@ -129,8 +129,8 @@ describe('adaptive leader balancing', () => {
   it('throttles transfers while client latency is elevated, and reports it', () => {
     const view = afterStoreRestart(3000)
     const scheduler = running(view)
-    const report = (reportedAtMs: number, proposeWaitMs: number) => {
-      for (const id of [1, 2]) view.table.set(id, sampleStore(id, { reportedAtMs, proposeWaitMs }))
+    const report = (reportedAtMs: number, commitLatencyMs: number) => {
+      for (const id of [1, 2]) view.table.set(id, sampleStore(id, { reportedAtMs, commitLatencyMs }))
     }
     const end = (count: number) => {
       for (let ended = 0; ended < count; ended++) {
@@ -152,7 +152,7 @@ describe('adaptive leader balancing', () => {
     end(quickCount)
     expect(scheduler.inflight.length).toBeLessThan(quickCount / 2)
     expect(scheduler.run().explanation).toMatch(
-      /^store 1 has become slow \(its write wait is 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ transfers pending$/,
+      /^store 1 has become slow \(its commit latency is 80 ms, usually 1\d ms\), so at most \d+ transfers run at a time; \d+ transfers pending$/,
     )
   })
 })

@@ -1,7 +1,7 @@
 import { randomBelow } from '@stratakv/core'
 import { forSeeds, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { balanceRegions } from '../src/schedule/balance.ts'
+import { balanceRegions } from '../src/balance.ts'
 import { placed, sampleStore, sampleView } from './sample-view.ts'
 
 const range = (index: number, count: number) =>

@@ -1,9 +1,9 @@
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { CheckerController } from '../src/schedule/checker-controller.ts'
-import { RuleIndex } from '../src/schedule/placement/rule-set.ts'
-import { RegionPatrol } from '../src/schedule/region-patrol.ts'
-import { wholeRange } from './sample-driver.ts'
+import { CheckerController } from '../src/checker-controller.ts'
+import { RuleIndex } from '../src/placement/rule-set.ts'
+import { RegionPatrol } from '../src/region-patrol.ts'
+import { wholeRange } from './sample-regions.ts'
 import { rule, ruleSet } from './sample-rules.ts'
 import { placed, type SampleView, sampleView } from './sample-view.ts'
 

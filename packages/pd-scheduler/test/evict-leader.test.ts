@@ -1,9 +1,8 @@
-import { InvalidSchedulerError, SchedulerStoreNotFoundError, StoreNotFoundError } from '@stratakv/pd-scheduler'
 import { seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import type { SchedulerSettings } from '../src/schedule/cluster-scheduler.ts'
-import { evictLeaderScheduler } from '../src/schedule/schedulers/evict-leader.ts'
-import { bootstrap, region, report, sampleDriver, stats, storeMeta } from './sample-driver.ts'
+import { InvalidSchedulerError, SchedulerStoreNotFoundError, StoreNotFoundError } from '../src/errors.ts'
+import type { SchedulerSettings } from '../src/scheduler.ts'
+import { evictLeaderScheduler } from '../src/schedulers/evict-leader.ts'
 import { placed, type SampleView, sampleStore, sampleView } from './sample-view.ts'
 
 const { create, change, withoutStore } = evictLeaderScheduler
@@ -75,48 +74,5 @@ describe('evict-leader', () => {
     expect(() => change!({}, {}, view)).toThrow(InvalidSchedulerError)
     expect(() => change!({}, { store_id: 9 }, view)).toThrow(StoreNotFoundError)
     expect(() => create({ 'store-id-ranges': { 1: [{ 'start-key': 5 }] } })).toThrow(InvalidSchedulerError)
-  })
-
-  it('empties a store of thousands of leaders in seconds with the default limits', async () => {
-    const { pd, clock } = await sampleDriver()
-    await bootstrap(pd)
-    for (const id of [2, 3]) await pd.putStore(storeMeta(id))
-    for (const id of [1, 2, 3]) await pd.storeHeartbeat(stats(id))
-    const leaders = new Map<number, number>()
-    const regions = new Map(
-      Array.from({ length: 3000 }, (_, index) => {
-        const bounds = [index === 0 ? '' : `k${index + 10_000}`, index === 2999 ? '' : `k${index + 10_001}`] as const
-        return [index + 10, region(index + 10, bounds, { version: 3, stores: [1, 2, 3] })]
-      }),
-    )
-    // A transfer takes 20 ms, and then the new leader reports.
-    const transferMs = 20
-    for (const id of [1, 2, 3]) {
-      pd.openRegionHeartbeats(id, ({ regionId, step }) => {
-        if (step.type !== 'transfer-leader') return
-        clock.after(transferMs, () => {
-          leaders.set(regionId, step.peer.storeId)
-          pd.reportRegion(report(regions.get(regionId)!, { leader: step.peer, term: 9 }))
-        })
-      })
-    }
-    // One third each, as in a balanced cluster.
-    for (const each of regions.values()) {
-      const leader = each.peers[each.id % 3]!
-      leaders.set(each.id, leader.storeId)
-      pd.reportRegion(report(each, { leader }))
-    }
-    const led = (id: number) => [...leaders.values()].filter((storeId) => storeId === id).length
-    expect(led(1)).toBe(1000)
-    await pd.coordinator.schedulers.add('evict-leader-scheduler', { store_id: 1 })
-    await clock.advance(1500)
-    expect([led(1), led(2), led(3)]).toEqual([0, 1500, 1500])
-    // An election can bring a leader back. It is evicted again.
-    const back = regions.get(10)!
-    leaders.set(10, 1)
-    pd.reportRegion(report(back, { leader: back.peers[0]!, term: 9 }))
-    await clock.advance(50)
-    expect(leaders.get(10)).not.toBe(1)
-    await pd.close()
   })
 })

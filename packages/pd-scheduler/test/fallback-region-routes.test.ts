@@ -1,7 +1,7 @@
 import { compareBytes, type Region, randomBelow, seededRandom } from '@stratakv/core'
 import { expect, it } from 'vitest'
-import { RegionsInfo } from '../src/regions-info.ts'
-import { key, region, report } from './sample-driver.ts'
+import { RegionsInfo } from '../src/regions/regions-info.ts'
+import { key, region, report } from './sample-regions.ts'
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 const all = (reported: RegionsInfo) =>

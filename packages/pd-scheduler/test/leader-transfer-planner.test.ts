@@ -1,7 +1,7 @@
 import { type Random, randomBelow } from '@stratakv/core'
 import { forSeeds, seededRandom } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { countNeededTransfers, planLeaderTransfers } from '../src/schedule/leader-transfer-planner.ts'
+import { countNeededTransfers, planLeaderTransfers } from '../src/leader-transfer-planner.ts'
 import { leadersOf, placed, type SampleView, sampleStore, sampleView, spread } from './sample-view.ts'
 
 const ranges = [{ start: new Uint8Array(0), end: new Uint8Array(0) }]

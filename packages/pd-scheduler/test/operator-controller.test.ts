@@ -1,11 +1,11 @@
 import { noTelemetry } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { noInfluence } from '../src/schedule/cluster-view.ts'
-import { Operator } from '../src/schedule/operator.ts'
-import { OperatorController } from '../src/schedule/operator-controller.ts'
-import { buildSteps, type OperatorPlan, storesNeedingPeers } from '../src/schedule/operator-plan.ts'
-import { StoreLimits } from '../src/schedule/store-limit.ts'
-import { wholeRange } from './sample-driver.ts'
+import { noInfluence } from '../src/cluster-view.ts'
+import { Operator } from '../src/operator.ts'
+import { OperatorController } from '../src/operator-controller.ts'
+import { buildSteps, type OperatorPlan, storesNeedingPeers } from '../src/operator-plan.ts'
+import { StoreLimits } from '../src/store-limit.ts'
+import { wholeRange } from './sample-regions.ts'
 import { placed, type SampleView, sampleView } from './sample-view.ts'
 
 const all = () => true

@@ -2,9 +2,9 @@ import type { Region } from '@stratakv/core'
 import { randomBelow } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { buildSteps, type OperatorPlan, storesNeedingPeers } from '../src/schedule/operator-plan.ts'
-import { formatStep, type OperatorStep } from '../src/schedule/operator-step.ts'
-import { wholeRange } from './sample-driver.ts'
+import { buildSteps, type OperatorPlan, storesNeedingPeers } from '../src/operator-plan.ts'
+import { formatStep, type OperatorStep } from '../src/operator-step.ts'
+import { wholeRange } from './sample-regions.ts'
 import { peersOf, placed, sampleView } from './sample-view.ts'
 
 function steps(peers: string, plan: Partial<OperatorPlan>, joint = true): string[] {

@@ -1,8 +1,8 @@
 import { compareBytes, keyInRange, type RegionRange, randomBelow, type SeededRandom } from '@stratakv/core'
 import { forSeeds } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { RangeIndex } from '../src/schedule/placement/range-index.ts'
-import { key } from './sample-driver.ts'
+import { RangeIndex } from '../src/placement/range-index.ts'
+import { key } from './sample-regions.ts'
 
 const letters = ['', 'b', 'c', 'd', 'e', 'f', 'g']
 

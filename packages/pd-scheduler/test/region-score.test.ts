@@ -1,9 +1,9 @@
-import { defaultPlacementConfig } from '@stratakv/pd-scheduler'
 import { describe, expect, it } from 'vitest'
+import { defaultPdConfig } from '../src/pd-config.ts'
 import { regionScore } from '../src/region-score.ts'
 
 describe.each(['v1', 'v2'] as const)('the region score by formula %s', (regionScoreFormulaVersion) => {
-  const options = { ...defaultPlacementConfig, regionScoreFormulaVersion }
+  const options = { ...defaultPdConfig, regionScoreFormulaVersion }
   const score = (availableShare: number, regionSizeMiB = 1000) =>
     regionScore(
       { capacityBytes: 2 ** 40, availableBytes: Math.round(2 ** 40 * availableShare), regionSizeMiB },

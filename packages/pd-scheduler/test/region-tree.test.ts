@@ -1,8 +1,8 @@
 import { compareBytes, type Region } from '@stratakv/core'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { RegionTree } from '../src/region-tree.ts'
-import { key, region } from './sample-driver.ts'
+import { RegionTree } from '../src/regions/region-tree.ts'
+import { key, region } from './sample-regions.ts'
 
 interface Entry {
   readonly region: Region

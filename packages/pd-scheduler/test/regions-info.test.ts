@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { InvalidRegionError, StaleRegionError } from '../src/errors.ts'
-import { RegionsInfo, validateRegionHeartbeat } from '../src/regions-info.ts'
-import { key, region, report, wholeRange } from './sample-driver.ts'
+import { RegionsInfo, validateRegionHeartbeat } from '../src/regions/regions-info.ts'
+import { key, region, report, wholeRange } from './sample-regions.ts'
 
 const MiB = 2 ** 20
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { RuleCoverageError, RuleIndex } from '../src/schedule/placement/rule-set.ts'
-import { key, wholeRange } from './sample-driver.ts'
+import { RuleCoverageError, RuleIndex } from '../src/placement/rule-set.ts'
+import { key, wholeRange } from './sample-regions.ts'
 import { rule, ruleSet } from './sample-rules.ts'
 
 const all = { startKey: key(wholeRange[0]), endKey: key(wholeRange[1]) }

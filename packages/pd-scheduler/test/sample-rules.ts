@@ -1,6 +1,6 @@
-import type { PlacementRule, RuleGroup, RuleRole } from '../src/schedule/placement/placement-rule.ts'
-import { readRule } from '../src/schedule/placement/rule-format.ts'
-import { RuleIndex, type RuleSet, ruleKey } from '../src/schedule/placement/rule-set.ts'
+import type { PlacementRule, RuleGroup, RuleRole } from '../src/placement/placement-rule.ts'
+import { readRule } from '../src/placement/rule-format.ts'
+import { RuleIndex, type RuleSet, ruleKey } from '../src/placement/rule-set.ts'
 
 /**
  * A rule from text like `voter 2 zone=a disk!=hdd`: role, count, and conditions for the labels of stores.

@@ -1,12 +1,13 @@
 import type { Peer, RegionId, StoreId } from '@stratakv/core'
-import { RegionsInfo } from '../src/regions-info.ts'
-import { type ClusterView, noInfluence, type StoreView } from '../src/schedule/cluster-view.ts'
-import { RegionFlows } from '../src/schedule/flow/region-flows.ts'
-import { noRegionLabels, type RegionLabels } from '../src/schedule/placement/region-label.ts'
-import { defaultRule } from '../src/schedule/placement/rule-manager.ts'
-import { RuleIndex } from '../src/schedule/placement/rule-set.ts'
-import { type PlacementConfig, resolvePlacementConfig } from '../src/schedule/placement-config.ts'
-import { region, report } from './sample-driver.ts'
+import { type ClusterView, noInfluence, type StoreView } from '../src/cluster-view.ts'
+import { RegionFlows } from '../src/flow/region-flows.ts'
+import { type PdConfig, resolvePdConfig } from '../src/pd-config.ts'
+import { defaultRule } from '../src/placement/placement-rule.ts'
+import { noRegionLabels, type RegionLabels } from '../src/placement/region-label.ts'
+import { RuleIndex } from '../src/placement/rule-set.ts'
+import { RegionsInfo } from '../src/regions/regions-info.ts'
+import { healthyStore } from '../src/static-cluster-view.ts'
+import { region, report } from './sample-regions.ts'
 
 export interface SampleView extends ClusterView {
   influence: ClusterView['influence']
@@ -22,14 +23,14 @@ export interface SampleView extends ClusterView {
 }
 
 /** A cluster of `storeCount` stores that are up. There are no store limits, and no operator runs. */
-export function sampleView(storeCount: number, given: Partial<PlacementConfig> = {}): SampleView {
+export function sampleView(storeCount: number, given: Partial<PdConfig> = {}): SampleView {
   const reported = new RegionsInfo()
   const table = new Map<StoreId, StoreView>()
   const busyRegions = new Set<number>()
   const flows = new RegionFlows(() => reported.count)
   const withLoad = (store: StoreView): StoreView => ({ ...store, load: reported.storeLoad(store.id) })
   for (let id = 1; id <= storeCount; id++) table.set(id, sampleStore(id))
-  const config = resolvePlacementConfig(given)
+  const config = resolvePdConfig(given)
   const rule = defaultRule(config)
   return {
     config,
@@ -63,21 +64,7 @@ export function sampleView(storeCount: number, given: Partial<PlacementConfig> =
 export function sampleStore(id: StoreId, fields: Partial<StoreView> = {}): StoreView {
   return {
     id,
-    labels: [],
-    state: 'Up',
-    hasReported: true,
-    isBusy: false,
-    capacityBytes: 2 ** 40,
-    availableBytes: 2 ** 39,
-    snapshotCount: 0,
-    weights: { leader: 1, region: 1 },
-    isStable: true,
-    isLeaderRejected: false,
-    isLeaderTransferPaused: false,
-    reportedAtMs: 0,
-    slowScore: 1,
-    proposeWaitMs: undefined,
-    loopDelayMs: undefined,
+    ...healthyStore,
     load: { regionCount: 0, regionSizeMiB: 0, leaderCount: 0, leaderSizeMiB: 0, pendingPeerCount: 0 },
     ...fields,
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { TransferWindow } from '../src/schedule/transfer-window.ts'
+import { TransferWindow } from '../src/transfer-window.ts'
 import { sampleStore } from './sample-view.ts'
 
 /** Simulates stores that execute `capacity` concurrent transfers in 20 ms each. Further transfers are queued. */
@@ -33,10 +33,12 @@ describe('transfer window', () => {
     const counts: number[] = []
     // Clients wait for 10 ms, and longer when more than 30 leaders move at a time.
     const waitMs = (capacity: number) => 10 + Math.max(0, window.size - capacity)
-    window.observe(sampleStore(1, { reportedAtMs: 1, proposeWaitMs: 10 }))
+    window.observe(sampleStore(1, { reportedAtMs: 1, commitLatencyMs: 10 }))
     for (let report = 1; report <= 40; report++) {
       transfer(window, 1000, 500)
-      window.observe(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs: waitMs(report <= 20 ? 30 : 1000) }))
+      window.observe(
+        sampleStore(1, { reportedAtMs: report * 10_000, commitLatencyMs: waitMs(report <= 20 ? 30 : 1000) }),
+      )
       counts.push(window.size)
     }
     expect(Math.max(...counts.slice(5, 20))).toBeLessThanOrEqual(30 + 10 + 16)
@@ -66,8 +68,8 @@ describe('transfer window', () => {
 
   it('is not throttled by latency from before the transfers, or during only a few of them', () => {
     const window = new TransferWindow()
-    const note = (report: number, proposeWaitMs: number) =>
-      window.observe(sampleStore(1, { reportedAtMs: report * 10_000, proposeWaitMs }))
+    const note = (report: number, commitLatencyMs: number) =>
+      window.observe(sampleStore(1, { reportedAtMs: report * 10_000, commitLatencyMs }))
     note(1, 10)
     // A store was restarted, and clients had to wait. Now it is back.
     transfer(window, 1000, 20)

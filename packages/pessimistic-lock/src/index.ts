@@ -22,10 +22,8 @@ export {
 export { fingerprint64 } from './fingerprint.ts'
 export {
   createLockTable,
-  type LockTable,
   type LockTableDeps,
   type LockTableOptions,
-  type RegionLock,
 } from './lock-table.ts'
 export { type Deadlock, WaitForGraph, type WaitForGraphOptions } from './wait-for-graph.ts'
 export {

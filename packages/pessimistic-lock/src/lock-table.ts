@@ -61,40 +61,35 @@ export interface LockTableOptions {
   readonly maxRegionBytes?: number
   /** Maximum size of the locks in all regions together. Default: 100 MiB. */
   readonly maxTotalBytes?: number
+  /**
+   * Maximum size (keys and values) of one write that persists locks before a handover. Keep it well below the store's
+   * limit for a Raft entry. Default: 512 KiB.
+   */
+  readonly maxWriteBytes?: number
 }
 
-/** An in-memory lock, and the region that it is in. */
-export interface RegionLock extends MemoryLockEntry {
-  readonly regionId: RegionId
-}
-
-export interface LockTable extends MemoryLockTable {
-  /** All locks in any order, for diagnostics. */
-  locks(): readonly RegionLock[]
-}
-
-/**
- * Maximum size (keys and values) of one write that persists locks before a handover. This is half of the smallest
- * `raftstore.raft-entry-max-size` in use.
- */
-const maxHandoverWriteBytes = 512 * 1024
 const defaultMaxRegionBytes = 512 * 1024
 
 const lockTableDepsCheck = is.object<LockTableDeps>({ telemetry: is.telemetry })
 const lockTableOptionsCheck = is.options<LockTableOptions>({
   maxRegionBytes: is.nonNegative,
   maxTotalBytes: is.nonNegative,
+  maxWriteBytes: is.nonNegative,
 })
 
 /**
  * Creates the in-memory pessimistic lock table of one store. Its `observer` must be registered with the store before
  * the first snapshot.
  */
-export function createLockTable(deps: LockTableDeps, options: LockTableOptions = {}): LockTable {
+export function createLockTable(deps: LockTableDeps, options: LockTableOptions = {}): MemoryLockTable {
   checkArgument('deps', deps, lockTableDepsCheck)
   checkArgument('options', options, lockTableOptionsCheck)
   const { telemetry } = deps
-  const { maxRegionBytes = defaultMaxRegionBytes, maxTotalBytes = 100 * 1024 * 1024 } = options
+  const {
+    maxRegionBytes = defaultMaxRegionBytes,
+    maxTotalBytes = 100 * 1024 * 1024,
+    maxWriteBytes = 512 * 1024,
+  } = options
   const acquireCounter = telemetry.counter({
     name: 'tikv_in_memory_pessimistic_locking',
     help: 'In-memory pessimistic lock requests by result: success, or full if the memory limit was reached.',
@@ -182,7 +177,7 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
       state.isHandingOver = true
       // All writes are proposed synchronously, so they are in the log of this term. A removal that starts later
       // follows them in the log.
-      const writes = buildLockWrites(state.entries).map(write)
+      const writes = buildLockWrites(state.entries, maxWriteBytes).map(write)
       return writes.length === 0 ? undefined : Promise.all(writes).then(() => {})
     },
 
@@ -217,14 +212,14 @@ export function createLockTable(deps: LockTableDeps, options: LockTableOptions =
  * Encodes the locks for the lock column family, in batches of bounded size. Locks whose removal is in flight are
  * skipped.
  */
-function buildLockWrites(entries: LockMap): readonly (readonly Modify[])[] {
+function buildLockWrites(entries: LockMap, maxWriteBytes: number): readonly (readonly Modify[])[] {
   const writes: Modify[][] = []
   let writeBytes = Number.POSITIVE_INFINITY
   for (const { key, lock, removalCount } of entries.all()) {
     if (removalCount > 0) continue
     const value = encodeLock(lockFromMemory(lock))
     writeBytes += key.length + value.length
-    if (writeBytes > maxHandoverWriteBytes) {
+    if (writeBytes > maxWriteBytes) {
       writes.push([])
       writeBytes = key.length + value.length
     }

@@ -1,17 +1,17 @@
-import { checkArgument, is, type RegionReads, type StoreStats } from '@stratakv/core'
+import { checkArgument, is, type RegionReadStats, type StoreStats } from '@stratakv/core'
 import { PeerStat, type RecordPair, StoreStats as StoreStatsMessage } from './gen/pdpb.ts'
 
 /**
  * StrataKV-specific latencies, sent as entries of `op_latencies`. The values must be integers, so the unit is
  * microseconds. Upstream PD stores but ignores unknown keys.
  */
-const proposeWaitKey = 'stratakv-propose-wait-us'
+const commitLatencyKey = 'stratakv-propose-wait-us'
 const loopDelayKey = 'stratakv-loop-delay-us'
 
 export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
   checkArgument('stats', stats, is.anyObject)
   const latencies: readonly [string, number | undefined][] = [
-    [proposeWaitKey, stats.proposeWaitMs],
+    [commitLatencyKey, stats.commitLatencyMs],
     [loopDelayKey, stats.loopDelayMs],
   ]
   return StoreStatsMessage.create({
@@ -40,7 +40,7 @@ export function storeStatsToMessage(stats: StoreStats): StoreStatsMessage {
 
 export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
   checkArgument('message', message, is.anyObject)
-  const proposeWaitMs = latencyMs(message.opLatencies, proposeWaitKey)
+  const commitLatencyMs = latencyMs(message.opLatencies, commitLatencyKey)
   const loopDelayMs = latencyMs(message.opLatencies, loopDelayKey)
   return {
     storeId: message.storeId,
@@ -60,13 +60,13 @@ export function storeStatsFromMessage(message: StoreStatsMessage): StoreStats {
     applyingSnapshotCount: message.applyingSnapCount,
     startTimestamp: message.startTime,
     slowScore: message.slowScore,
-    ...(message.peerStats.length === 0 ? {} : { hotReads: message.peerStats.map(toRegionReads) }),
-    ...(proposeWaitMs === undefined ? {} : { proposeWaitMs }),
+    ...(message.peerStats.length === 0 ? {} : { hotReads: message.peerStats.map(toRegionReadStats) }),
+    ...(commitLatencyMs === undefined ? {} : { commitLatencyMs }),
     ...(loopDelayMs === undefined ? {} : { loopDelayMs }),
   }
 }
 
-function toRegionReads({ regionId, readBytes, readKeys }: PeerStat): RegionReads {
+function toRegionReadStats({ regionId, readBytes, readKeys }: PeerStat): RegionReadStats {
   return { regionId, bytesRead: readBytes, keysRead: readKeys }
 }
 

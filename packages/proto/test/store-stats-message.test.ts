@@ -18,7 +18,7 @@ const stats: StoreStats = {
   intervalEnd: 1_700_000_010,
   hotReads: [{ regionId: 2, bytesRead: 90_000, keysRead: 7 }],
   slowScore: 80,
-  proposeWaitMs: 12.345,
+  commitLatencyMs: 12.345,
   loopDelayMs: 0.5,
   sendingSnapshotCount: 1,
   receivingSnapshotCount: 2,
@@ -32,6 +32,6 @@ it('a store heartbeat round-trips', () => {
 })
 
 it('a latency that was not measured is not 0', () => {
-  const { proposeWaitMs, loopDelayMs, ...rest } = stats
+  const { commitLatencyMs, loopDelayMs, ...rest } = stats
   expect(storeStatsFromMessage(storeStatsToMessage(rest))).toEqual(rest)
 })

@@ -1,6 +1,8 @@
 import {
+  type Checksum,
   type Clock,
   ClosedError,
+  type Compressor,
   checkArgument,
   checkBytes,
   type FileLock,
@@ -52,6 +54,10 @@ export interface RaftEngineDeps {
   readonly fileSystem: FileSystem
   /** Used only to measure durations for metrics and for the write pipelining heuristic. */
   readonly clock: Clock
+  /** Computes every CRC32 that the engine writes or verifies. Default: the built-in implementation. */
+  readonly checksum?: Checksum
+  /** Compresses and decompresses every LZ4 block of the log. Default: the built-in implementation. */
+  readonly compressor?: Compressor
   readonly telemetry?: Telemetry
   readonly listeners?: readonly RaftEngineListener[]
 }
@@ -80,6 +86,8 @@ export interface RaftEngineStats {
 const raftEngineDepsCheck = is.object<RaftEngineDeps>({
   fileSystem: is.fileSystem,
   clock: is.clock,
+  checksum: is.optional(is.checksum),
+  compressor: is.optional(is.implementing('Compressor', 'compressBound', 'compressInto', 'decompress')),
   telemetry: is.optional(is.telemetry),
   listeners: is.optional(is.arrayOf(raftEngineListenerCheck)),
 })
@@ -94,9 +102,8 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
   checkArgument('options', options, raftEngineOptionsCheck)
   const sanitized = sanitizeOptions(options)
   const { fileSystem, clock, listeners = [] } = deps
-  const kernels = createKernels()
-  const checksum = createChecksum({ kernels, native: findNativeChecksum() })
-  const compressor = createCompressor()
+  const checksum = deps.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })
+  const compressor = deps.compressor ?? createCompressor()
   const cache = new BlockCache(sanitized.readCacheSize)
   const files = new FileTable(({ slot }) => cache.dropFile(slot))
   const counts = new LiveCounts(files)
@@ -127,7 +134,12 @@ export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOp
     const blocks = new BlockReader({ files, checksum, compressor, cache })
     const newWriter = () =>
       new LogBatchWriter(
-        { createKernels: () => createKernels({ maxMemoryBytes: maxArenaBytes }), checksum },
+        {
+          createKernels: () => createKernels({ maxMemoryBytes: maxArenaBytes }),
+          checksum,
+          customChecksum: deps.checksum,
+          customCompressor: deps.compressor,
+        },
         {
           compressionThresholdBytes: sanitized.batchCompressionThreshold,
           compressionAcceleration: sanitized.compressionLevel,

@@ -200,7 +200,13 @@ export class WriteQueue {
     }
     const { group } = pending
     const inFlightBytes = this.#inFlight?.group.payloadBytes
-    if (inFlightBytes === undefined || this.#pipeline.shouldPipeline(inFlightBytes + group.payloadBytes)) group.seal()
+    try {
+      if (inFlightBytes === undefined || this.#pipeline.shouldPipeline(inFlightBytes + group.payloadBytes)) group.seal()
+    } catch (error) {
+      // A custom checksum or compressor can throw.
+      this.#requeue(pending, error)
+      this.#next = undefined
+    }
     pending.assemblyMs += clock.now() - started
   }
 

@@ -78,3 +78,8 @@ export { PeerMessageError } from './wire/peer-message-codec.ts'
 export { PdWorker, type PdWorkerDeps, type PdWorkerOptions } from './worker/pd-worker.ts'
 export type { SplitCheckOptions } from './worker/split-checker.ts'
 export type { StalePeerCheckerOptions } from './worker/stale-peer-checker.ts'
+export {
+  StoreHeartbeater,
+  type StoreHeartbeaterDeps,
+  type StoreHeartbeaterOptions,
+} from './worker/store-heartbeater.ts'

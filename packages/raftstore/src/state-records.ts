@@ -137,7 +137,10 @@ export function decodeRegionState(key: Uint8Array, record: Uint8Array): Region |
   if (state.state === PeerState.Tombstone) return undefined
   const decoded = decodeRegionRecord(key, record)
   if (decoded.state === 'normal' || decoded.state === 'merging') return decoded.region
-  throw new StateRecordError(key, 'its data is being replaced by a snapshot')
+  throw new StateRecordError(
+    key,
+    'the region is unexpectedly in the Applying state, which is valid only while it applies a Raft snapshot',
+  )
 }
 
 export function encodeEpoch(epoch: RegionEpoch): Uint8Array {

@@ -8,7 +8,7 @@ import {
   type Region,
 } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, type MemoryDisk } from '@stratakv/memory'
-import { DuplicateStoreAddressError, type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-scheduler'
+import { DuplicateStoreAddressError, type EmbeddedPlacementDriver, openPlacementDriver } from '@stratakv/pd-server'
 import {
   applyStateKey,
   ClusterIdMismatchError,

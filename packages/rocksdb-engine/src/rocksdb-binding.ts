@@ -88,7 +88,8 @@ type RocksdbConstructor = new (path: string, options: RocksdbOpenOptions) => Roc
  * @throws RocksdbUnavailableError if the binding cannot be loaded
  */
 export function createDatabase(path: string, options: RocksdbOpenOptions): RocksdbDatabase {
-  const require = createRequire(import.meta.url)
+  // A bundle in CommonJS format has `__filename` instead of `import.meta`.
+  const require = createRequire(import.meta.url ?? __filename)
   let Database: RocksdbConstructor
   try {
     Database = require('rocksdb-native') as RocksdbConstructor

@@ -29,7 +29,7 @@ const v2 = { 'storage.api-version': 2 } as const
 const key = (name: string) => keyspaceKey('raw', 0, bytes(name))
 
 it('V2 serves the raw commands to its clients', async () => {
-  const { store, context, endpoints } = await serve(v2)
+  const { store, context } = await serve(v2)
   const put = { context, key: key('a'), value: bytes('1'), ttl: 100 }
   expect(await store.call(tikvMethods.rawPut, kvrpcpb.RawPutRequest.create(put))).toEqual(
     kvrpcpb.RawPutResponse.create(),
@@ -40,8 +40,6 @@ it('V2 serves the raw commands to its clients', async () => {
   expect(ttl).toBeGreaterThan(90)
   const scan = kvrpcpb.RawScanRequest.create({ context, startKey: key(''), endKey: bytes('s'), limit: 9 })
   expect((await store.call(tikvMethods.rawScan, scan)).kvs.map((pair) => pair.key)).toEqual([key('a')])
-  const config = (await (await fetch(`http://${endpoints.status}/config`)).json()) as { storage: object }
-  expect(config.storage).toMatchObject({ 'api-version': 2, 'enable-ttl': true })
 })
 
 it("V2 rejects invalid requests with TiKV's messages, in the fields that clients check", async () => {

@@ -10,8 +10,9 @@ import type {
   TikvClient,
 } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
-import { InvalidArgumentError, StrataError } from '@stratakv/core'
-import { StorageNode } from '@stratakv/server'
+import { InvalidArgumentError, StrataError, textResponse, unary } from '@stratakv/core'
+import { healthMethods } from '@stratakv/proto'
+import { keyTypes, type Module, type ModuleContext, StorageNode } from '@stratakv/server'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -29,6 +30,7 @@ import { anyPorts } from './support/test-node.ts'
 const isBytes = (value: unknown) =>
   value instanceof Uint8Array || (typeof value === 'string' && Buffer.from(value).toString() === value)
 const isCount = (value: unknown) => Number.isSafeInteger(value) && (value as number) >= 0
+const isRecord = (value: unknown) => Boolean(value) && [null, Object.prototype].includes(Object.getPrototypeOf(value))
 const bytes = scalar(isBytes, 'a', 'ab', 'b', 'new', '🔑', Buffer.from('c'), Uint8Array.of(0xff))
 const flag = oneOf(true, false)
 const count = scalar(isCount, 1, 2)
@@ -217,7 +219,13 @@ const subjects: Record<string, Subject> = {
     open: ({ client, pd }, closes) => (closes ? connect({ pd: [pd] }) : client),
   },
   StorageNode: {
-    methods: { ...sharedMethods, keyspace: method([name]), serve: method([]) },
+    methods: {
+      ...sharedMethods,
+      keyspace: method([name]),
+      serve: method([]),
+      module: method([scalar((value) => typeof value === 'string', 'gc', 'cdc')]),
+      changeConfig: method([scalar(isRecord, {}, { 'pessimistic-txn.pipelined': true })]),
+    },
     open: ({ node }, closes) => (closes ? StorageNode.open({ config }) : node),
   },
 }
@@ -308,4 +316,151 @@ describe('with arbitrary arguments, a call works or throws a typed error, and th
     it(`every method of ${title}`, () => checkSubject(subject, 20))
     it(`every method of ${title}, with many values`, { tags: ['long'] }, () => checkSubject(subject, 400))
   }
+})
+
+const callback = (...valid: unknown[]) => scalar((value) => typeof value === 'function', ...valid)
+const nonEmptyName = (valid: string) => scalar((value) => typeof value === 'string' && value !== '', valid)
+/** Limits the valid arrays to one element, for elements whose names must be unique. */
+const listOf = (type: ArgumentType) => ({
+  ...arrayOf(type),
+  valid: fc.array(type.valid, { maxLength: 1 }),
+  mutated: fc.oneof(anything, { arbitrary: fc.tuple(type.mutated), weight: 3 }),
+})
+const allOf = (names: string[], type: ArgumentType) => record(Object.fromEntries(names.map((each) => [each, type])))
+const useDefault = ({ createDefault }: { createDefault(): unknown }) => createDefault()
+const partNames = [
+  'engine',
+  'raftLog',
+  'fileSystem',
+  'checksum',
+  'flowControl',
+  'lockTable',
+  'lockWaits',
+  'apiVersion',
+  'transport',
+  'placementDriver',
+  'rpc',
+  'listener',
+  'diskSpace',
+  'eventLoop',
+  'clock',
+  'random',
+  'telemetry',
+]
+const interceptorNames = [
+  'command',
+  'storeMethod',
+  'pdMethod',
+  'pdHttp',
+  'raw',
+  'kv',
+  'keyFormat',
+  'safeTs',
+  'destroyRange',
+]
+
+const moduleType = record(
+  {
+    name: nonEmptyName('custom'),
+    requires: { ...arrayOf(nonEmptyName('gc')), valid: fc.constant([]) },
+    config: scalar(isRecord, {}, { 'custom.enable': keyTypes.flag(true, 'Enables it.') }),
+    setup: callback(() => {}),
+  },
+  'name',
+  'setup',
+)
+const schedulerFields = record(
+  { name: nonEmptyName('custom'), kind: oneOf('leader', 'region', 'hot-region'), plan: callback(() => []) },
+  'name',
+  'kind',
+  'plan',
+)
+const schedulerType: ArgumentType = {
+  ...schedulerFields,
+  // A scheduler may be an instance of a class, with members of its own.
+  allows(value) {
+    const { name, kind, plan } = Object(value)
+    return schedulerFields.allows({ name, kind, plan })
+  },
+}
+const compositionOptions: Record<string, ArgumentType> = {
+  parts: allOf(partNames, callback(useDefault)),
+  modules: listOf(moduleType),
+  schedulers: listOf(schedulerType),
+}
+
+const hook = parameters(callback(() => {}))
+const binding = unary({ ...healthMethods.check, path: '/custom.Service/Check' }, () => ({ status: 1 }))
+const contextMethods: Record<string, ArgumentType> = {
+  defer: hook,
+  beforeStart: hook,
+  onStart: hook,
+  onServe: hook,
+  module: parameters(name),
+  service: parameters(listOf(oneOf(binding))),
+  intercept: parameters(
+    allOf(
+      interceptorNames,
+      callback((next: unknown) => next),
+    ),
+  ),
+  route: listOf(
+    record(
+      {
+        method: oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'ALL'),
+        path: scalar((value) => typeof value === 'string' && value.startsWith('/'), '/custom', '/custom/:id', '/*'),
+        access: oneOf('anyone', 'scrapers', 'pd-clients', 'operators'),
+        port: oneOf('status', 'pd', 'all'),
+        handle: callback(() => textResponse(200, '')),
+      },
+      'method',
+      'path',
+      'handle',
+    ),
+  ),
+}
+
+/** Checks that a node with a valid value works, and that any other value either works or causes a typed error. */
+function checkComposition(type: ArgumentType, numRuns: number, toOptions: (value: never) => object): Promise<void> {
+  const values = fc.oneof(
+    type.valid.map((value) => ({ value, isValid: true })),
+    { arbitrary: type.mutated.map((value) => ({ value, isValid: false })), weight: 3 },
+  )
+  const run = async (value: unknown) => {
+    await using node = await StorageNode.open({
+      config: { ...config, 'server.status-addr': '' },
+      ...toOptions(value as never),
+    })
+    await node.serve()
+    await node.raw.put('a', 'b')
+    expect(hex((await node.raw.get('a'))!)).toBe(hex('b'))
+  }
+  const property = fc.asyncProperty(values, async ({ value, isValid }) => {
+    if (!type.allows(value)) await expect(run(value)).rejects.toBeInstanceOf(InvalidArgumentError)
+    else
+      await run(value).catch((error) => {
+        if (isValid || !(error instanceof StrataError)) throw error
+      })
+  })
+  return fc.assert(property, { numRuns })
+}
+
+describe('with an arbitrary composition, a node works or throws a typed error', () => {
+  const check = (title: string, type: ArgumentType, toOptions: (value: never) => object) => {
+    it(title, () => checkComposition(type, 20, toOptions))
+    it(`${title}, with many values`, { tags: ['long'] }, () => checkComposition(type, 400, toOptions))
+  }
+  for (const [option, type] of Object.entries(compositionOptions))
+    check(`the option ${option}`, optional(type), (value) => ({ [option]: value }))
+  for (const [key, type] of Object.entries(contextMethods)) {
+    check(`ModuleContext.${key}`, { ...type, mutated: type.mutated.filter(Array.isArray) }, (args: unknown[]) => ({
+      modules: [{ name: 'custom', setup: (node) => Reflect.get(node, key)(...args) } satisfies Module],
+    }))
+  }
+
+  it('covers every method of ModuleContext that has parameters', async () => {
+    await using node = await StorageNode.open({ config, modules: [{ name: 'custom', setup: (context) => context }] })
+    const methods = methodsOf(node.module<ModuleContext>('custom'))
+    expect(new Set(methods)).toEqual(new Set([...Object.keys(contextMethods), 'pdLeader']))
+  })
 })

@@ -164,11 +164,22 @@ describe('arguments of the server and of gRPC', () => {
     await expectInvalid('options', () => StorageNode.open('./mydata' as never))
     await expectInvalid('options.datadir', () => StorageNode.open({ config, datadir: './mydata' } as never))
     await expectInvalid('options.config', () => StorageNode.open({ config: new Map() as never }))
-    await expectInvalid('options.faults', () => StorageNode.open({ config, faults: false as never }))
+    await expectInvalid('options.faults', () => StorageNode.open({ config, faults: {} } as never))
+    await expectInvalid('options.modules', () => StorageNode.open({ config, modules: false as never }))
   })
 
   it('opens a node or throws a typed error for any value of an option', async () => {
-    const option = fc.constantFrom('dataDir', 'configFile', 'logger', 'signal', 'faults', 'unknown')
+    const option = fc.constantFrom(
+      'dataDir',
+      'configFile',
+      'logger',
+      'signal',
+      'parts',
+      'modules',
+      'schedulers',
+      'processMetrics',
+      'unknown',
+    )
     await fc.assert(
       fc.asyncProperty(option, anything, (name, value) =>
         StorageNode.open({ config, [name]: value }).then(
@@ -180,10 +191,11 @@ describe('arguments of the server and of gRPC', () => {
   })
 
   it('accepts any value of a configuration key or throws a typed error', () => {
+    const schema = server.configSchema()
     fc.assert(
-      fc.property(fc.constantFrom(...Object.keys(server.configKeys)), anything, (key, value) => {
+      fc.property(fc.constantFrom(...schema.keys.keys()), anything, (key, value) => {
         try {
-          server.completeConfig({ [key]: value })
+          schema.complete({ [key]: value })
         } catch (error) {
           if (!(error instanceof StrataError)) throw error
         }
@@ -192,16 +204,16 @@ describe('arguments of the server and of gRPC', () => {
     )
   })
 
-  it('validates the parts and the configuration of a composed node', async () => {
-    await using node = await StorageNode.open({ config })
-    const parts = { engine: createMemoryEngine(), placementDriver: node.placementDriver }
-    await expectInvalid('parts.raftLog', () => server.composeNode({ ...parts, raftLog: {} } as never, node.config))
-    await expectInvalid('config', () => server.composeNode(parts, config as never))
-    await expect(server.composeNode(parts, { ...node.config, 'storage.api-version': '2' as never })).rejects.toThrow(
-      server.ConfigValueError,
-    )
-    await parts.engine.write([], { sync: false })
-    await parts.engine.close()
+  it('validates the parts and the configuration before it uses a part', async () => {
+    const engine = createMemoryEngine()
+    const parts = { engine: () => engine }
+    const open = (options: object) => StorageNode.open({ config, parts, ...options })
+    await expectInvalid('options.parts.logEngine', () => open({ parts: { ...parts, logEngine: () => {} } }))
+    await expectInvalid('options.parts.raftLog', () => open({ parts: { ...parts, raftLog: {} } }))
+    await expectInvalid('options.config', () => open({ config: [] }))
+    await expect(open({ config: { ...config, 'storage.api-version': '2' } })).rejects.toThrow(server.ConfigValueError)
+    await engine.write([], { sync: false })
+    await engine.close()
   })
 
   it('rejects TLS settings that would have no effect', async () => {
@@ -221,8 +233,8 @@ describe('arguments of the server and of gRPC', () => {
 
   it('validates the arguments of every exported function and class', async () => {
     const exported = { ...server, ...grpc, ...clientApi, connect, grpcRpc, PdClient, GrpcTransport }
-    // expiredLocks belongs to the dashboard package. The others have no parameters.
-    const skipped = ['expiredLocks', 'defaultConfig', 'describeKeys', 'silentLogger', 'healthService']
+    // These have no parameters.
+    const skipped = ['defaultModules', 'resolvedTs', 'cdc', 'gc', 'drainWatcher', 'healthService']
     for (const [name, entry] of Object.entries<unknown>(exported)) {
       if (typeof entry !== 'function' || entry.prototype instanceof Error || skipped.includes(name)) continue
       const call = async () => {

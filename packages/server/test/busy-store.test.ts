@@ -1,13 +1,13 @@
-import { noTelemetry, unlimitedAdmission } from '@stratakv/core'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
+import { type AdmissionRequest, noTelemetry, unlimitedAdmission } from '@stratakv/core'
+import { createMemoryDisk } from '@stratakv/memory'
+import { openPlacementDriver } from '@stratakv/pd-server'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { composeNode, defaultConfig } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { createRawCommands } from '../src/service/raw-commands.ts'
-import { createTxnCommands } from '../src/service/txn-commands.ts'
+import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
+import { createTxnCommands } from '../../tikv-service/src/txn-commands.ts'
+import { openSimulated } from './support/simulated-node.ts'
 import { bytes } from './support/test-node.ts'
 
 /**
@@ -24,13 +24,16 @@ async function start() {
   const engine = { isBehind: false, rejectedCount: 0 }
   const admission = {
     ...unlimitedAdmission(),
-    admit() {
-      if (!engine.isBehind) return 'admitted' as const
+    admit({ isHighPriority }: AdmissionRequest) {
+      if (!engine.isBehind || isHighPriority) return 'admitted' as const
       engine.rejectedCount++
       return { retryAfterMs: 250 }
     },
   }
-  const node = await composeNode({ engine: createMemoryEngine(), placementDriver, clock, admission }, defaultConfig())
+  const node = await openSimulated(
+    { clock, random },
+    { placementDriver: () => placementDriver, flowControl: () => admission },
+  )
   return {
     clock,
     node,

@@ -7,38 +7,38 @@ import { connect } from '@stratakv/client/grpc'
 import {
   InProcessServers,
   inProcessRpc,
-  type KvEngine,
+  type Logger,
   noTelemetry,
-  type RaftLogEngine,
+  silentLogger,
   systemClock,
   systemRandom,
 } from '@stratakv/core'
-import { createNodeFileSystem } from '@stratakv/file-io'
-import { openLevelEngine } from '@stratakv/level-engine'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { openRaftEngine } from '@stratakv/raft-engine'
-import { composeNode, defaultConfig } from '@stratakv/server'
+import { type Parts, StorageNode, type StorageNodeOptions } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
-import { tikvService } from '../src/service/tikv-service.ts'
-import { serveTestNode } from './support/test-node.ts'
+import { anyPorts, serveTestNode } from './support/test-node.ts'
 
 const clock = systemClock()
 const random = systemRandom()
 
 /** A client connected to a node in-process. */
-async function inProcess(engine: KvEngine, logEngine?: RaftLogEngine): Promise<RawClientFixture> {
-  const placementDriver = await openPlacementDriver(
-    { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
-    { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
-  )
-  const config = defaultConfig()
-  const node = await composeNode({ engine, placementDriver, ...(logEngine && { logEngine }) }, config)
+async function inProcess(options: StorageNodeOptions): Promise<RawClientFixture> {
   const servers = new InProcessServers()
-  const onUnexpectedError = (path: string, error: unknown) => {
-    throw new Error(`${path} failed`, { cause: error })
+  const address = '127.0.0.1:20160'
+  const listener: Parts['listener'] = ({ methods, defer }) => {
+    const server = servers.serve(address, methods)
+    defer(() => server.close())
+    return { address }
   }
-  servers.serve(config['server.addr'], tikvService({ node, onUnexpectedError, rpcFaultInjector: undefined }))
+  const errors: unknown[] = []
+  const logger: Logger = { ...silentLogger(), error: (...entry) => void errors.push(entry) }
+  const node = await StorageNode.open({
+    ...options,
+    logger,
+    config: { ...anyPorts, ...options.config },
+    parts: { listener },
+  })
+  await node.serve()
+  const { placementDriver } = node
   const rpc = inProcessRpc({ clock }, servers)
   const client = createClient({ rpc, placementDriver, clock, random, telemetry: noTelemetry() })
   return {
@@ -46,7 +46,7 @@ async function inProcess(engine: KvEngine, logEngine?: RaftLogEngine): Promise<R
     async dispose() {
       await client.close()
       await node.close()
-      await placementDriver.close()
+      expect(errors).toEqual([])
     },
   }
 }
@@ -54,7 +54,7 @@ async function inProcess(engine: KvEngine, logEngine?: RaftLogEngine): Promise<R
 describe('in-process raw client on the memory engine', () => {
   rawClientCases(
     { describe, it, expect },
-    { supports: { ttl: false, checksum: true }, create: () => inProcess(createMemoryEngine()) },
+    { supports: { ttl: false, checksum: true }, create: () => inProcess({ config: { 'storage.engine': 'memory' } }) },
   )
 })
 
@@ -65,9 +65,7 @@ describe('in-process raw client on LevelDB', () => {
       supports: { ttl: false, checksum: true },
       async create() {
         const path = await mkdtemp(join(tmpdir(), 'stratakv-client-'))
-        const fileSystem = createNodeFileSystem()
-        const logEngine = await openRaftEngine({ fileSystem, clock }, { directory: join(path, 'raft-engine') })
-        const subject = await inProcess(await openLevelEngine({ path: join(path, 'kv') }), logEngine)
+        const subject = await inProcess({ dataDir: path })
         return {
           client: subject.client,
           async dispose() {

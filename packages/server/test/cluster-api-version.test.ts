@@ -1,7 +1,11 @@
 import { createMemoryClusterRecords, createMemoryEngine } from '@stratakv/memory'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { expect, it } from 'vitest'
-import { ClusterApiVersionError, claimClusterApiVersion, publishClusterApiVersion } from '../src/cluster-api-version.ts'
+import {
+  ClusterApiVersionError,
+  claimClusterApiVersion,
+  publishClusterApiVersion,
+} from '../src/store/cluster-api-version.ts'
 
 const newStore = createMemoryEngine
 

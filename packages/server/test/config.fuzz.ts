@@ -2,18 +2,20 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { assert } from '@stratakv/core'
 import type { FuzzTarget } from '@stratakv/testkit'
 import { parseAddress } from '../src/config/addresses.ts'
-import { type CheckedConfig, checkConfig, defaultConfig, readToml, showConfig } from '../src/config/config.ts'
+import { type CheckedConfig, readToml } from '../src/config/config-schema.ts'
 import { ConfigFileError, ConfigValueError, ConfigValuesError } from '../src/config/errors.ts'
-import { configKeys } from '../src/config/keys.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from '../src/config/quantities.ts'
-import { parseTarget } from '../src/http-listener.ts'
+import { parseTarget } from '../src/http/http-listener.ts'
+import { configSchema } from '../src/modules/default-modules.ts'
+import { CompositionError } from '../src/node/errors.ts'
 
+const schema = configSchema()
 const bytes = (text: string) => new TextEncoder().encode(text)
 const text = (input: Uint8Array) => new TextDecoder().decode(input)
 
 /** A file that sets every key to its default, in tables or dotted. */
 function wholeFile(dotted: boolean): string {
-  const lines = Object.entries(configKeys).map(([name, key]) => {
+  const lines = [...schema.keys].map(([name, key]) => {
     const value = JSON.stringify((key.format as (value: unknown) => unknown)(key.default))
     const at = name.indexOf('.')
     return dotted ? `${name} = ${value}` : `[${name.slice(0, at)}]\n${name.slice(at + 1)} = ${value}`
@@ -23,25 +25,25 @@ function wholeFile(dotted: boolean): string {
 
 export const configFileTarget: FuzzTarget<CheckedConfig> = {
   name: 'server/config-file',
-  expectedErrors: [ConfigFileError, ConfigValueError, ConfigValuesError],
+  expectedErrors: [ConfigFileError, ConfigValueError, ConfigValuesError, CompositionError],
   maxInputBytes: 4096,
   seeds: () => [
     bytes(wholeFile(true)),
     bytes(wholeFile(false)),
     bytes('[server]\naddr = "0.0.0.0:1"\n[[x]]\na = [1, 2.5, 1979-05-27T07:32:00Z]\nb = { c = """q""", d = 0x1f }\n'),
-    ...Object.keys(configKeys).map((name) => bytes(`${name} = 1\n`)),
+    ...[...schema.keys.keys()].map((name) => bytes(`${name} = 1\n`)),
     ...['"1h30m"', '"1.5GiB"', '"127.0.0.1:80"', '"[::1]:80"', 'true', '-1', '1e9', "''"].map((value) =>
       bytes(`raftstore.raft-entry-max-size = ${value}\nserver.addr = ${value}\n`),
     ),
   ],
-  decode: (input) => checkConfig(readToml('config.toml', text(input))),
+  decode: (input) => schema.check(readToml('config.toml', text(input))),
   check({ config }) {
     for (const [name, value] of Object.entries(config)) {
       if (typeof value === 'number') assert(Number.isFinite(value), `${name} is ${value}`)
     }
     // What `/config` shows is JSON, and has every key.
-    deepStrictEqual(Object.keys(config), Object.keys(defaultConfig()))
-    JSON.stringify(showConfig(config))
+    deepStrictEqual(Object.keys(config), Object.keys(schema.complete()))
+    JSON.stringify(schema.toTables(config))
   },
 }
 

@@ -1,25 +1,14 @@
 import { MiB } from '@stratakv/core'
-import {
-  type CheckedConfig,
-  ConfigFileError,
-  type ConfigKeyName,
-  ConfigValueError,
-  checkConfig,
-  completeConfig,
-  configKeys,
-  defaultConfig,
-  describeKeys,
-  readToml,
-  showConfig,
-} from '@stratakv/server'
+import { type CheckedConfig, ConfigFileError, ConfigValueError, configSchema, readToml } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
 
-const check = (key: string, value: unknown): CheckedConfig => checkConfig(new Map([[key, value]]))
+const schema = configSchema()
+const check = (key: string, value: unknown): CheckedConfig => schema.check(new Map([[key, value]]))
 
 /** One key of each type, with the values that it accepts (file form, parsed form) and rejects. */
 const kinds: Record<
   string,
-  { key: ConfigKeyName; accepts: readonly [given: unknown, inside: unknown][]; rejects: readonly unknown[] }
+  { key: string; accepts: readonly [given: unknown, inside: unknown][]; rejects: readonly unknown[] }
 > = {
   'a path': {
     key: 'storage.data-dir',
@@ -91,6 +80,16 @@ const kinds: Record<
       [1, 1],
     ],
     rejects: [-0.1, 1.1, Number.NaN, '0.8'],
+  },
+  'a number': {
+    key: 'schedule.tolerant-size-ratio',
+    accepts: [[2.5, 2.5]],
+    rejects: [-1, Number.NaN, '2.5'],
+  },
+  'a string': {
+    key: 'replication.isolation-level',
+    accepts: [['', '']],
+    rejects: [1, ['zone']],
   },
   'a list of addresses': {
     key: 'pd.endpoints',
@@ -180,7 +179,7 @@ describe('configuration values', () => {
   for (const [kind, { key, accepts, rejects }] of Object.entries(kinds)) {
     for (const [given, inside] of accepts) {
       it(`${kind} accepts ${JSON.stringify(given)}`, () => {
-        expect(check(key, given)).toEqual({ config: { ...defaultConfig(), [key]: inside }, unknownKeys: [] })
+        expect(check(key, given)).toEqual({ config: { ...schema.complete(), [key]: inside }, unknownKeys: [] })
       })
     }
     for (const given of rejects) {
@@ -207,26 +206,41 @@ describe('configuration values', () => {
   })
 
   it('are covered above for every type of key', () => {
-    const seen = new Set(Object.values(kinds).map(({ key }) => String(configKeys[key].parse)))
-    for (const [name, key] of Object.entries(configKeys)) expect(seen, name).toContain(String(key.parse))
+    // All types share one `parse` function, so they are told apart by how their errors describe the allowed values.
+    const typeOf = (key: string) => {
+      try {
+        check(key, null)
+      } catch (error) {
+        return (error as ConfigValueError).expected
+          .replace(/^(".*|[0-9].*)/, 'a choice')
+          .split(/,? /, 2)
+          .join(' ')
+      }
+      return expect.unreachable(`${key} accepts null`)
+    }
+    const seen = new Set(Object.values(kinds).map(({ key }) => typeOf(key)))
+    expect([...schema.keys.keys()].filter((key) => !seen.has(typeOf(key)))).toEqual([])
   })
 
   it('round-trip through format and parse for every key', () => {
-    for (const [name, key] of Object.entries(configKeys)) {
+    for (const [name, key] of schema.keys) {
       const shown = (key.format as (value: unknown) => unknown)(key.default)
-      expect(key.parse(name, shown), name).toBe(key.default)
+      expect(key.parse(name, shown), name).toStrictEqual(key.default)
     }
   })
 
   it('are validated when set programmatically', () => {
-    expect(completeConfig({ 'storage.reserve-space': 5 })).toEqual({ ...defaultConfig(), 'storage.reserve-space': 5 })
-    expect(() => completeConfig({ 'server.addr': 'nonsense' })).toThrow(ConfigValueError)
-    expect(() => completeConfig({ 'server.advertise-addr': '10.0.0.1.5:20160' })).toThrow(ConfigValueError)
-    expect(() => completeConfig({ 'pd.endpoints': ['10.0.0.256:2379'] })).toThrow(ConfigValueError)
-    expect(() => completeConfig({ 'raftstore.raft-entry-max-size': 1.5 })).toThrow(/raftstore.raft-entry-max-size/)
-    expect(() => completeConfig({ 'raftstore.pd-heartbeat-tick-interval': 1000.5 })).toThrow(/milliseconds/)
-    expect(() => completeConfig({ 'server.address': '127.0.0.1:0' } as object)).toThrow(/did you mean server\.addr\?/)
-    expect(completeConfig({ 'storage.data-dir': undefined } as never)).toEqual(defaultConfig())
+    expect(schema.complete({ 'storage.reserve-space': 5 })).toEqual({
+      ...schema.complete(),
+      'storage.reserve-space': 5,
+    })
+    expect(() => schema.complete({ 'server.addr': 'nonsense' })).toThrow(ConfigValueError)
+    expect(() => schema.complete({ 'server.advertise-addr': '10.0.0.1.5:20160' })).toThrow(ConfigValueError)
+    expect(() => schema.complete({ 'pd.endpoints': ['10.0.0.256:2379'] })).toThrow(ConfigValueError)
+    expect(() => schema.complete({ 'raftstore.raft-entry-max-size': 1.5 })).toThrow(/raftstore.raft-entry-max-size/)
+    expect(() => schema.complete({ 'raftstore.pd-heartbeat-tick-interval': 1000.5 })).toThrow(/milliseconds/)
+    expect(() => schema.complete({ 'server.address': '127.0.0.1:0' })).toThrow(/did you mean server\.addr\?/)
+    expect(schema.complete({ 'storage.data-dir': undefined } as never)).toEqual(schema.complete())
   })
 
   it('are all reported together when several are invalid', () => {
@@ -234,20 +248,20 @@ describe('configuration values', () => {
       ['storage.engine', 'stone'],
       ['server.addr', 'nonsense'],
     ])
-    expect(() => checkConfig(values)).toThrow(/storage\.engine: expected .*\n.*server\.addr: expected/)
+    expect(() => schema.check(values)).toThrow(/storage\.engine: expected .*\n.*server\.addr: expected/)
   })
 })
 
 describe('unknown keys', () => {
   it('are reported with the nearest known key, and do not stop the start', () => {
     const { config, unknownKeys } = check('storage.reserve-spac', '1GiB')
-    expect(config).toEqual(defaultConfig())
+    expect(config).toEqual(schema.complete())
     expect(unknownKeys).toEqual([{ key: 'storage.reserve-spac', nearest: 'storage.reserve-space' }])
     expect(check('coprocessor.approximate-bucket-nothing', '96MiB').unknownKeys[0]!.nearest).toBeUndefined()
   })
 
   it('from older TiKV versions are ignored', () => {
-    expect(check('pessimistic-txn.enabled', false)).toEqual({ config: defaultConfig(), unknownKeys: [] })
+    expect(check('pessimistic-txn.enabled', false)).toEqual({ config: schema.complete(), unknownKeys: [] })
   })
 
   it('may be named like an Object.prototype property', () => {
@@ -258,13 +272,13 @@ describe('unknown keys', () => {
 })
 
 describe('storage.api-version', () => {
-  const read = (toml: string) => checkConfig(readToml('node.toml', `[storage]\n${toml}`)).config
+  const read = (toml: string) => schema.check(readToml('node.toml', `[storage]\n${toml}`)).config
 
   it('2 implies TTL, which cannot be disabled', () => {
     expect(read('api-version = 2')['storage.enable-ttl']).toBe(true)
     expect(read('api-version = 2\nenable-ttl = true')['storage.enable-ttl']).toBe(true)
     expect(read('api-version = 1')['storage.enable-ttl']).toBe(false)
-    expect(completeConfig({ 'storage.api-version': 2 })['storage.enable-ttl']).toBe(true)
+    expect(schema.complete({ 'storage.api-version': 2 })['storage.enable-ttl']).toBe(true)
     expect(() => read('api-version = 2\nenable-ttl = false')).toThrow(
       'invalid value false for configuration key storage.enable-ttl: expected true or no value when storage.api-version = 2, because API V2 forces to enable TTL',
     )
@@ -275,7 +289,7 @@ describe('storage.api-version', () => {
       ['causal-ts.renew-batch-min-size', 200],
       ['causal-ts.renew-batch-max-size', 100],
     ])
-    expect(() => checkConfig(values)).toThrow('causal-ts.renew-batch-min-size: expected at most')
+    expect(() => schema.check(values)).toThrow('causal-ts.renew-batch-min-size: expected at most')
   })
 })
 
@@ -289,7 +303,7 @@ block-cache.capacity = "1MiB"
 [storage.unknown-table]
 deep = 1
 `
-    const { config, unknownKeys } = checkConfig(readToml('node.toml', source))
+    const { config, unknownKeys } = schema.check(readToml('node.toml', source))
     expect(config['log.level']).toBe('warn')
     expect(config['storage.reserve-space']).toBe(1024 ** 3)
     expect(config['storage.block-cache.capacity']).toBe(MiB(1))
@@ -314,18 +328,18 @@ deep = 1
   })
 
   it('is rejected when a value is a table', () => {
-    expect(() => checkConfig(readToml('node.toml', '[server.addr]\nhost = "a"'))).toThrow(/server\.addr: expected/)
+    expect(() => schema.check(readToml('node.toml', '[server.addr]\nhost = "a"'))).toThrow(/server\.addr: expected/)
   })
 
   it('may be empty', () => {
-    expect(checkConfig(readToml('node.toml', ''))).toEqual({ config: defaultConfig(), unknownKeys: [] })
+    expect(schema.check(readToml('node.toml', ''))).toEqual({ config: schema.complete(), unknownKeys: [] })
   })
 })
 
 describe('the formatted config', () => {
   it('is nested and formatted as in the file, and round-trips', () => {
     const { config } = check('storage.reserve-space', '1536KiB')
-    const shown = showConfig(config)
+    const shown = schema.toTables(config)
     expect(shown).toMatchObject({ storage: { 'api-version': 1, 'reserve-space': '1536KiB' }, log: { level: 'info' } })
     const flat = new Map<string, unknown>()
     const flatten = (table: object, prefix: string) => {
@@ -335,12 +349,12 @@ describe('the formatted config', () => {
       }
     }
     flatten(shown, '')
-    expect(checkConfig(flat)).toEqual({ config, unknownKeys: [] })
+    expect(schema.check(flat)).toEqual({ config, unknownKeys: [] })
   })
 
   it('has a line for every key', () => {
-    const keys = describeKeys()
-    expect(keys.map(({ key }) => key)).toEqual(Object.keys(configKeys))
+    const keys = schema.describe()
+    expect(keys.map(({ key }) => key)).toEqual([...schema.keys.keys()])
     for (const { key, doc } of keys) expect(doc, key).toMatch(/^[A-Z].*\.$/s)
   })
 })

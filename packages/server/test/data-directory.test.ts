@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, writeFile } from '
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { EngineCorruptionError, KiB } from '@stratakv/core'
+import { EngineCorruptionError, KiB, type Logger, silentLogger } from '@stratakv/core'
 import { createMemoryDisk, type MemoryDisk } from '@stratakv/memory'
-import { MetadataCorruptionError } from '@stratakv/pd-scheduler'
+import { MetadataCorruptionError } from '@stratakv/pd-server'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import {
   DataDirectoryClusterMismatchError,
@@ -13,10 +13,8 @@ import {
   DataDirectoryTooNewError,
   EngineMismatchError,
   ForeignDataDirectoryError,
-  type Logger,
   MarkerCorruptionError,
   StorageNode,
-  silentLogger,
 } from '@stratakv/server'
 import { seededRandom } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'

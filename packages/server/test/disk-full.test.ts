@@ -2,17 +2,18 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type DiskSpace, KiB, MiB, noTelemetry } from '@stratakv/core'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
+import { type DiskSpace, KiB, type Logger, MiB, noTelemetry, silentLogger } from '@stratakv/core'
+import { createMemoryDisk } from '@stratakv/memory'
+import { openPlacementDriver } from '@stratakv/pd-server'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { completeConfig, composeNode, type Logger, StorageNode, silentLogger } from '@stratakv/server'
+import { StorageNode } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { createRawCommands } from '../src/service/raw-commands.ts'
-import { createTxnCommands } from '../src/service/txn-commands.ts'
+import { createRawCommands } from '../../tikv-service/src/raw-commands.ts'
+import { createTxnCommands } from '../../tikv-service/src/txn-commands.ts'
 import { tikvMethods } from './support/rpc-client.ts'
+import { openSimulated } from './support/simulated-node.ts'
 import { bytes, rawGet, rawPut, type ServedTestNode, serveTestNode } from './support/test-node.ts'
 
 /**
@@ -170,9 +171,9 @@ describe('a nearly full disk', () => {
       },
       { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
     )
-    const node = await composeNode(
-      { engine: createMemoryEngine(), placementDriver, clock, logger, diskSpace: async () => space },
-      completeConfig({ 'storage.reserve-space': MiB(64) }),
+    const node = await openSimulated(
+      { clock, random: seededRandom(1), logger, config: { 'storage.reserve-space': MiB(64) } },
+      { placementDriver: () => placementDriver, diskSpace: () => async () => space },
     )
     const txn = createTxnCommands(node.storage, expectNoInternalError)
     const raw = createRawCommands(node.storage.raw, expectNoInternalError)
@@ -206,7 +207,7 @@ describe('a nearly full disk', () => {
     // A one-phase commit of a short value writes only a commit record.
     for (const rejected of [await rawPutNow('s'), await prewrite('b', 20n), await prewrite('c', 21n, true)]) {
       expect(rejected.regionError?.diskFull).toEqual({
-        storeId: [node.storeId],
+        storeId: [node.store.storeId],
         reason: `only ${MiB(63)} bytes are free, below storage.reserve-space (${MiB(64)}): free disk space or delete data`,
       })
     }

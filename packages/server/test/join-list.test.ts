@@ -1,5 +1,5 @@
+import { configSchema } from '@stratakv/server'
 import { describe, expect, it } from 'vitest'
-import { completeConfig } from '../src/config/config.ts'
 import { ConfigValueError } from '../src/config/errors.ts'
 import { applyJoinList, JoinAddressError, type MachineAddresses } from '../src/config/join-list.ts'
 import type { Config } from '../src/config/keys.ts'
@@ -14,7 +14,10 @@ const machine: MachineAddresses = {
 const keys = ['embedded-pd.addr', 'embedded-pd.advertise-addr', 'server.addr', 'server.advertise-addr'] as const
 
 async function addressesOf(join: string, given: Partial<Config> = {}): Promise<readonly string[]> {
-  const config = await applyJoinList(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
+  const config = await applyJoinList(
+    configSchema().complete({ ...given, 'embedded-pd.join': join.split(',') }),
+    machine,
+  )
   return keys.map((key) => config[key])
 }
 
@@ -45,7 +48,10 @@ describe('a node in a join list', () => {
 
   it('makes its status port reachable, if it has one', async () => {
     const statusOf = async (join: string, given: Partial<Config> = {}) => {
-      const config = await applyJoinList(completeConfig({ ...given, 'embedded-pd.join': join.split(',') }), machine)
+      const config = await applyJoinList(
+        configSchema().complete({ ...given, 'embedded-pd.join': join.split(',') }),
+        machine,
+      )
       return [config['server.status-addr'], config['server.advertise-status-addr']]
     }
     const join = '10.0.0.1:2379,10.0.0.2:2379'
@@ -105,6 +111,6 @@ describe('a node in a join list', () => {
 
   it('cannot also use an external PD', () => {
     const both = { 'embedded-pd.join': ['db1:2379'], 'pd.endpoints': ['db2:2379'] }
-    expect(() => completeConfig(both)).toThrow(ConfigValueError)
+    expect(() => configSchema().complete(both)).toThrow(ConfigValueError)
   })
 })

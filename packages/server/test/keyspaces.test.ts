@@ -1,7 +1,7 @@
 import { ApiVersionMismatchError, type TikvClient } from '@stratakv/client'
 import { rawClientCases } from '@stratakv/client/compliance'
 import { connect } from '@stratakv/client/grpc'
-import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { describe, expect, it } from 'vitest'
 import { serveTestNode } from './support/test-node.ts'
 

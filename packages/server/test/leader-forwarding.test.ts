@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, it } from 'vitest'
-import { createLeaderForwarder } from '../src/leader-forwarding.ts'
+import { createLeaderForwarder } from '../src/pd/leader-forwarding.ts'
 
 it('forwards a request to the leader verbatim, including binary keys', async () => {
   const received: Pick<IncomingMessage, 'method' | 'url' | 'headers'>[] = []

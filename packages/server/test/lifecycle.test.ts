@@ -7,9 +7,10 @@ import { healthMethods } from '@stratakv/proto'
 import { HealthCheckRequest, HealthCheckResponse_ServingStatus as Status } from '@stratakv/proto/health'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest } from '@stratakv/proto/tikvpb'
-import { type ConfigKeyName, ListenAddressInUseError, StorageNode } from '@stratakv/server'
+import { type ConfigKeyName, defaultModules, ListenAddressInUseError, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from './support/rpc-client.ts'
+import { statusRoute } from './support/status-route.ts'
 import { anyPorts, bytes, findRoute, rawGet, rawPut, serveTestNode } from './support/test-node.ts'
 
 let dataDir: string
@@ -34,7 +35,7 @@ describe('serving', () => {
     it(`reports the port in use and ${key}, and frees the others`, async () => {
       await using taken = await takenPort()
       const config = { ...anyPorts, [key]: taken.address }
-      await using node = await StorageNode.open({ dataDir, config })
+      await using node = await StorageNode.open({ dataDir, config, modules: [...defaultModules(), statusRoute] })
       const rejection = await node.serve().catch((error: unknown) => error)
       expect(rejection).toBeInstanceOf(ListenAddressInUseError)
       expect(String(rejection)).toContain(`${taken.address} is in use by another process`)
@@ -74,7 +75,11 @@ describe('serving', () => {
   })
 
   it('opens no status port without a status address', async () => {
-    await using node = await StorageNode.open({ dataDir, config: { ...anyPorts, 'server.status-addr': '' } })
+    await using node = await StorageNode.open({
+      dataDir,
+      config: { ...anyPorts, 'server.status-addr': '' },
+      modules: [statusRoute],
+    })
     expect((await node.serve()).status).toBeUndefined()
   })
 
@@ -128,7 +133,7 @@ describe('closing', () => {
     const route = await findRoute(pd)
     const acknowledged = new Set<string>()
     let enough: () => void
-    const underWay = new Promise<void>((resolve) => {
+    const loaded = new Promise<void>((resolve) => {
       enough = resolve
     })
     const acknowledge = (key: string) => {
@@ -165,7 +170,7 @@ describe('closing', () => {
       }
     })
     for (let window = 0; window < 16; window++) send()
-    await underWay
+    await loaded
     await node.close()
     await Promise.all([...callers, streamEnded])
     await using again = await serveTestNode({}, { dataDir })

@@ -3,10 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { HttpHandler } from '@stratakv/core'
-import { pinoLogger, silentLogger } from '@stratakv/server'
+import { silentLogger } from '@stratakv/core'
+import { pinoLogger } from '@stratakv/telemetry'
 import { simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
-import { withPdLogLevelHandler } from '../src/log/log-level-http.ts'
+import { withPdLogLevelHandler } from '../src/http/log-level-http.ts'
 
 /** Sends what `pd-ctl log LEVEL` sends. */
 async function send(handle: HttpHandler, body: string, method = 'POST', path = '/pd/api/v1/admin/log') {

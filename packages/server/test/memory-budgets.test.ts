@@ -1,13 +1,14 @@
 import { GiB, MiB, noTelemetry, StoreDiskFullError } from '@stratakv/core'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { type Config, ConfigValueError, completeConfig, composeNode, defaultConfig } from '@stratakv/server'
+import { createMemoryDisk } from '@stratakv/memory'
+import { openPlacementDriver } from '@stratakv/pd-server'
+import { type Config, ConfigValueError, configSchema } from '@stratakv/server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { memoryBudgets } from '../src/memory-budgets.ts'
+import { memoryBudgets } from '../src/config/memory-budgets.ts'
+import { openSimulated } from './support/simulated-node.ts'
 
 const budgetsOf = ({ config = {} }: { readonly config?: Partial<Config> }, machineBytes: number) =>
-  memoryBudgets({ ...defaultConfig(), ...config }, machineBytes)
+  memoryBudgets({ ...configSchema().complete(), ...config }, machineBytes)
 
 describe('the budgets of memory-usage-limit', () => {
   it("are based on 75% of the machine's memory by default", () => {
@@ -42,12 +43,11 @@ describe('a memory engine', () => {
       { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
       { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
     )
-    const config = completeConfig({
-      'storage.engine': 'memory',
+    const config = {
       'memory-usage-limit': MiB(500),
       'raftstore.raft-entry-max-size': MiB(64),
-    })
-    const node = await composeNode({ engine: createMemoryEngine(), placementDriver, clock, random }, config)
+    }
+    const node = await openSimulated({ clock, random, config }, { placementDriver: () => placementDriver })
     const { region } = (await placementDriver.regionByKey(Uint8Array.of(1)))!
     const context = { kv: { regionId: region.id } }
     const value = new Uint8Array(MiB(30))

@@ -1,18 +1,18 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Logger } from '@stratakv/core'
 import { findNativeFileSystem } from '@stratakv/file-io-native'
 import {
   ConfigValueError,
-  checkConfig,
+  configSchema,
   DataDirectoryInUseError,
   type IoBackend,
   IoBackendUnavailableError,
   StorageNode,
 } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Logger } from '../src/log/logger.ts'
-import { type NativeBackendLoader, openNodeFileSystem } from '../src/node-file-system.ts'
+import { type NativeBackendLoader, openNodeFileSystem } from '../src/parts/node-file-system.ts'
 import { bytes } from './support/test-node.ts'
 
 function listening(): { logger: Logger; lines: string[] } {
@@ -42,7 +42,7 @@ describe('storage.io-backend', () => {
   it('accepts five values, and lists them in errors', () => {
     const rejection = (() => {
       try {
-        checkConfig(new Map([['storage.io-backend', 'io_uring']]))
+        configSchema().check(new Map([['storage.io-backend', 'io_uring']]))
         return undefined
       } catch (error) {
         return error
@@ -110,7 +110,7 @@ describe('a node', () => {
   afterEach(() => rm(dataDir, { recursive: true }))
 
   const anyPort = '127.0.0.1:0'
-  const addresses = { 'server.addr': anyPort, 'server.status-addr': anyPort, 'embedded-pd.addr': anyPort }
+  const addresses = { 'server.addr': anyPort, 'embedded-pd.addr': anyPort }
   const open = (backend: IoBackend, logger: Logger) =>
     StorageNode.open({ dataDir, logger, config: { ...addresses, 'storage.io-backend': backend } })
 

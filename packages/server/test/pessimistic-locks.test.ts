@@ -4,19 +4,17 @@ import {
   type LockWait,
   type LockWaitResult,
   type LockWaits,
-  noTelemetry,
   type Rpc,
+  silentLogger,
 } from '@stratakv/core'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
 import { peerToMessage, tikvMethods } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { BatchCommandsRequest, type BatchCommandsResponse } from '@stratakv/proto/tikvpb'
-import { composeNode, defaultConfig } from '@stratakv/server'
+import { type Parts, StorageNode } from '@stratakv/server'
 import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { tikvService } from '../src/service/tikv-service.ts'
-import { bytes } from './support/test-node.ts'
+import { simulatedParts } from './support/simulated-node.ts'
+import { anyPorts, bytes } from './support/test-node.ts'
 
 // KvPessimisticLock, message by message. The test decides how each wait for a lock ends.
 
@@ -39,24 +37,27 @@ const lockWaits: LockWaits = {
 beforeEach(async () => {
   waits = []
   const [clock, random] = [simulatedClock(), seededRandom(1)]
-  const placementDriver = await openPlacementDriver(
-    { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
-    { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
-  )
-  const node = await composeNode({ engine: createMemoryEngine(), placementDriver, clock, lockWaits }, defaultConfig())
-  const { region } = (await placementDriver.regionByKey(bytes('')))!
+  const servers = new InProcessServers()
+  const parts: Parts = {
+    ...simulatedParts(clock, random),
+    lockWaits: () => lockWaits,
+    listener({ methods }) {
+      servers.serve(address, methods)
+      return { address }
+    },
+  }
+  const errors: unknown[] = []
+  const logger = { ...silentLogger(), error: (...logged: unknown[]) => errors.push(logged) }
+  const node = await StorageNode.open({ parts, logger, config: { ...anyPorts, 'storage.engine': 'memory' } })
+  await node.serve()
+  const region = node.store.regions[0]!
   const peer = peerToMessage(region.peers[0]!)
   context = kvrpcpb.Context.create({ regionId: region.id, regionEpoch: region.epoch, peer })
-  const servers = new InProcessServers()
-  const onUnexpectedError = (path: string, error: unknown) => {
-    throw new Error(`${path} failed`, { cause: error })
-  }
-  servers.serve(address, tikvService({ node, onUnexpectedError, rpcFaultInjector: undefined }))
   rpc = inProcessRpc({ clock }, servers)
   close = async () => {
     await rpc.close()
-    await node.close()
-    await placementDriver.close()
+    await clock.settle(node.close(), 60_000)
+    expect(errors).toEqual([])
   }
 })
 afterEach(() => close())

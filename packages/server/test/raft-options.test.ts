@@ -1,17 +1,17 @@
 import { GiB, MiB } from '@stratakv/core'
 import { defaultRaftStoreOptions } from '@stratakv/raftstore'
-import { ConfigValueError, checkConfig, defaultConfig, raftStoreOptions, readToml } from '@stratakv/server'
+import { ConfigValueError, configSchema, raftStoreOptions, readToml } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { placementConfigOverrides, raftEngineOptions } from '../src/raft-options.ts'
+import { pdConfigOverrides, raftEngineOptions } from '../src/config/raft-options.ts'
 
 it('a standalone RaftStore has the same default options as a node', () => {
   const store = { storeId: 1, snapshotDirectory: '/snapshots' }
-  expect(raftStoreOptions(defaultConfig(), store)).toEqual({ ...defaultRaftStoreOptions, ...store })
+  expect(raftStoreOptions(configSchema().complete(), store)).toEqual({ ...defaultRaftStoreOptions, ...store })
 })
 
 it('the Raft log is limited to 1/16 of the disk, in files small enough to purge', () => {
   const sizesOn = (diskBytes: number) => {
-    const { purgeThreshold, targetFileSize } = raftEngineOptions(defaultConfig(), '/log', diskBytes)
+    const { purgeThreshold, targetFileSize } = raftEngineOptions(configSchema().complete(), '/log', diskBytes)
     return [purgeThreshold, targetFileSize]
   }
   expect(sizesOn(GiB(1000))).toEqual([GiB(10), MiB(128)])
@@ -21,7 +21,7 @@ it('the Raft log is limited to 1/16 of the disk, in files small enough to purge'
 
 it("an explicit leader schedule limit applies even if it equals PD's default", () => {
   const limitOf = (text: string) =>
-    placementConfigOverrides(checkConfig(readToml('test.toml', `[schedule]\n${text}`)).config).leaderScheduleLimit
+    pdConfigOverrides(configSchema().check(readToml('test.toml', `[schedule]\n${text}`)).config).leaderScheduleLimit
   expect(limitOf('leader-schedule-limit = 4')).toBe(4)
   expect(limitOf('leader-schedule-limit = "auto"')).toBe(undefined)
   expect(limitOf('')).toBe(undefined)

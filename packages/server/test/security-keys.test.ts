@@ -1,14 +1,14 @@
 import {
   type Config,
   ConfigValueError,
-  checkConfig,
+  configSchema,
   PlacementDriverNode,
   readToml,
   StorageNode,
 } from '@stratakv/server'
 import { expect, it } from 'vitest'
 
-const check = (toml: string) => checkConfig(readToml('node.toml', toml))
+const check = (toml: string) => configSchema().check(readToml('node.toml', toml))
 
 it.each([
   ['[pd.security]\nca-path = "ca.pem"', 'did you mean security.ca-path?'],

@@ -1,9 +1,9 @@
 import { noTelemetry, type PlacementDriver } from '@stratakv/core'
-import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { completeConfig, composeNode, defaultConfig } from '@stratakv/server'
+import { createMemoryDisk } from '@stratakv/memory'
+import { openPlacementDriver } from '@stratakv/pd-server'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { expect, it } from 'vitest'
+import { openSimulated } from './support/simulated-node.ts'
 
 // Found by the simulator: a store that was partitioned from PD took seven seconds to close.
 it('a node closes while PD does not respond to its heartbeat', async () => {
@@ -24,10 +24,9 @@ it('a node closes while PD does not respond to its heartbeat', async () => {
       return typeof member === 'function' ? member.bind(target) : member
     },
   })
-  const config = defaultConfig()
-  const node = await composeNode({ engine: createMemoryEngine(), placementDriver, clock, random }, config)
+  const node = await openSimulated({ clock, random }, { placementDriver: () => placementDriver })
   isDown = true
-  await clock.advance(config['raftstore.pd-store-heartbeat-tick-interval'])
+  await clock.advance(node.config['raftstore.pd-store-heartbeat-tick-interval'])
   expect(unansweredCount).toBe(1)
   await node.close()
   await driver.close()
@@ -40,26 +39,26 @@ it('a store reports its address, start time and health to PD', async () => {
     { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
-  const openLoopDelay = () => ({ take: () => ({ p99Ms: 3, maxMs: 4 }), close() {} })
-  const config = completeConfig({ 'server.labels': { zone: 'a', host: 'b' } })
-  const node = await composeNode(
-    { engine: createMemoryEngine(), placementDriver, clock, random, openLoopDelay },
-    config,
+  const monitorDelay = () => ({ take: () => ({ p99Ms: 3, maxMs: 4 }), close() {} })
+  const config = { 'server.labels': { zone: 'a', host: 'b' } }
+  const node = await openSimulated(
+    { clock, random, config },
+    { placementDriver: () => placementDriver, eventLoop: () => ({ schedule: queueMicrotask, monitorDelay }) },
   )
   await node.raw.put('key', 'value')
   await node.raw.get('key')
-  await clock.advance(config['raftstore.pd-store-heartbeat-tick-interval'])
-  const { meta, stats } = placementDriver.storeRecord(node.storeId)!
+  await clock.advance(node.config['raftstore.pd-store-heartbeat-tick-interval'])
+  const { meta, stats } = placementDriver.storeRecord(node.store.storeId)!
   expect(meta.labels).toEqual([
     { key: 'zone', value: 'a' },
     { key: 'host', value: 'b' },
   ])
   expect(stats).toMatchObject({ slowScore: 1, loopDelayMs: 3, isBusy: false, startTimestamp: meta.startTimestamp })
-  expect(stats!.proposeWaitMs).toBeGreaterThan(0)
+  expect(stats!.commitLatencyMs).toBeGreaterThan(0)
   expect(stats).toMatchObject({ keysWritten: 1, keysRead: 1 })
   await node.close()
   // Otherwise PD would move back the leaders that the store transfers at shutdown.
-  expect(placementDriver.storeRecord(node.storeId)!.stats!.isBusy).toBe(true)
+  expect(placementDriver.storeRecord(node.store.storeId)!.stats!.isBusy).toBe(true)
   await placementDriver.close()
   clock.assertIdle()
 })

@@ -23,7 +23,7 @@ export function writeSizeBytes(changes: readonly Modify[]): number {
 }
 
 /** The fields of a command that admission control needs. */
-type AdmissionRequest = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose'>
+type CommandInfo = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose' | 'firstKey'>
 
 type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
 
@@ -55,8 +55,8 @@ export class CommandAdmission {
   }
 
   /** Counts the command as in flight until `leave`, or returns the error to reject it with. */
-  enter(command: AdmissionRequest, priority: 'normal' | 'high'): ServerIsBusyError | undefined {
-    const rejection = this.#checkAdmission(command, priority)
+  enter(command: CommandInfo, isHighPriority: boolean, requestSource: string): ServerIsBusyError | undefined {
+    const rejection = this.#checkAdmission(command, isHighPriority, requestSource)
     if (rejection !== undefined) return this.#tooBusy(command, rejection)
     this.#pendingBytes += command.writeBytes
     this.#pendingCount++
@@ -64,7 +64,7 @@ export class CommandAdmission {
     return undefined
   }
 
-  leave(command: AdmissionRequest): void {
+  leave(command: CommandInfo): void {
     this.#pendingBytes -= command.writeBytes
     this.#pendingCount--
   }
@@ -78,11 +78,7 @@ export class CommandAdmission {
    * Consumes flow control quota for a write. If the write is not allowed, consumes nothing and returns the error to
    * fail the command with.
    */
-  charge(
-    command: AdmissionRequest,
-    writeBytes: number,
-    deadline: Instant,
-  ): MaybePromise<ServerIsBusyError | undefined> {
+  charge(command: CommandInfo, writeBytes: number, deadline: Instant): MaybePromise<ServerIsBusyError | undefined> {
     const { admission, clock } = this.#deps
     const result = admission.charge(writeBytes, deadline, command.purpose)
     if (!isPromise(result)) return this.#toError(command, result)
@@ -96,22 +92,25 @@ export class CommandAdmission {
     })
   }
 
-  #toError(command: AdmissionRequest, result: ChargeResult): ServerIsBusyError | undefined {
+  #toError(command: CommandInfo, result: ChargeResult): ServerIsBusyError | undefined {
     if (result === 'charged') return undefined
     return result === 'deadline' ? new ServerIsBusyError('deadline is exceeded') : this.#tooBusy(command, result)
   }
 
-  #checkAdmission({ purpose }: AdmissionRequest, priority: 'normal' | 'high'): AdmissionRejection | undefined {
+  #checkAdmission(
+    { purpose, writeBytes, firstKey }: CommandInfo,
+    isHighPriority: boolean,
+    requestSource: string,
+  ): AdmissionRejection | undefined {
     const { maxPendingCommandCount, pendingWriteThresholdBytes } = this.#options
     if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
-    if (priority === 'high') return undefined
-    if (this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
+    if (!isHighPriority && this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
     if (purpose === 'release') return undefined
-    const result = this.#deps.admission.admit()
+    const result = this.#deps.admission.admit({ requestSource, writeBytes, firstKey, isHighPriority })
     return result === 'admitted' ? undefined : result
   }
 
-  #tooBusy(command: AdmissionRequest, { retryAfterMs }: AdmissionRejection): ServerIsBusyError {
+  #tooBusy(command: CommandInfo, { retryAfterMs }: AdmissionRejection): ServerIsBusyError {
     this.#metrics.tooBusy.add(1, command.name)
     return new ServerIsBusyError('scheduler is busy', retryAfterMs)
   }

@@ -56,16 +56,20 @@ export interface ExecuteOptions {
    */
   readonly signal?: AbortSignal | undefined
   /**
-   * Admits the command even under flow control or when too many bytes are in flight. Its write is still charged and may
-   * be throttled. Default: false.
+   * Exempts the command from `pendingWriteThresholdBytes`, and is passed to `WriteAdmission.admit`. Its write is still
+   * charged and may be throttled. Default: false.
    */
   readonly isHighPriority?: boolean
+  /** Passed to `WriteAdmission.admit`. Default: `''`. */
+  readonly requestSource?: string | undefined
 }
 
 /** Options for writing precomputed changes without a command. */
 export interface PlainWriteOptions extends ExecuteOptions {
   /** Keys to latch for the duration of the write. If omitted, the write runs concurrently with all commands. */
   readonly latchKeys?: readonly Uint8Array[]
+  /** See `WriteCommand.firstKey`. */
+  readonly firstKey?: Uint8Array | undefined
   /** See `WriteResult.writer`. */
   readonly writer?: Pick<Kv, 'write'>
 }

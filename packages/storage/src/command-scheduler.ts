@@ -176,11 +176,11 @@ export class CommandScheduler {
 
   /** Writes changes that need no snapshot. Admission and all limits apply as for a command. */
   write(name: string, kv: KvContext, changes: readonly Modify[], options: PlainWriteOptions = {}): Promise<void> {
-    const { latchKeys = [], writer } = options
+    const { latchKeys = [], firstKey, writer } = options
     const writeBytes = writeSizeBytes(changes)
     const precomputed: WriteResult<void> = { changes, response: undefined, ...(writer && { writer }) }
     return this.#submit(
-      { name, kv, latchKeys, writeBytes, purpose: 'normal', isHighPriority: false, precomputed },
+      { name, kv, latchKeys, firstKey, writeBytes, purpose: 'normal', isHighPriority: false, precomputed },
       options,
     )
   }
@@ -255,11 +255,11 @@ export class CommandScheduler {
     if (heapBytes > smallCommandHeapBytes && this.#heapBytes + heapBytes > maxHeapBytes) {
       return Promise.reject(
         heapBytes > maxHeapBytes
-          ? new RaftEntryTooLargeError(job.kv.regionId, heapBytes, maxHeapBytes)
+          ? new RaftEntryTooLargeError(job.kv.regionId, heapBytes, maxHeapBytes, 'the memory limit of one command')
           : new ServerIsBusyError('scheduler is busy'),
       )
     }
-    const rejection = this.#admission.enter(job, priority)
+    const rejection = this.#admission.enter(job, priority === 'high', options.requestSource ?? '')
     if (rejection !== undefined) return Promise.reject(rejection)
     this.#heapBytes += heapBytes
     return new Promise<R>((resolve, reject) => {

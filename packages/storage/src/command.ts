@@ -91,6 +91,8 @@ export interface WriteCommand<R> {
    * array may change between rounds: see `WriteResult.continue`.
    */
   readonly latchKeys: readonly Uint8Array[]
+  /** The client's first key, not encoded, for `WriteAdmission.admit`. Releases and GC commands omit it. */
+  readonly firstKey?: Uint8Array | undefined
   /** Estimated size of the write. It counts against `storage.scheduler-pending-write-threshold` while the command is in flight. */
   readonly writeBytes: number
   /**

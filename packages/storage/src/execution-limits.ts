@@ -12,6 +12,6 @@ export function deadlineOf({ maxExecutionDurationMs = 0 }: ExecutionLimits, cloc
 
 /** Converts the request context of a write into scheduler options. The deadline is counted from now. */
 export function executeOptions(context: Omit<RequestContext, 'kv'>, clock: Clock): ExecuteOptions {
-  const { signal, isHighPriority = false } = context
-  return { deadline: deadlineOf(context, clock), signal, isHighPriority }
+  const { signal, isHighPriority = false, requestSource } = context
+  return { deadline: deadlineOf(context, clock), signal, isHighPriority, requestSource }
 }

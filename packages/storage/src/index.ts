@@ -75,6 +75,13 @@ export {
 } from './gc/gc-worker.ts'
 export { SafePointGuard, type SafePointGuardDeps } from './gc/safe-point-guard.ts'
 export { type TtlCheckEvent, TtlChecker, type TtlCheckerDeps } from './gc/ttl-checker.ts'
+export {
+  GcCoordinator,
+  type GcCoordinatorDeps,
+  type GcCoordinatorOptions,
+  type GcRunResult,
+  type ResolvedLocks,
+} from './gc-coordinator.ts'
 export type { MaxTs, MaxTsDeps } from './max-ts.ts'
 export { RawStore, type RawStoreDeps, type RawStoreOptions } from './raw.ts'
 export type {

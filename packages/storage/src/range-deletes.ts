@@ -43,6 +43,7 @@ export class RangeDeletes {
       name: 'delete_range',
       kv: context.kv,
       latchKeys: [],
+      firstKey: startKey,
       writeBytes: dataColumnFamilies.length * (start.length + end.length),
       purpose: 'normal',
       isHighPriority: false,

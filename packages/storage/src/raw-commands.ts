@@ -6,6 +6,8 @@ import type { RawCompareAndSwapResponse } from './raw-request.ts'
 /** Input of a compare-and-swap. `change` is encoded for storage; `previousValue` is a user value. */
 export interface CompareAndSwapInput {
   readonly kv: KvContext
+  /** The key of `change`, as the client sent it. */
+  readonly firstKey: Uint8Array
   readonly change: KeyChange
   readonly previousValue: Uint8Array | undefined
   /** See `WriteResult.writer`. */
@@ -27,6 +29,7 @@ export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<
     name: 'raw_compare_and_swap',
     kv,
     latchKeys: [key],
+    firstKey: input.firstKey,
     writeBytes: writeSizeBytes([change]),
     purpose: 'normal',
     isHighPriority: false,
@@ -46,6 +49,7 @@ export function compareAndSwapCommand(input: CompareAndSwapInput): WriteCommand<
 /** Writes raw puts and deletes under latches, so that they are serialized with compare-and-swap operations. */
 export function atomicStoreCommand(
   kv: KvContext,
+  firstKey: Uint8Array | undefined,
   changes: readonly KeyChange[],
   writer: Pick<Kv, 'write'>,
 ): WriteCommand<void> {
@@ -53,6 +57,7 @@ export function atomicStoreCommand(
     name: 'raw_atomic_store',
     kv,
     latchKeys: changes.map((change) => change.key),
+    firstKey,
     writeBytes: writeSizeBytes(changes),
     purpose: 'normal',
     isHighPriority: false,

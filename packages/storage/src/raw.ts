@@ -289,7 +289,7 @@ export class RawStore {
       'raw_delete_range',
       contextWithEpoch,
       [{ type: 'delete-range', cf, start: encodedStart, end: encodedEnd }],
-      options,
+      { ...options, firstKey: start },
     )
   }
 
@@ -312,6 +312,7 @@ export class RawStore {
         }
     const command = compareAndSwapCommand({
       kv: context.kv,
+      firstKey: key,
       change,
       previousValue,
       writer,
@@ -461,8 +462,13 @@ export class RawStore {
       const { clock, scheduler, writer } = this.#deps
       const options = executeOptions(context, clock)
       return forCas
-        ? scheduler.execute(atomicStoreCommand(context.kv, changes, writer), options)
-        : scheduler.write(command, context.kv, changes, { ...options, writer, latchKeys: this.#latchKeysOf(changes) })
+        ? scheduler.execute(atomicStoreCommand(context.kv, keys[0], changes, writer), options)
+        : scheduler.write(command, context.kv, changes, {
+            ...options,
+            writer,
+            firstKey: keys[0],
+            latchKeys: this.#latchKeysOf(changes),
+          })
     } catch (error) {
       return Promise.reject(error)
     }

@@ -18,8 +18,8 @@ export interface RequestContext {
    */
   readonly signal?: AbortSignal
   /**
-   * True if kvrpcpb.Context.priority is High. Such a write is admitted even when the store is busy. Reads ignore this
-   * field. Default: false.
+   * True if kvrpcpb.Context.priority is High. The default flow controller admits such a write even when the store is
+   * busy. Reads ignore this field. Default: false.
    */
   readonly isHighPriority?: boolean
   /** kvrpcpb.Context.request_source: the origin of the request. */

@@ -1,4 +1,5 @@
 import {
+  type AdmissionRequest,
   type Modify,
   NotLeaderError,
   noTelemetry,
@@ -21,6 +22,7 @@ import { createConcurrencyManager } from '../src/concurrency-manager.ts'
 import type { RequestContext } from '../src/request.ts'
 import type { Storage } from '../src/storage.ts'
 import { bytes, memoryKv, wholeRegion } from './memory-kv.ts'
+import { rawFixture, rawModes } from './raw-modes.ts'
 import { context as kvContext, type ScriptedAdmission, scriptedAdmission, scriptedKv } from './scripted-kv.ts'
 import { storageOn } from './storage-fixture.ts'
 
@@ -127,7 +129,7 @@ describe('under flow control', () => {
   })
 
   const fallBehind = () => {
-    admission.onAdmit = () => ({ retryAfterMs: busy.retryAfterMs })
+    admission.onAdmit = ({ isHighPriority }) => (isHighPriority ? 'admitted' : { retryAfterMs: busy.retryAfterMs })
     charges.length = 0
   }
 
@@ -141,12 +143,51 @@ describe('under flow control', () => {
     expect(charges).toHaveLength(1)
   })
 
+  const rejectAll = () => {
+    const requests: AdmissionRequest[] = []
+    admission.onAdmit = (request) => {
+      requests.push(request)
+      return { retryAfterMs: busy.retryAfterMs }
+    }
+    return requests
+  }
+
+  it.each(Object.entries(normal))('%s is described to the admission, even at high priority', async (_, request) => {
+    const { storage } = storageOn(undefined, {}, { admission })
+    const requests = rejectAll()
+    await expect(request(storage, context)).rejects.toMatchObject(busy)
+    const urgent = { ...context, isHighPriority: true, requestSource: 'billing' }
+    await expect(request(storage, urgent)).rejects.toMatchObject(busy)
+    expect(requests).toMatchObject([
+      { requestSource: '', firstKey: key, isHighPriority: false },
+      { requestSource: 'billing', firstKey: key, isHighPriority: true },
+    ])
+    expect(requests[0]!.writeBytes).toBeGreaterThan(0)
+  })
+
+  it.each(rawModes)('a raw write in $name is described by the key that the client sent', async (mode) => {
+    const fixture = await rawFixture(mode, {}, { admission })
+    const { raw } = fixture.storage
+    const requests = rejectAll()
+    const put = { ...fixture.at('tenant-a/long-key'), value: new Uint8Array(1000) }
+    const writes = await Promise.allSettled([
+      raw.put(put),
+      raw.put({ ...put, forCas: true }),
+      raw.compareAndSwap({ ...put, previousValue: undefined }),
+      raw.deleteRange({ context: put.context, ...fixture.range('tenant-a/long-key', '') }),
+    ])
+    expect(requests.map(({ firstKey }) => firstKey)).toEqual(writes.map(() => put.key))
+    expect(requests.map(({ writeBytes }) => Math.round(writeBytes / 1000))).toEqual([1, 1, 1, 0])
+  })
+
   it.each(Object.entries(releases))('%s is admitted', async (_, { lock = prewrite(), run }) => {
     const { storage, kv } = storageOn(undefined, {}, { admission })
     await lock(storage, context)
-    fallBehind()
+    const requests = rejectAll()
+    charges.length = 0
     kv.writes.length = 0
     await run(storage, context)
+    expect(requests).toEqual([])
     expect(charges).toEqual(kv.writes.map((changes) => ({ writeBytes: writeSizeBytes(changes), purpose: 'release' })))
     expect(charges).toHaveLength(1)
   })

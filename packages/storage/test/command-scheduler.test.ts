@@ -302,7 +302,7 @@ describe('a busy scheduler', () => {
   const busy = { reason: 'scheduler is busy' } satisfies Partial<ServerIsBusyError>
 
   it('rejects commands under flow control, except those that end transactions', async () => {
-    admission.onAdmit = () => ({ retryAfterMs: 0 })
+    admission.onAdmit = ({ isHighPriority }) => (isHighPriority ? 'admitted' : { retryAfterMs: 0 })
     await expect(scheduler.execute(writing('k', 1))).rejects.toMatchObject(busy)
     await expect(scheduler.write('raw_put', context, [put('k')])).rejects.toMatchObject(busy)
     expect(await scheduler.execute(writing('k', 2, { isHighPriority: true }))).toBe(2)

@@ -1,5 +1,6 @@
 import {
   type AdmissionRejection,
+  type AdmissionRequest,
   type Instant,
   isPromise,
   type Kv,
@@ -90,7 +91,7 @@ type ChargeVerdict = 'charged' | 'deadline' | AdmissionRejection
 
 /** A scripted admission controller that tracks the charged bytes. */
 export interface ScriptedAdmission extends WriteAdmission {
-  onAdmit: () => 'admitted' | AdmissionRejection
+  onAdmit: (request: AdmissionRequest) => 'admitted' | AdmissionRejection
   onCharge: (writeBytes: number, deadline: Instant, purpose: WritePurpose) => MaybePromise<ChargeVerdict>
   /** Bytes that were charged and not refunded. */
   balanceBytes: number
@@ -101,7 +102,7 @@ export function scriptedAdmission(): ScriptedAdmission {
     balanceBytes: 0,
     onAdmit: () => 'admitted',
     onCharge: () => 'charged',
-    admit: () => admission.onAdmit(),
+    admit: (request) => admission.onAdmit(request),
     charge(writeBytes, deadline, purpose) {
       const note = (verdict: ChargeVerdict) => {
         if (verdict === 'charged') admission.balanceBytes += writeBytes

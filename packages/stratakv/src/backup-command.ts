@@ -1,11 +1,13 @@
-import { systemClock, systemRandom } from '@stratakv/core'
-import { createNodeFileSystem } from '@stratakv/file-io'
-import { productVersion } from '@stratakv/server'
-import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import {
+  type BackupProgress,
+  type BackupSummary,
+  backUpCluster,
+  fileBytesLimits,
+  type KeyspaceOptions,
+  verifyBackup,
+} from '@stratakv/admin'
+import { systemClock } from '@stratakv/core'
 import { Command } from 'commander'
-import { type Manifest, totalChecksum } from './backup/manifest.ts'
-import { defaultBackupOptions, fileBytesLimits, takeBackup } from './backup/take-backup.ts'
-import { verifyBackup } from './backup/verify-backup.ts'
 import {
   defaultPdAddress,
   formatProgress,
@@ -16,10 +18,10 @@ import {
   parseTimestampFlag,
   runInterruptibly,
 } from './backup-flags.ts'
-import { connectCluster, type KeyspaceFlags, type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { ProgressLine } from './progress-line.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
-interface BackupFlags extends SecurityFlags, KeyspaceFlags {
+interface BackupFlags extends SecurityFlags, KeyspaceOptions {
   readonly pd: string
   readonly at?: string
   readonly raw?: boolean
@@ -31,18 +33,10 @@ interface BackupFlags extends SecurityFlags, KeyspaceFlags {
   readonly json?: boolean
 }
 
-/** Creates the dependencies of backup and restore, except for the cluster connection. */
-export function createBackupDeps() {
-  const clock = systemClock()
-  const progressLine = new ProgressLine(process.stderr, clock)
-  return {
-    fs: createNodeFileSystem(),
-    clock,
-    random: systemRandom(),
-    checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
-    onProgress: (progress: Parameters<typeof formatProgress>[0]) =>
-      progressLine.show(formatProgress(progress), progress.isDone),
-  }
+/** Returns a listener that shows progress on standard error. */
+export function showProgress(): (progress: BackupProgress) => void {
+  const progressLine = new ProgressLine(process.stderr, systemClock())
+  return (progress) => progressLine.show(formatProgress(progress), progress.isDone)
 }
 
 /** Defines `stratakv backup <dir>` and `stratakv backup verify <dir>`. */
@@ -88,36 +82,27 @@ export function backupCommand(): Command {
 
 function runBackup(directory: string, flags: BackupFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const deps = createBackupDeps()
-    await using connection = await connectCluster(deps, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
-    const manifest = await takeBackup(
-      { ...deps, cluster: connection.cluster },
-      {
-        directory,
-        mode: flags.raw ? 'raw' : 'txn',
-        range: parseRangeFlags(flags.start, flags.end),
-        ...(flags.at === undefined ? {} : { at: parseTimestampFlag(flags.at) }),
-        version: productVersion,
-        compress: flags.compress,
-        maxFileBytes:
-          flags.fileSize === undefined
-            ? defaultBackupOptions.maxFileBytes
-            : parseSizeFlag('--file-size', flags.fileSize, fileBytesLimits),
-        gcTtlSeconds:
-          flags.gcTtl === undefined ? defaultBackupOptions.gcTtlSeconds : parseSecondsFlag('--gc-ttl', flags.gcTtl),
-        signal,
-      },
-    )
-    process.stdout.write(formatBackupSummary('backed up', directory, manifest, flags.json))
+    const { at, fileSize, gcTtl, keyspace, ttl, compress } = flags
+    const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
+    const summary = await backUpCluster(cluster, directory, {
+      ...{ keyspace, ttl, compress, signal },
+      mode: flags.raw ? 'raw' : 'txn',
+      range: parseRangeFlags(flags.start, flags.end),
+      at: at === undefined ? undefined : parseTimestampFlag(at),
+      maxFileBytes: fileSize === undefined ? undefined : parseSizeFlag('--file-size', fileSize, fileBytesLimits),
+      gcTtlSeconds: gcTtl === undefined ? undefined : parseSecondsFlag('--gc-ttl', gcTtl),
+      onProgress: showProgress(),
+    })
+    process.stdout.write(formatBackupSummary('backed up', directory, summary, flags.json))
   })
 }
 
 function runVerify(directory: string, _flags: object, command: Command): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const manifest = await verifyBackup(createBackupDeps(), directory, signal)
+    const summary = await verifyBackup(directory, { onProgress: showProgress(), signal })
     // `backup` also has a --json flag, so commander may have assigned it to the parent command.
     const { json } = command.optsWithGlobals<{ json?: boolean }>()
-    process.stdout.write(formatBackupSummary('verified', directory, manifest, json))
+    process.stdout.write(formatBackupSummary('verified', directory, summary, json))
   })
 }
 
@@ -125,11 +110,10 @@ function runVerify(directory: string, _flags: object, command: Command): Promise
 export function formatBackupSummary(
   action: string,
   directory: string,
-  manifest: Manifest,
+  summary: BackupSummary,
   json: boolean | undefined,
 ): string {
-  const { mode, apiVersion, keyspace, ts, clusterId, files, createdBy } = manifest
-  const { count, bytes, crc64Xor } = totalChecksum(manifest)
+  const { mode, apiVersion, keyspace, ts, clusterId, files, createdBy, count, bytes, crc64Xor } = summary
   if (json) {
     return `${JSON.stringify({ directory, mode, apiVersion, keyspace, ts: `${ts}`, clusterId: `${clusterId}`, createdBy, files: files.length, count, bytes, crc64Xor: `${crc64Xor}` })}\n`
   }

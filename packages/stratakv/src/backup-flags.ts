@@ -1,6 +1,6 @@
+import type { BackupProgress } from '@stratakv/admin'
 import { composeTimestamp, fromHex, type KeyRange, StrataError, type Timestamp } from '@stratakv/core'
 import { parseDuration, parseSize } from '@stratakv/server'
-import type { BackupProgress } from './backup/backup-progress.ts'
 import { FlagValueError } from './flag-value.ts'
 
 /** The PD address of a node with the default configuration. */

@@ -4,8 +4,8 @@ import { PdClient } from '@stratakv/grpc/pd-client'
 import { readToken, rotateToken } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { withErrorReporting } from './run-node.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
 interface TokenFlags extends SecurityFlags {
   readonly pd: string

@@ -1,7 +1,6 @@
+import { type DoctorReport, type Finding, inspectDataDirectory } from '@stratakv/admin'
 import { StrataError, systemClock } from '@stratakv/core'
-import { createNodeFileSystem } from '@stratakv/file-io'
-import { type DoctorReport, defaultConfig, type Finding, inspectDataDirectory, productVersion } from '@stratakv/server'
-import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import { configSchema } from '@stratakv/server'
 import { Command } from 'commander'
 import { ProgressLine } from './progress-line.ts'
 
@@ -31,29 +30,19 @@ export function doctorCommand(): Command {
 }
 
 async function runDoctor(flags: DoctorFlags): Promise<void> {
-  const directory = flags.dataDir ?? defaultConfig()['storage.data-dir']
-  const clock = systemClock()
-  const progressLine = new ProgressLine(process.stderr, clock)
+  const directory = flags.dataDir ?? configSchema().complete()['storage.data-dir']
+  const progressLine = new ProgressLine(process.stderr, systemClock())
   try {
-    const report = await inspectDataDirectory(
-      {
-        fs: createNodeFileSystem(),
-        clock,
-        checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
-        onProgress: ({ phase, done, total }) =>
-          progressLine.show(
-            phase === 'records'
-              ? `records: ${done} checked`
-              : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% checked`,
-          ),
-      },
-      {
-        directory,
-        repair: flags.repair ?? false,
-        version: productVersion,
-        ...(flags.scratch === undefined ? {} : { tempDirectory: flags.scratch }),
-      },
-    )
+    const report = await inspectDataDirectory(directory, {
+      repair: flags.repair,
+      tempDirectory: flags.scratch,
+      onProgress: ({ phase, done, total }) =>
+        progressLine.show(
+          phase === 'records'
+            ? `records: ${done} checked`
+            : `files: ${total === 0 ? 100 : Math.floor((100 * done) / total!)}% checked`,
+        ),
+    })
     progressLine.end()
     process.stdout.write(flags.json ? `${formatDoctorJson(report)}\n` : formatDoctorReport(report))
     const isHealthy = report.findings.every(({ severity }) => severity === 'info')
@@ -99,5 +88,8 @@ function formatFinding({ severity, code, location, detail, advice }: Finding): s
 function formatSummary(findings: readonly Finding[]): string {
   const count = (severity: Finding['severity']) => findings.filter((finding) => finding.severity === severity).length
   const [errors, warnings] = [count('error'), count('warning')]
-  return errors + warnings === 0 ? 'healthy' : `${errors} errors, ${warnings} warnings`
+  const unchecked = findings.filter(({ code }) => code === 'NOT_CHECKED').map(({ location }) => location)
+  const counts = `${errors} errors, ${warnings} warnings`
+  if (unchecked.length > 0) return `${counts}; not checked: ${unchecked.join(', ')}`
+  return errors + warnings === 0 ? 'healthy' : counts
 }

@@ -1,11 +1,11 @@
+import { PdHttpClient } from '@stratakv/client/pd-http'
 import { systemClock } from '@stratakv/core'
-import { PdHttpClient } from '@stratakv/server'
 import { Command, Option } from 'commander'
 import { defaultPdAddress, parseEndpoints, parseSecondsFlag } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { DrainWaitError, StoreDrainer } from './drain/store-drainer.ts'
 import { ProgressLine } from './progress-line.ts'
 import { withErrorReporting } from './run-node.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
 interface DrainFlags extends SecurityFlags {
   readonly pd: string

@@ -1,4 +1,4 @@
-import type { FaultOptions } from '@stratakv/server'
+import type { FaultOptions } from '@stratakv/fault-injection'
 import { type Command, Option } from 'commander'
 import { parseIntegerFlag } from './flag-value.ts'
 
@@ -7,13 +7,6 @@ export interface FaultFlags {
   readonly faultSeed?: string
   readonly fault: readonly string[]
   readonly faultsExposed?: boolean
-}
-
-/** A node's fault injection settings, parsed from {@link FaultFlags}. */
-export interface FaultSettings {
-  readonly options: FaultOptions
-  /** Rules that apply from startup, one line each. */
-  readonly rules: readonly string[]
 }
 
 /** Adds the fault injection flags. @param isHidden hides them from the help */
@@ -34,21 +27,20 @@ export function addFaultFlags(command: Command, isHidden = false): Command {
 }
 
 /** Returns `undefined` if fault injection is disabled. @throws FlagValueError */
-export function parseFaultFlags({ faults, fault, faultSeed, faultsExposed }: FaultFlags): FaultSettings | undefined {
+export function parseFaultFlags({ faults, fault, faultSeed, faultsExposed }: FaultFlags): FaultOptions | undefined {
   if (!faults && fault.length === 0) return undefined
   const seed =
     faultSeed === undefined ? {} : { seed: parseIntegerFlag('--fault-seed', faultSeed, 0, Number.MAX_SAFE_INTEGER) }
-  return { options: { ...seed, exposed: faultsExposed ?? false }, rules: fault }
+  return { ...seed, exposed: faultsExposed ?? false, rules: fault }
 }
 
 /** Returns the flags that pass the same fault settings to another process. */
-export function toFaultArguments(settings: FaultSettings | undefined): string[] {
-  if (settings === undefined) return []
-  const { options, rules } = settings
+export function toFaultArguments(options: FaultOptions | undefined): string[] {
+  if (options === undefined) return []
   return [
     '--faults',
     ...(options.exposed ? ['--faults-exposed'] : []),
     ...(options.seed === undefined ? [] : ['--fault-seed', `${options.seed}`]),
-    ...rules.flatMap((rule) => ['--fault', rule]),
+    ...(options.rules ?? []).flatMap((rule) => ['--fault', String(rule)]),
   ]
 }

@@ -1,9 +1,10 @@
+import { PdHttpClient } from '@stratakv/client/pd-http'
 import { StrataError } from '@stratakv/core'
-import { PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { withErrorReporting } from './run-node.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
+import { formatTable } from './table-format.ts'
 
 interface KeyspaceFlags extends SecurityFlags {
   readonly pd: string
@@ -40,7 +41,7 @@ class ConfigEntryError extends StrataError {
 const stateCommands = [
   ['enable', 'ENABLED', 'Enable a disabled keyspace.'],
   ['disable', 'DISABLED', 'Reject new clients of a keyspace. Connected clients are not affected.'],
-  ['archive', 'ARCHIVED', 'Permanently retire a disabled keyspace, before its data is deleted.'],
+  ['archive', 'ARCHIVED', 'Archive a disabled keyspace. This cannot be undone, and does not delete its data.'],
   ['tombstone', 'TOMBSTONE', 'Mark an archived keyspace as deleted. Its name and ID are never reused.'],
 ] as const
 
@@ -136,14 +137,7 @@ export function formatKeyspaces(keyspaces: readonly KeyspaceResponse[]): string 
       .map(([key, value]) => `${key}=${value}`)
       .join(' '),
   ])
-  const table = [['ID', 'NAME', 'STATE', 'CREATED', 'CONFIG'], ...rows]
-  const widths = table[0]!.map((_, column) => Math.max(...table.map((row) => row[column]!.length)))
-  const formatRow = (row: readonly string[]) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column]!))
-      .join('  ')
-      .trimEnd()
-  return table.map((row) => `${formatRow(row)}\n`).join('')
+  return `${formatTable(['ID', 'NAME', 'STATE', 'CREATED', 'CONFIG'], rows).join('\n')}\n`
 }
 
 function keyspacePath(name: string, resource: 'config' | 'state'): string {

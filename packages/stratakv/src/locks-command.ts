@@ -1,12 +1,14 @@
+import { sendHttpRequest } from '@stratakv/client/pd-http'
 import { type StoreMeta, StrataError, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { type LocksReport, readToken, sendHttpRequest } from '@stratakv/server'
+import { readToken } from '@stratakv/server'
+import type { LocksReport } from '@stratakv/status-server/reports'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { formatLocks, type StoreLocks } from './locks-format.ts'
 import { withErrorReporting } from './run-node.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
 interface LocksFlags extends SecurityFlags {
   readonly pd: string

@@ -1,19 +1,12 @@
 import { physicalMs } from '@stratakv/core'
-import { expiredLocks, type LockReport, type LocksReport } from '@stratakv/server'
+import { expiredLocks, type LockReport, type LocksReport } from '@stratakv/status-server/reports'
+import { formatTable } from './table-format.ts'
 
 /** The locks of one store, or the error from fetching them. */
 export interface StoreLocks {
   readonly storeId: number
   readonly locks: LocksReport | Error
 }
-
-interface Row {
-  readonly key: string
-  readonly holder: string
-  readonly waiters: readonly string[]
-}
-
-const headerRow: Row = { key: 'KEY', holder: 'LOCKED BY', waiters: ['WAITING'] }
 
 /** Maximum displayed key length. Longer keys are truncated. */
 const maxKeyChars = 60
@@ -25,7 +18,7 @@ const maxKeyChars = 60
  */
 export function formatLocks(stores: readonly StoreLocks[], unixMs: number): string {
   const lines: string[] = []
-  const rows: Row[] = []
+  const rows: string[][] = []
   const deadlocks: LocksReport['deadlocks'][number][] = []
   const truncationNotes: string[] = []
   const expired = expiredLocks(stores.flatMap(({ locks }) => (locks instanceof Error ? [] : locks.locks)))
@@ -44,7 +37,7 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
     }
   }
   if (rows.length === 0) lines.push('No locks and no lock waits.')
-  else lines.push(...formatTable(rows), ...truncationNotes)
+  else lines.push(...formatTable(['KEY', 'LOCKED BY', 'WAITING'], rows), ...truncationNotes)
   for (const { time, chain } of deadlocks.sort((left, right) => (left.time < right.time ? -1 : 1))) {
     lines.push('', `deadlock at ${time}`)
     for (const { start_ts, waits_for_ts, key } of chain) {
@@ -56,7 +49,7 @@ export function formatLocks(stores: readonly StoreLocks[], unixMs: number): stri
 }
 
 /** One row for each key that is locked or waited for. */
-function toRows({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>, unixMs: number): Row[] {
+function toRows({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>, unixMs: number): string[][] {
   const rows = new Map<string, { holder: string; hasExpired: boolean; waiters: string[] }>()
   for (const lock of locks) rows.set(lock.key, { holder: lock.start_ts, hasExpired: expired.has(lock), waiters: [] })
   for (const { key, start_ts, waits_for_ts, waited_ms } of waits) {
@@ -68,19 +61,8 @@ function toRows({ locks, waits }: LocksReport, expired: ReadonlySet<LockReport>,
   return [...rows].map(([key, { holder, hasExpired, waiters }]) => {
     const ageMs = Math.max(0, unixMs - physicalMs(BigInt(holder)))
     const expiredSuffix = hasExpired ? ', expired' : ''
-    return { key: truncate(key), holder: `${holder}, started ${formatSeconds(ageMs)} ago${expiredSuffix}`, waiters }
+    return [truncate(key), `${holder}, started ${formatSeconds(ageMs)} ago${expiredSuffix}`, waiters.join('\n')]
   })
-}
-
-function formatTable(rows: readonly Row[]): string[] {
-  const all = [headerRow, ...rows]
-  const keyWidth = Math.max(...all.map(({ key }) => key.length))
-  const holderWidth = Math.max(...all.map(({ holder }) => holder.length))
-  return all.flatMap(({ key, holder, waiters }) =>
-    (waiters.length === 0 ? [''] : waiters).map((waiter, index) =>
-      `${(index === 0 ? key : '').padEnd(keyWidth)}  ${(index === 0 ? holder : '').padEnd(holderWidth)}  ${waiter}`.trimEnd(),
-    ),
-  )
 }
 
 function truncate(key: string): string {

@@ -1,15 +1,19 @@
+import {
+  checkKeys,
+  enforceKeyspaceBoundaries,
+  type KeyCheckResult,
+  MigrationController,
+  MigrationRejectedError,
+} from '@stratakv/api-migration'
 import { createClient } from '@stratakv/client'
+import { PdHttpClient } from '@stratakv/client/pd-http'
 import { noTelemetry, systemClock, systemRandom } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { PdClient } from '@stratakv/grpc/pd-client'
-import { PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
-import { ApiMigration, MigrationRejectedError } from './api-migration/api-migration.ts'
-import { enforceKeyspaceBoundaries } from './api-migration/boundary-rule.ts'
-import { checkKeys, type KeyCheckResult } from './api-migration/key-check.ts'
 import { defaultPdAddress, parseEndpoints, runInterruptibly } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { ProgressLine } from './progress-line.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
 interface MigrateFlags extends SecurityFlags {
   readonly pd: string
@@ -28,7 +32,7 @@ export function migrateCommand(): Command {
     .description(
       'Migrate the raw keys of a running cluster from API V1 to API V2. Both V1 and V2 clients are served until "commit". Safe to interrupt and rerun.',
     )
-    .option('--check', 'only check whether the cluster can be migrated, and list any blocking keys')
+    .option('--check', 'only check whether the cluster can be migrated, and list any blocking stores and keys')
     .action((flags: ApiV2Flags) => (flags.check ? runCheckOnly(flags) : startMigration(flags)))
   const commit = withConnectionFlags(new Command('commit'))
     .description('Stop serving API V1 clients and remove the old data. Irreversible.')
@@ -51,7 +55,7 @@ function withConnectionFlags(command: Command): Command {
 
 /** The context of one command invocation. */
 interface CommandContext {
-  readonly migration: ApiMigration
+  readonly migration: MigrationController
   readonly checkKeys: () => Promise<KeyCheckResult>
   readonly signal: AbortSignal
   readonly print: (text: string) => void
@@ -70,7 +74,7 @@ function withCluster(flags: MigrateFlags, run: (context: CommandContext) => Prom
       { requestSource: 'stratakv-migrate' },
     )
     const pdHttp = new PdHttpClient({ endpoints, security })
-    const migration = new ApiMigration({
+    const migration = new MigrationController({
       clock: deps.clock,
       records: placementDriver.records,
       placementDriver,
@@ -110,6 +114,7 @@ function runCheckOnly(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, print }) => {
     const { phase } = (await migration.readStatus()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
+    await migration.checkStores()
     print(summarizeKeyCheck(await checkKeys()))
   })
 }
@@ -118,6 +123,8 @@ function startMigration(flags: ApiV2Flags): Promise<void> {
   return withCluster(flags, async ({ migration, checkKeys, signal, print }) => {
     const { phase } = (await migration.readStatus()).state
     if (phase === 'committed' || phase === 'finished') return print('the cluster already uses API V2')
+    // The key check scans the whole cluster, so the quick check comes first.
+    await migration.checkStores()
     if (phase === 'none') print(summarizeKeyCheck(await checkKeys()))
     await migration.begin(signal)
     print('the cluster now serves both API V1 and API V2 clients')

@@ -1,10 +1,19 @@
 import { readFileSync } from 'node:fs'
-import { type CheckedConfig, ConfigFileError, type ConfigKeyName, checkConfig, readToml } from '@stratakv/server'
+import {
+  type CheckedConfig,
+  ConfigFileError,
+  type ConfigKeyName,
+  configSchema,
+  type Module,
+  readToml,
+} from '@stratakv/server'
 
 /** Configuration values, indexed by configuration key. A value of `undefined` is treated as unset. */
 export type ConfigValues = Readonly<Partial<Record<ConfigKeyName, string | readonly string[] | undefined>>>
 
 export interface ConfigSources {
+  /** The modules of the node, which determine its keys. */
+  readonly modules: readonly Module[]
   /** Command-specific defaults, which override the built-in defaults of the configuration keys. */
   readonly defaults?: ConfigValues
   /** The path of a TOML file; `-` is standard input. */
@@ -17,11 +26,13 @@ export interface ConfigSources {
  *
  * @throws ConfigFileError, ConfigValueError
  */
-export function nodeConfig({ defaults = {}, file, flags }: ConfigSources): CheckedConfig {
+export function nodeConfig({ modules, defaults = {}, file, flags }: ConfigSources): CheckedConfig {
+  const schema = configSchema(modules)
   const values = new Map<string, unknown>(Object.entries(defaults))
-  if (file !== undefined) for (const [key, value] of readToml(file, readConfigFile(file))) values.set(key, value)
+  if (file !== undefined)
+    for (const [key, value] of readToml(file, readConfigFile(file), schema)) values.set(key, value)
   for (const [key, value] of Object.entries(flags)) if (value !== undefined) values.set(key, value)
-  return checkConfig(values)
+  return schema.check(values)
 }
 
 const stdinFd = 0

@@ -1,18 +1,15 @@
-import {
-  type ConfigKeyName,
-  type Logger,
-  PlacementDriverMemberNode,
-  PlacementDriverNode,
-  type PlacementDriverNodeOptions,
-} from '@stratakv/server'
+import type { Dashboard } from '@stratakv/dashboard'
+import { type ConfigKeyName, PlacementDriverNode } from '@stratakv/server'
 import { Command } from 'commander'
 import { nodeConfig } from './node-flags.ts'
+import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
 import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys, withErrorReporting } from './run-node.ts'
 
 interface PdFlags {
   readonly config?: string
+  readonly plugin?: string[]
   readonly dataDir?: string
   readonly memory?: boolean
   readonly addr?: string
@@ -21,7 +18,7 @@ interface PdFlags {
   readonly logLevel?: string
 }
 
-const configKeyByFlag: Record<Exclude<keyof PdFlags, 'config' | 'memory' | 'join'>, ConfigKeyName> = {
+const configKeyByFlag: Record<Exclude<keyof PdFlags, 'config' | 'plugin' | 'memory' | 'join'>, ConfigKeyName> = {
   dataDir: 'storage.data-dir',
   addr: 'embedded-pd.addr',
   advertiseAddr: 'embedded-pd.advertise-addr',
@@ -42,6 +39,7 @@ export function pdCommand(): Command {
       'addresses of all PD members, including this one; pass the same list to every member',
     )
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
+    .addOption(pluginOption())
     .action(runPd)
     .addCommand(pdMembersCommand())
     .addCommand(pdStatusCommand())
@@ -54,55 +52,47 @@ function runPd(flags: PdFlags): Promise<void> {
       flags[flag as keyof typeof configKeyByFlag],
     ])
     const engine = flags.memory ? { 'storage.engine': 'memory' } : {}
+    const { parts, ...composition } = await loadPlugins(flags.plugin)
+    if (Object.keys(parts).length > 0)
+      throw new PluginError(flags.plugin!.join(', '), 'a standalone PD takes schedulers and modules, but no parts')
     const { config, unknownKeys } = nodeConfig({
+      modules: composition.modules,
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, 'embedded-pd.join': flags.join?.split(',') },
     })
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()
-    const options = {
-      directory: `${config['storage.data-dir']}/pd`,
-      config,
-      logger,
-      processMetrics: true,
-      profiling: true,
-    }
-    if (config['embedded-pd.join'].length > 0) {
-      await runMember(options, stopSignal)
-      return
-    }
+    const startup = new AbortController()
+    void stopSignal.then(() => startup.abort())
+    const directory = `${config['storage.data-dir']}/pd`
+    const options = { ...composition, directory, config, logger, signal: startup.signal, processMetrics: true }
     await using pd = await PlacementDriverNode.open(options)
-    const address = await pd.serve()
-    printBanner(
-      `\nStrataKV PD is ready (cluster ${pd.placementDriver.id})\n\n  placement driver   ${address}      stratakv server --pd-endpoints ${address}\n  dashboard          ${await pd.dashboardUrl()}\n\nPress Ctrl-C to stop.\n`,
-      logger,
-    )
-    logger.info(`${await stopSignal}: shutting down`)
+    try {
+      printBanner(formatBanner(pd, await pd.serve()), logger)
+    } catch (error) {
+      if (!startup.signal.aborted) throw error
+    }
+    const failure = pd.failed.then((error) => {
+      process.exitCode = 1
+      return error.message
+    })
+    logger.info(`${await Promise.race([stopSignal, failure])}: shutting down`)
   })
 }
 
-async function runMember(
-  options: PlacementDriverNodeOptions & { readonly logger: Logger },
-  stopSignal: Promise<string>,
-): Promise<void> {
-  const { logger } = options
-  await using member = await PlacementDriverMemberNode.open(options)
-  const abortController = new AbortController()
-  void stopSignal.then(() => abortController.abort())
-  try {
-    const clusterId = await member.ready(abortController.signal)
-    const endpoints = member.join.join(',')
-    printBanner(
-      `\nStrataKV PD member is ready (cluster ${clusterId})\n\n  member             ${member.address}\n  placement driver   stratakv server --pd-endpoints ${endpoints}\n  dashboard          ${await member.dashboardUrl(abortController.signal)}\n\nPress Ctrl-C to stop.\n`,
-      logger,
-    )
-  } catch (error) {
-    if (!abortController.signal.aborted) throw error
-  }
-  const failure = member.failed.then((error) => {
-    process.exitCode = 1
-    return error.message
-  })
-  logger.info(`${await Promise.race([stopSignal, failure])}: shutting down`)
+function formatBanner(pd: PlacementDriverNode, { address, clusterId }: { address: string; clusterId: bigint }): string {
+  const members = pd.config['embedded-pd.join'].join(',')
+  const addresses =
+    members === ''
+      ? `placement driver   ${address}      stratakv server --pd-endpoints ${address}`
+      : `member             ${address}\n  placement driver   stratakv server --pd-endpoints ${members}`
+  return `
+StrataKV PD ${members === '' ? '' : 'member '}is ready (cluster ${clusterId})
+
+  ${addresses}
+  dashboard          ${pd.module<Dashboard | undefined>('dashboard')?.url ?? 'off'}
+
+Press Ctrl-C to stop.
+`
 }

@@ -1,9 +1,10 @@
+import { PdHttpClient } from '@stratakv/client/pd-http'
 import { StrataError } from '@stratakv/core'
-import { PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { withErrorReporting } from './run-node.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
+import { formatTable } from './table-format.ts'
 
 interface MembersFlags extends SecurityFlags {
   readonly pd: string
@@ -114,15 +115,6 @@ function findMember(nameOrAddress: string, members: readonly MemberRow[]): Membe
 }
 
 function formatMembers(rows: readonly MemberRow[]): string {
-  const headerRow = { name: 'NAME', address: 'ADDRESS', state: 'STATE' }
-  const columns = ['name', 'address', 'state'] as const
-  const widths = columns.map((column) => Math.max(...[headerRow, ...rows].map((row) => row[column].length)))
-  return [headerRow, ...rows]
-    .map((row) =>
-      columns
-        .map((column, index) => row[column].padEnd(widths[index]!))
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n')
+  const cells = rows.map(({ name, address, state }) => [name, address, state])
+  return formatTable(['NAME', 'ADDRESS', 'STATE'], cells).join('\n')
 }

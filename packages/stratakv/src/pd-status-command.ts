@@ -1,9 +1,9 @@
+import { fetchClusterStatus, PdHttpClient } from '@stratakv/client/pd-http'
 import { sleep, systemClock } from '@stratakv/core'
-import { fetchClusterStatus, PdHttpClient } from '@stratakv/server'
 import { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from './backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
 import { withErrorReporting } from './run-node.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 import { formatStatus } from './status-format.ts'
 
 interface StatusFlags extends SecurityFlags {

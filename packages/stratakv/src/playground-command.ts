@@ -1,10 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { FaultOptions } from '@stratakv/fault-injection'
 import { Command } from 'commander'
-import { addFaultFlags, type FaultFlags, type FaultSettings, parseFaultFlags } from './fault-flags.ts'
+import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { FlagValueError, parseIntegerFlag } from './flag-value.ts'
 import { type ConfigValues, nodeConfig } from './node-flags.ts'
+import { standardModules } from './node-modules.ts'
 import { runCluster } from './run-cluster.ts'
 import { runNode, withErrorReporting } from './run-node.ts'
 
@@ -72,10 +74,12 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
     const runSingleNode = (storageConfig: ConfigValues, dataLocation: string) =>
       runNode({
         checkedConfig: nodeConfig({
+          modules: standardModules(),
           defaults: { 'log.level': 'warn' },
           file: flags.config,
           flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, 1), ...storageConfig },
         }),
+        composition: { parts: {}, schedulers: [], modules: standardModules() },
         dataLocation,
         faults,
       })
@@ -95,9 +99,10 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
  * Returns a function that runs a cluster. The data directories of its stores are subdirectories of the configured
  * `storage.data-dir`.
  */
-function createClusterRunner(flags: PlaygroundFlags, storeCount: number, faults: FaultSettings | undefined) {
+function createClusterRunner(flags: PlaygroundFlags, storeCount: number, faults: FaultOptions | undefined) {
   return (storageConfig: ConfigValues, dataLocation: string): Promise<void> => {
     const checkedConfig = nodeConfig({
+      modules: standardModules(),
       defaults: { 'log.level': 'warn', ...fastTickDefaults },
       file: flags.config,
       flags: { 'log.level': flags.logLevel, ...addressConfig(flags.basePort, storeCount), ...storageConfig },

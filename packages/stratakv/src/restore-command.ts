@@ -1,11 +1,11 @@
+import { type KeyspaceOptions, restoreCluster } from '@stratakv/admin'
 import { GiB, KiB } from '@stratakv/core'
 import { Command } from 'commander'
-import { defaultRestoreOptions, restoreBackup } from './backup/restore-backup.ts'
-import { createBackupDeps, formatBackupSummary } from './backup-command.ts'
+import { formatBackupSummary, showProgress } from './backup-command.ts'
 import { defaultPdAddress, parseCountFlag, parseEndpoints, parseSizeFlag, runInterruptibly } from './backup-flags.ts'
-import { connectCluster, type KeyspaceFlags, type SecurityFlags, toSecurityOptions } from './cluster-connection.ts'
+import { type SecurityFlags, toSecurityOptions } from './security-flags.ts'
 
-interface RestoreFlags extends SecurityFlags, KeyspaceFlags {
+interface RestoreFlags extends SecurityFlags, KeyspaceOptions {
   readonly pd: string
   readonly overwrite?: boolean
   readonly compare: boolean
@@ -34,7 +34,7 @@ export function restoreCommand(): Command {
     .option('--overwrite', 'allow a non-empty range: keys in the backup are overwritten, others are kept')
     .option('--no-compare', 'do not compare the cluster with the backup at the end')
     .option('--rate-limit <size>', 'bytes per second, such as 20MiB (default: no limit)')
-    .option('--concurrency <count>', `number of concurrent writes (default: ${defaultRestoreOptions.concurrency})`)
+    .option('--concurrency <count>', 'number of concurrent writes (default: 4)')
     .option('--journal <dir>', 'directory for the progress journal (default: the backup directory)')
     .option('--json', 'print the result as one JSON object')
     .action(runRestore)
@@ -42,25 +42,15 @@ export function restoreCommand(): Command {
 
 function runRestore(directory: string, flags: RestoreFlags): Promise<void> {
   return runInterruptibly(async (signal) => {
-    const deps = createBackupDeps()
-    await using connection = await connectCluster(deps, parseEndpoints(flags.pd), toSecurityOptions(flags), flags)
-    const manifest = await restoreBackup(
-      { ...deps, cluster: connection.cluster },
-      {
-        ...defaultRestoreOptions,
-        directory,
-        journalDirectory: flags.journal ?? directory,
-        overwrite: flags.overwrite ?? false,
-        compare: flags.compare,
-        ...(flags.rateLimit === undefined
-          ? {}
-          : { maxBytesPerSecond: parseSizeFlag('--rate-limit', flags.rateLimit, rateLimitRange) }),
-        ...(flags.concurrency === undefined
-          ? {}
-          : { concurrency: parseCountFlag('--concurrency', flags.concurrency, maxConcurrency) }),
-        signal,
-      },
-    )
-    process.stdout.write(formatBackupSummary('restored', directory, manifest, flags.json))
+    const { rateLimit, concurrency, keyspace, ttl, overwrite, compare } = flags
+    const cluster = { endpoints: parseEndpoints(flags.pd), security: toSecurityOptions(flags) }
+    const summary = await restoreCluster(cluster, directory, {
+      ...{ keyspace, ttl, overwrite, compare, signal },
+      journalDirectory: flags.journal,
+      maxBytesPerSecond: rateLimit === undefined ? undefined : parseSizeFlag('--rate-limit', rateLimit, rateLimitRange),
+      concurrency: concurrency === undefined ? undefined : parseCountFlag('--concurrency', concurrency, maxConcurrency),
+      onProgress: showProgress(),
+    })
+    process.stdout.write(formatBackupSummary('restored', directory, summary, flags.json))
   })
 }

@@ -1,12 +1,16 @@
 import { sleep, systemClock } from '@stratakv/core'
+import type { Dashboard } from '@stratakv/dashboard'
+import { type FaultOptions, faultInjection } from '@stratakv/fault-injection'
 import {
   type CheckedConfig,
   type Config,
+  configSchema,
   PlacementDriverNode,
   StorageNode,
   type StorageNodeOptions,
 } from '@stratakv/server'
-import { type FaultSettings, toFaultArguments } from './fault-flags.ts'
+import { toFaultArguments } from './fault-flags.ts'
+import { standardModules } from './node-modules.ts'
 import { ProgressLine } from './progress-line.ts'
 import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys } from './run-node.ts'
 import { StoreProcess } from './store-process.ts'
@@ -25,7 +29,7 @@ export interface RunClusterOptions {
   /** Runs each store in a separate process. */
   readonly useProcesses: boolean
   /** Fault injection settings for all stores (not PD). If undefined, fault injection is disabled. */
-  readonly faults: FaultSettings | undefined
+  readonly faults: FaultOptions | undefined
 }
 
 export interface ClusterStoreOptions {
@@ -60,9 +64,11 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   const progress = new ProgressLine(process.stderr, systemClock())
   // PD needs its own profiler only if the stores run in child processes. An in-process store already profiles this
   // whole process, including PD.
-  const profiling = options.useProcesses
-  await using pd = await PlacementDriverNode.open({ directory: options.pdDirectory, config, logger, profiling })
-  const pdAddress = await pd.serve()
+  const modules = standardModules().filter(({ name }) => options.useProcesses || name !== 'profiler')
+  const { keys } = configSchema(modules)
+  const pdConfig = Object.fromEntries(Object.entries(config).filter(([key]) => keys.has(key)))
+  await using pd = await PlacementDriverNode.open({ directory: options.pdDirectory, config: pdConfig, logger, modules })
+  const { address: pdAddress } = await pd.serve()
   const runningStores: RunningStore[] = []
   let isStopRequested = false
   void stopReason.then(() => {
@@ -81,13 +87,13 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
       runningStores.push(
         await (options.useProcesses
           ? startInChildProcess(storeConfig, options.faults)
-          : startInProcess({ config: storeConfig, logger, profiling: runningStores[0]?.node ?? true }, options.faults)),
+          : startInProcess({ config: storeConfig, logger }, runningStores[0]?.node, options.faults)),
       )
     }
     await waitForReplication(pd, options.stores.length, progress, () => isStopRequested)
     const bannerInfo = {
       pdAddress,
-      dashboard: await pd.dashboardUrl(),
+      dashboard: pd.module<Dashboard>('dashboard').url!,
       dataLocation: options.dataLocation,
       hasFaults: options.faults !== undefined,
     }
@@ -101,10 +107,18 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   logger.info('shut down cleanly')
 }
 
-async function startInProcess(options: StorageNodeOptions, faults: FaultSettings | undefined): Promise<RunningStore> {
-  const node = await StorageNode.open({ ...options, ...(faults && { faults: faults.options }) })
+/** @param firstNode the node that profiles this process, unless this is the first one */
+async function startInProcess(
+  options: StorageNodeOptions,
+  firstNode: StorageNode | undefined,
+  faults: FaultOptions | undefined,
+): Promise<RunningStore> {
+  const modules = [
+    ...(faults ? [faultInjection(faults)] : []),
+    ...standardModules(firstNode && { sharedWith: firstNode }),
+  ]
+  const node = await StorageNode.open({ ...options, modules })
   try {
-    if (faults !== undefined) node.faults.addAll(faults.rules)
     const { store, status: statusAddress } = await node.serve()
     return { address: store, statusAddress, processId: undefined, node, close: () => node.close() }
   } catch (error) {
@@ -113,7 +127,7 @@ async function startInProcess(options: StorageNodeOptions, faults: FaultSettings
   }
 }
 
-async function startInChildProcess(config: Config, faults: FaultSettings | undefined): Promise<RunningStore> {
+async function startInChildProcess(config: Config, faults: FaultOptions | undefined): Promise<RunningStore> {
   const child = await StoreProcess.start(config, toFaultArguments(faults))
   return {
     address: child.address,
@@ -136,7 +150,7 @@ async function waitForReplication(
 ): Promise<void> {
   const clock = systemClock()
   for (;;) {
-    const { regionCount, replicatedCount, voterCount } = placementDriver.replication()
+    const { regionCount, replicatedCount, voterCount } = placementDriver!.replication()
     const isReplicated = regionCount > 0 && replicatedCount === regionCount
     const text = `replicating to ${storeCount} stores: ${replicatedCount} of ${regionCount} regions have ${voterCount} replicas`
     progress.show(text, isReplicated)
@@ -161,7 +175,7 @@ function formatBanner(
   stores: readonly RunningStore[],
 ): string {
   const storeIdByAddress = new Map(
-    pd.placementDriver.storeRecords({ includeTombstones: false }).map(({ meta }) => [meta.address, meta.id]),
+    pd.placementDriver!.storeRecords({ includeTombstones: false }).map(({ meta }) => [meta.address, meta.id]),
   )
   const lines = stores.map(({ address, statusAddress, processId }) => {
     const prefix = `  ${`store ${storeIdByAddress.get(address)}`.padEnd(18)} ${address}`
@@ -171,7 +185,7 @@ function formatBanner(
     return details.length === 0 ? prefix : `${prefix}      ${details.join(', ')}`
   })
   return `
-StrataKV is ready (cluster ${pd.placementDriver.id}, ${stores.length} stores)
+StrataKV is ready (cluster ${pd.placementDriver!.id}, ${stores.length} stores)
 
   placement driver   ${pdAddress}      connect TiKV clients here
 ${lines.join('\n')}

@@ -1,24 +1,26 @@
-import { MiB, NoSpaceError, StrataError, systemClock } from '@stratakv/core'
+import { type Logger, MiB, NoSpaceError, StrataError, systemClock } from '@stratakv/core'
+import type { Dashboard } from '@stratakv/dashboard'
+import { type FaultOptions, type Faults, faultInjection } from '@stratakv/fault-injection'
 import {
   type CheckedConfig,
   type Config,
   DiskHangError,
   type Endpoints,
-  type Logger,
-  pinoLogger,
   StorageNode,
   type UnknownKey,
 } from '@stratakv/server'
-import type { FaultSettings } from './fault-flags.ts'
+import { pinoLogger } from '@stratakv/telemetry'
+import type { Plugin } from './node-modules.ts'
 
 export interface RunNodeOptions {
   readonly checkedConfig: CheckedConfig
+  readonly composition: Required<Plugin>
   /** The file that the configuration was loaded from. Online configuration changes are written back to this file. */
   readonly configFile?: string | undefined
   /** The data location shown in the startup banner, such as a directory or `in memory`. */
   readonly dataLocation: string
   /** If omitted, fault injection is disabled. */
-  readonly faults?: FaultSettings | undefined
+  readonly faults?: FaultOptions | undefined
 }
 
 /** The log goes to standard error by default. Standard output is reserved for machine-readable output. */
@@ -29,7 +31,13 @@ const stderrFd = 2
  *
  * @throws any startup or shutdown error, after closing the node
  */
-export async function runNode({ checkedConfig, configFile, dataLocation, faults }: RunNodeOptions): Promise<void> {
+export async function runNode({
+  checkedConfig,
+  composition,
+  configFile,
+  dataLocation,
+  faults,
+}: RunNodeOptions): Promise<void> {
   const { config, unknownKeys } = checkedConfig
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
@@ -39,13 +47,13 @@ export async function runNode({ checkedConfig, configFile, dataLocation, faults 
   let node: StorageNode
   try {
     node = await StorageNode.open({
+      ...composition,
+      modules: [...(faults ? [faultInjection(faults)] : []), ...composition.modules],
       config,
       logger,
       signal: abortController.signal,
       processMetrics: true,
-      profiling: true,
       ...(configFile === undefined ? {} : { configFile }),
-      ...(faults === undefined ? {} : { faults: faults.options }),
     })
   } catch (error) {
     if (!abortController.signal.aborted) throw error
@@ -54,10 +62,14 @@ export async function runNode({ checkedConfig, configFile, dataLocation, faults 
   }
   let reason: string
   try {
-    if (faults !== undefined) node.faults.addAll(faults.rules)
     const endpoints = await node.serve()
     printBanner(
-      formatBanner(node, endpoints, dataLocation, faults === undefined ? undefined : node.faults.seed),
+      formatBanner(
+        node,
+        endpoints,
+        dataLocation,
+        faults === undefined ? undefined : node.module<Faults>('faults').seed,
+      ),
       logger,
     )
     reason = await Promise.race([stopReason, waitForFatalError(node)])
@@ -162,7 +174,8 @@ function formatBanner(
   dataLocation: string,
   faultSeed: number | undefined,
 ): string {
-  const { pd, store, status, dashboard } = endpoints
+  const { pd, store, status } = endpoints
+  const dashboard = node.module<Dashboard | undefined>('dashboard')?.url
   const isTlsEnabled = node.config['security.cert-path'] !== ''
   const joinAddresses = node.config['embedded-pd.join']
   // List every PD member, so that a client can connect while one of them is down.

@@ -2,10 +2,12 @@ import type { ConfigKeyName } from '@stratakv/server'
 import { Command } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { nodeConfig } from './node-flags.ts'
+import { loadPlugins, pluginOption } from './node-modules.ts'
 import { runNode, withErrorReporting } from './run-node.ts'
 
 interface ServerFlags extends FaultFlags {
   readonly config?: string
+  readonly plugin?: string[]
   readonly dataDir?: string
   readonly memory?: boolean
   readonly addr?: string
@@ -22,7 +24,7 @@ interface ServerFlags extends FaultFlags {
 
 /** The configuration key that each flag sets. Flags override the configuration file. */
 const configKeyByFlag: Record<
-  Exclude<keyof ServerFlags, keyof FaultFlags | 'config' | 'memory' | 'pdEndpoints' | 'join'>,
+  Exclude<keyof ServerFlags, keyof FaultFlags | 'config' | 'plugin' | 'memory' | 'pdEndpoints' | 'join'>,
   ConfigKeyName
 > = {
   dataDir: 'storage.data-dir',
@@ -65,6 +67,7 @@ export function serverCommand(): Command {
     .option('-L, --log-level <level>', 'debug, info, warn, error or fatal (default: info)')
     .option('--log-format <format>', 'text or json (default: text)')
     .option('-f, --log-file <file>', 'write the log to this file (default: standard error)')
+    .addOption(pluginOption())
     .addHelpText(
       'after',
       '\nExamples:\n  stratakv server                      a node that keeps its data in ./stratakv-data\n  stratakv server --memory             a node for tests\n  stratakv server --addr 0.0.0.0:20160 --advertise-addr db1:20160 --pd-addr 0.0.0.0:2379 --advertise-pd-addr db1:2379\n  stratakv server --data-dir two --addr 127.0.0.1:20161 --status-addr 127.0.0.1:20181 --pd-endpoints 127.0.0.1:2379\n',
@@ -85,7 +88,9 @@ function runServer(flags: ServerFlags): Promise<void> {
       'pd.endpoints': flags.pdEndpoints?.split(','),
       'embedded-pd.join': flags.join?.split(','),
     }
+    const composition = await loadPlugins(flags.plugin)
     const checkedConfig = nodeConfig({
+      modules: composition.modules,
       file: flags.config,
       flags: { ...Object.fromEntries(flagValues), ...engine, ...pd },
     })
@@ -93,6 +98,6 @@ function runServer(flags: ServerFlags): Promise<void> {
     // standard input.
     const configFile = flags.config === '-' ? undefined : flags.config
     const dataLocation = flags.memory ? 'in memory' : checkedConfig.config['storage.data-dir']
-    await runNode({ checkedConfig, configFile, dataLocation, faults: parseFaultFlags(flags) })
+    await runNode({ checkedConfig, composition, configFile, dataLocation, faults: parseFaultFlags(flags) })
   })
 }

@@ -1,4 +1,5 @@
-import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/server'
+import type { ClusterStatus, SchedulerStatus, StoreStatus } from '@stratakv/client/pd-http'
+import { formatTable } from './table-format.ts'
 
 /**
  * Formats the cluster status as text for the terminal, ending in a newline. The layout stays stable as the values
@@ -61,18 +62,4 @@ function formatDuration(seconds: number): string {
   if (seconds < 60) return `${seconds}s`
   const minutes = Math.round(seconds / 60)
   return minutes < 60 ? `${minutes}m` : `${Math.floor(minutes / 60)}h${minutes % 60}m`
-}
-
-/** Columns whose heading begins with `>` are right-aligned. */
-function formatTable(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
-  const allRows = [headings.map((heading) => heading.replace(/^>/, '')), ...rows]
-  const widths = headings.map((_, column) => Math.max(...allRows.map((cells) => cells[column]!.length)))
-  return allRows.map((cells) =>
-    cells
-      .map((cell, column) =>
-        headings[column]!.startsWith('>') ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!),
-      )
-      .join('  ')
-      .trimEnd(),
-  )
 }

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { StrataError } from '@stratakv/core'
-import { type Config, formatConfigToml } from '@stratakv/server'
+import { type Config, configSchema } from '@stratakv/server'
+import { standardModules } from './node-modules.ts'
 
 /** The child process of a store exited before the store was ready. */
 class StoreProcessError extends StrataError {
@@ -37,7 +38,7 @@ export class StoreProcess {
       stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
       detached: true,
     })
-    child.stdin!.end(formatConfigToml(config))
+    child.stdin!.end(configSchema(standardModules()).toToml(config))
     const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
     return new Promise((resolve, reject) => {
       let banner = ''

@@ -2,6 +2,8 @@ import { spawnSync } from 'node:child_process'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { openLevelEngine } from '@stratakv/level-engine'
+import { StorageNode } from '@stratakv/server'
 import { simulatedClock } from '@stratakv/testkit'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ProgressLine } from '../src/progress-line.ts'
@@ -35,6 +37,19 @@ describe('stratakv doctor', { tags: 'long' }, () => {
     expect([status, stderr]).toEqual([0, ''])
     expect(stdout).toMatch(/format {4}3, last opened by \S+\n {2}cluster {3}\d+\n {2}store {5}1, 1 regions\n/)
     expect(stdout).toMatch(/\nhealthy\n$/)
+  })
+
+  it('does not call a directory healthy if it could not check a custom part', async () => {
+    const custom = join(directory, 'custom')
+    const node = await StorageNode.open({
+      dataDir: custom,
+      parts: { engine: (part) => openLevelEngine({ path: part.directory }) },
+    })
+    await node.close()
+    const { status, stdout } = doctor('--data-dir', custom)
+    expect(status).toBe(0)
+    expect(stdout).toMatch(/info: NOT_CHECKED .*\n {2}the data is in a custom engine/)
+    expect(stdout).toMatch(/\n0 errors, 0 warnings; not checked: \S+engine\n$/)
   })
 
   it('exits with 1 and advice for findings; --json reports the same; --repair fixes them', async () => {

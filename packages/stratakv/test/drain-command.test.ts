@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
+import type { PdRegion } from '@stratakv/client/pd-http'
 import type { RegionHeartbeat } from '@stratakv/core'
-import type { PdRegion } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import {
   region,
@@ -11,7 +11,7 @@ import {
   stats,
   storeMeta,
   wholeRange,
-} from '../../pd-scheduler/test/sample-driver.ts'
+} from '../../pd-server/test/sample-driver.ts'
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
 import { regionsAtRisk } from '../src/drain/quorum-check.ts'
 import { StoreDrainer } from '../src/drain/store-drainer.ts'

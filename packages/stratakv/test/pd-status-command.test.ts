@@ -1,7 +1,7 @@
-import { type ClusterStatus, fetchClusterStatus } from '@stratakv/server'
+import { type ClusterStatus, fetchClusterStatus } from '@stratakv/client/pd-http'
 import { describe, expect, it } from 'vitest'
-import { region, report, sampleDriver, stats, storeMeta, wholeRange } from '../../pd-scheduler/test/sample-driver.ts'
-import { estimateRemainingSeconds } from '../../server/src/pd-http/cluster-status.ts'
+import { estimateRemainingSeconds } from '../../client/src/pd-http/cluster-status.ts'
+import { region, report, sampleDriver, stats, storeMeta, wholeRange } from '../../pd-server/test/sample-driver.ts'
 import { inProcessPd } from '../../server/test/support/in-process-pd.ts'
 import { formatStatus } from '../src/status-format.ts'
 

@@ -176,7 +176,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'failure-for-unknown',
     summary: 'a write with an unknown outcome is reported to the client as failed',
-    file: 'server/src/service/error-mapping.ts',
+    file: 'tikv-service/src/error-mapping.ts',
     find: 'throw undeterminedStatus(error)',
     replacement: 'return errorResponses.command(error)',
     seedOptions: { features: ['register', 'disk-errors'], only: true, fault: 'sync fails after writing' },
@@ -192,7 +192,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'close-waits-for-quorum',
     summary: 'a store that is shutting down waits indefinitely for unreachable stores',
-    file: 'server/src/compose-node.ts',
+    file: 'server/src/store/open-store.ts',
     find: 'void raftStore.close().catch(() => {})',
     replacement: '',
     seedOptions: { features: ['ledger', 'restarts'], only: true, fault: 'store closed without quorum' },
@@ -209,7 +209,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'impatient-start',
     summary: 'a store exits if PD is unreachable at startup',
-    file: 'server/src/pd-connection.ts',
+    file: 'grpc/src/pd-connection.ts',
     find: 'if (!(error instanceof PdUnavailableError))',
     replacement: '',
     seedOptions: { features: ['restarts'], only: true, fault: 'store started without PD' },
@@ -277,7 +277,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'gc-overrules-application',
     summary: 'built-in GC ignores an application that requests a lower safe point',
-    file: 'pd-scheduler/src/gc-safe-points.ts',
+    file: 'pd-server/src/gc-safe-points.ts',
     find: 'caller !== builtInGcCaller && requested > 0n',
     replacement: 'false',
     seedOptions: { features: ['gc'], only: true },
@@ -285,7 +285,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'txn-during-migration',
     summary: 'a transaction commits during the migration to API V2, and is unreadable afterwards',
-    file: 'server/src/api-migration/effective-version.ts',
+    file: 'api-migration/src/effective-version.ts',
     find: 'if (!isTidbKey(key))',
     replacement: 'if (false)',
     seedOptions: { features: ['api-migration'], only: true },
@@ -293,7 +293,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'migration-skips-check',
     summary: 'a transaction that commits just before the migration to API V2 is unreadable afterwards',
-    file: 'server/src/api-migration/blockers.ts',
+    file: 'api-migration/src/blockers.ts',
     find: "=== 'blocker') keys.push(pair.key)",
     replacement: "=== 'blocker') continue",
     seedOptions: { features: ['api-migration'], only: true },
@@ -301,12 +301,10 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'raw-key-taken-for-tidb',
     summary: "the migration to API V2 leaves behind raw keys that resemble TiDB's",
-    file: 'api-v2/src/migration/v1-key.ts',
+    file: 'api-migration/src/v1-key.ts',
     find: 'isTidbKey(decodeBytes(key).key)',
     replacement: 'key[0] === 0x6d || key[0] === 0x74',
-    extraChanges: [
-      { file: 'server/src/api-migration/blockers.ts', find: "kind === 'tidb' &&", replacement: 'false &&' },
-    ],
+    extraChanges: [{ file: 'api-migration/src/blockers.ts', find: "kind === 'tidb' &&", replacement: 'false &&' }],
     seedOptions: { features: ['api-migration'], only: true },
   },
   {
@@ -320,12 +318,12 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'unvalidated-pd-record',
     summary: 'PD replicates a record that its members cannot apply or load',
-    file: 'pd-scheduler/src/member/member-node.ts',
+    file: 'pd-server/src/member/member-node.ts',
     find: 'validateChanges(changes)',
     replacement: '',
     extraChanges: [
       {
-        file: 'pd-scheduler/src/member/membership-changes.ts',
+        file: 'pd-server/src/member/membership-changes.ts',
         find: "checkArgument('member', info, isMemberInfo)",
         replacement: '',
       },
@@ -335,7 +333,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'two-pd-clusters',
     summary: 'a standalone PD node assumes that unresponsive members have no data',
-    file: 'pd-scheduler/src/member/group-discovery.ts',
+    file: 'pd-server/src/member/group-discovery.ts',
     find: 'if (unresponsive.length > 0)',
     replacement: 'if (unresponsive.length > 0 && ownClusterId === undefined)',
     seedOptions: { features: ['pd-formation'], only: true },
@@ -359,7 +357,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'startup-gives-up-on-pd',
     summary: 'only the first PD call of a starting store is retried without limit',
-    file: 'server/src/pd-connection.ts',
+    file: 'grpc/src/pd-connection.ts',
     find: 'startup === undefined || startup.isCancelled()',
     replacement: 'true',
     seedOptions: { features: ['pd-pause-at-startup'], only: true },
@@ -367,7 +365,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: 'deposed-timestamps',
     summary: 'a PD member allocates timestamps after its lease has expired, although another member may be the leader',
-    file: 'pd-scheduler/src/member/member-node.ts',
+    file: 'pd-server/src/member/member-node.ts',
     find: 'return this.activeLeaderTerm === term && this.#lease.isValid(term)',
     replacement: 'return this.activeLeaderTerm === term',
     seedOptions: { features: ['pd-faults'], only: true, fault: 'PD member paused and isolated with clients' },

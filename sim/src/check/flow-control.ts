@@ -9,7 +9,7 @@ import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 export async function findFlowControlProblem({ clock, machines }: SimulatedCluster): Promise<string | undefined> {
   await clock.advance(1000)
   for (const { host, running } of machines) {
-    const controller = running?.node.flowControl?.controller
+    const controller = running?.node.store.flowController
     if (running === undefined || controller === undefined) continue
     const writtenBytes = running.node.storage.writtenBytes()
     if (controller.writtenBytes !== writtenBytes) {

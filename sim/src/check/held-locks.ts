@@ -57,7 +57,7 @@ async function findResurrectedLock(cluster: SimulatedCluster, holder: TikvClient
   await clock.advance(200)
   const storeWithLock = () =>
     machines.find(({ running }) =>
-      running?.node.lockManager.table.locks().some(({ lock }) => lock.startTs === txn.startTs),
+      running?.node.store.lockTable.locks().some(({ lock }) => lock.startTs === txn.startTs),
     )
   // The rollback may still be retrying in the background.
   await waitUntil(cluster, () => storeWithLock() === undefined)

@@ -7,7 +7,7 @@ import {
   type StoreId,
   toHex,
 } from '@stratakv/core'
-import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { dataEndKey, dataKey } from '@stratakv/raftstore'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
 import type { StoreProcess } from '../world/simulated-store.ts'
@@ -26,7 +26,7 @@ export async function findReplicaMismatch(cluster: SimulatedCluster): Promise<st
     let firstDump: string | undefined
     for (const { storeId } of region.peers) {
       const running = cluster.machineOf(storeId)?.running
-      const localRegion = running?.node.regions.find(({ id }) => id === region.id)
+      const localRegion = running?.node.store.regions.find(({ id }) => id === region.id)
       if (running === undefined || localRegion === undefined) return `region ${region.id} is not on store ${storeId}`
       if (localRegion.epoch.version !== region.epoch.version)
         return `region ${region.id} has a different range on store ${storeId}`
@@ -51,11 +51,11 @@ async function findStaleData(
   { node, engine }: StoreProcess,
   pd: EmbeddedPlacementDriver,
 ): Promise<string | undefined> {
-  for (const { id } of node.regions) {
+  for (const { id } of node.store.regions) {
     const peers = pd.regions.byId(id)?.region.peers ?? []
     if (!peers.some((peer) => peer.storeId === storeId)) return `region ${id} is still on store ${storeId}`
   }
-  const ranges = node.regions.map(({ startKey, endKey }) => [dataKey(startKey), dataEndKey(endKey)] as const)
+  const ranges = node.store.regions.map(({ startKey, endKey }) => [dataKey(startKey), dataEndKey(endKey)] as const)
   for (const cf of dataColumnFamilies) {
     const cursor = engine.iterate(cf, { lowerBound: dataKey(emptyBytes), upperBound: dataEndKey(emptyBytes) })
     for (let found = await cursor.seekToFirst(); found; found = await cursor.next()) {

@@ -1,6 +1,6 @@
-import { toV2Key } from '@stratakv/api-v2'
 import { randomBelow } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
+import { toV2Key } from '../../../packages/api-migration/src/v1-key.ts'
 import { pick } from '../pick.ts'
 import { ApiMigrationWorkload } from '../workload/api-migration.ts'
 import type { Feature } from './feature.ts'
@@ -24,9 +24,9 @@ export const apiMigrationFeature: Feature = {
     return {
       cluster: {
         limits: {
-          'api-v2/src/migration/migration-steps.ts#minV1IdleSeconds': 1,
-          'server/src/api-migration/migration-runner.ts#idlePollIntervalMs': 200,
-          'server/src/api-migration/migration-runner.ts#reportIntervalMs': 200,
+          'api-migration/src/migration-steps.ts#minV1IdleSeconds': 1,
+          'api-migration/src/migration-runner.ts#idlePollIntervalMs': 200,
+          'api-migration/src/migration-runner.ts#reportIntervalMs': 200,
         },
       },
       workloads: [workload],

@@ -1,13 +1,13 @@
 import { randomBelow, type SeededRandom } from '@stratakv/core'
-import type { Config } from '@stratakv/server'
-import { randomizeLimits, tinyConfig, tinyLogEngineOptions } from '../limits.ts'
+import type { ConfigInput } from '@stratakv/server'
+import { randomizeLimits, tinyConfig, tinyRaftLogOptions } from '../limits.ts'
 import { pick } from '../pick.ts'
 import type { Feature } from './feature.ts'
 
 function createConfigFeature(
   name: string,
   probability: number,
-  config: (random: SeededRandom) => Partial<Config>,
+  config: (random: SeededRandom) => ConfigInput,
 ): Feature {
   return { name, kind: 'setup', probability, create: (random) => ({ cluster: { config: config(random) } }) }
 }
@@ -59,8 +59,8 @@ export const configurationFeatures: readonly Feature[] = [
       }
       return {
         cluster: {
-          uncheckedConfig: drawAll(tinyConfig),
-          logEngine: drawAll(tinyLogEngineOptions),
+          tinyConfig: drawAll(tinyConfig),
+          raftLog: drawAll(tinyRaftLogOptions),
           limits: randomizeLimits(drawValue),
         },
       }
@@ -72,6 +72,6 @@ export const configurationFeatures: readonly Feature[] = [
     name: 'no-record-cache',
     kind: 'setup',
     probability: 0.3,
-    create: () => ({ cluster: { limits: { 'server/src/memory-budgets.ts#maxRecordCacheBudgetBytes': 0 } } }),
+    create: () => ({ cluster: { limits: { 'server/src/config/memory-budgets.ts#maxRecordCacheBudgetBytes': 0 } } }),
   },
 ]

@@ -21,7 +21,7 @@ export const diskSpaceFeature: Feature = {
       const { machines, clock } = context.cluster
       for (const { disk } of machines) disk.behavior.availableBytes = 0
       await clock.advance(1100)
-      if (!machines.every(({ running }) => running?.node.diskSpace?.availableBytes === 0)) return
+      if (!machines.every(({ running }) => running?.node.store.diskSpace.availableBytes === 0)) return
       let isAccepted = false
       void writeTestKey(context).then(() => {
         isAccepted = true

@@ -89,7 +89,7 @@ export const gcFeature: Feature = {
         // 110 s in production, 3.5 s here.
         maxWallOffsetMs: 100,
         limits: {
-          'server/src/gc/gc-coordinator.ts#safePointCacheIntervalMs': 2000,
+          'storage/src/gc-coordinator.ts#safePointCacheIntervalMs': 2000,
           'storage/src/gc/gc-worker.ts#maxSafePointAgeMs': 1500,
           'storage/src/gc/gc-worker.ts#pollIntervalMs': 1600,
         },

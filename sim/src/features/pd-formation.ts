@@ -1,5 +1,5 @@
 import { type ClusterId, randomBelow } from '@stratakv/core'
-import { JoinListError } from '@stratakv/pd-scheduler'
+import { JoinListError } from '@stratakv/pd-server'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 

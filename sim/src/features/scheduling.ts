@@ -1,5 +1,5 @@
 import { emptyBytes, equalBytes, type Region, type RegionWithLeader, randomBelow, type StoreId } from '@stratakv/core'
-import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import { pick } from '../pick.ts'
 import type { Feature, FeatureContext } from './feature.ts'
 

@@ -1,7 +1,10 @@
 import { createClient, type TikvClient } from '@stratakv/client'
 import { concatBytes, fromHex, randomBelow, type SeededRandom, toHex } from '@stratakv/core'
 import { encodeBytes } from '@stratakv/wasm'
-import { ApiMigration, MigrationRejectedError } from '../../../packages/stratakv/src/api-migration/api-migration.ts'
+import {
+  MigrationController,
+  MigrationRejectedError,
+} from '../../../packages/api-migration/src/control/migration-controller.ts'
 import { pick } from '../pick.ts'
 import { clientOptionsOf, simulatedKeyspace } from '../world/region-keys.ts'
 import type { SimulatedCluster } from '../world/simulated-cluster.ts'
@@ -51,7 +54,7 @@ export class ApiMigrationWorkload implements Workload {
   #rollbacksLeft: number
   #txnCount = 0
   #v2!: TikvClient
-  #migration!: ApiMigration
+  #migration!: MigrationController
 
   constructor(random: SeededRandom) {
     this.#racesWithStart = randomBelow(random, 4) === 0
@@ -61,7 +64,7 @@ export class ApiMigrationWorkload implements Workload {
   connect(cluster: SimulatedCluster): void {
     this.#v2 = createClient(cluster.addClient().deps, clientOptionsOf('V2'))
     const { clock, placementDriver } = cluster.addClient().deps
-    this.#migration = new ApiMigration({
+    this.#migration = new MigrationController({
       ...{ clock, placementDriver, records: placementDriver.records, onProgress() {} },
       // The real implementation adds a region label rule through PD's HTTP API, which the simulator lacks. Loading the
       // keyspace makes PD add the same rule.

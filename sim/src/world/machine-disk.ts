@@ -63,7 +63,7 @@ export class MachineDisk {
   constructor(globalClock: Clock, random: SeededRandom) {
     this.#globalClock = globalClock
     this.#random = random
-    this.#disk = createMemoryDisk({ random: random.fork('disk') })
+    this.#disk = createMemoryDisk({ random: random.fork('disk') }, { durable: true })
   }
 
   /**

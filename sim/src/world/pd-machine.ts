@@ -2,10 +2,10 @@ import { type Clock, noTelemetry, type SeededRandom } from '@stratakv/core'
 import {
   type EmbeddedPlacementDriver,
   openPlacementDriver,
-  type PlacementConfig,
+  type PdConfig,
   PlacementDriverMember,
-} from '@stratakv/pd-scheduler'
-import { memberServices, pdServices } from '@stratakv/pd-scheduler/service'
+} from '@stratakv/pd-server'
+import { memberServices, pdServices } from '@stratakv/pd-server/service'
 import { openRaftEngine } from '@stratakv/raft-engine'
 import { MachineDisk } from './machine-disk.ts'
 import type { Host } from './network.ts'
@@ -16,7 +16,7 @@ export interface PdMachineDeps {
   readonly globalClock: Clock
   readonly random: SeededRandom
   readonly servers: SimulatedServers
-  readonly placement: Partial<PlacementConfig>
+  readonly placement: Partial<PdConfig>
 }
 
 export interface PdMachineOptions {

@@ -2,14 +2,15 @@ import { type ClientDeps, createClient, type TikvClient } from '@stratakv/client
 import {
   type ApiVersionName,
   type Checksum,
+  type Logger,
   noTelemetry,
   randomFraction,
   type SeededRandom,
   type StoreId,
 } from '@stratakv/core'
 import type { PdClient } from '@stratakv/grpc/pd-client'
-import type { EmbeddedPlacementDriver, PlacementConfig } from '@stratakv/pd-scheduler'
-import { type Config, completeConfig, type Logger } from '@stratakv/server'
+import type { EmbeddedPlacementDriver, PdConfig } from '@stratakv/pd-server'
+import type { ConfigInput } from '@stratakv/server'
 import { type SimulatedClock, simulatedClock } from '@stratakv/testkit'
 import { createChecksum, createKernels } from '@stratakv/wasm'
 import { TimestampChecker } from '../check/timestamps.ts'
@@ -27,10 +28,10 @@ export interface SimulatedClusterOptions extends StoreTuning {
   readonly storeCount: number
   /** Number of PD members. With 1, PD is standalone and does not use Raft. */
   readonly pdCount: number
-  readonly config: Partial<Config>
-  /** Overrides `config` without validation. */
-  readonly uncheckedConfig?: Partial<Config>
-  readonly placement: Partial<PlacementConfig>
+  readonly config: ConfigInput
+  /** Overrides `config`, regardless of the order of the features. */
+  readonly tinyConfig?: ConfigInput
+  readonly placement: Partial<PdConfig>
   /** Maximum clock drift of a machine: 0.01 is one percent. */
   readonly maxDrift: number
   /** Maximum offset of a machine's wall clock. Default: 5 s. */
@@ -86,7 +87,7 @@ export class SimulatedCluster {
     )
     this.pdMachines = this.#createPdMachines()
     this.#pdEndpoints = this.pdMachines.map(({ host }) => pdAddressOf(host))
-    const config = { ...completeConfig(options.config), ...options.uncheckedConfig }
+    const config = { ...options.config, ...options.tinyConfig }
     const deps = { ...this, globalClock: this.clock, logger: options.logger, config, pdEndpoints: this.#pdEndpoints }
     this.machines = Array.from({ length: options.storeCount }, (_, index) => {
       const storeRandom = random.fork(`store ${index + 1}`)

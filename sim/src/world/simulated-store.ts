@@ -1,25 +1,17 @@
+import { apiMigration } from '@stratakv/api-migration'
 import {
   type Checksum,
   type Clock,
-  type ClusterId,
   type KvEngine,
-  type Rpc,
+  type Logger,
   randomFraction,
   type SeededRandom,
   type StoreId,
   sleep,
 } from '@stratakv/core'
-import { type PdClient, PdUnavailableError } from '@stratakv/grpc/pd-client'
+import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 import { openRaftEngine, type RaftEngineOptions } from '@stratakv/raft-engine'
-import {
-  awaitPlacementDriver,
-  type ComposedNode,
-  type Config,
-  composeNode,
-  type Logger,
-  PdConnection,
-  storeMethods,
-} from '@stratakv/server'
+import { type ConfigInput, cdc, gc, type Parts, resolvedTs, StorageNode } from '@stratakv/server'
 import { pick } from '../pick.ts'
 import { openLoggedEngine } from './logged-engine.ts'
 import { healthyDisk, MachineDisk } from './machine-disk.ts'
@@ -40,8 +32,10 @@ const restartDelayMs = 3000
 const shutdownSlackMs = 1000
 const shutdownSyncCount = 20
 
+const smallLog = { targetFileSize: 64 * 1024, purgeThreshold: 1024 * 1024, enableLogRecycle: true }
+
 export interface StoreTuning {
-  readonly logEngine?: Partial<RaftEngineOptions>
+  readonly raftLog?: Partial<RaftEngineOptions>
   /**
    * If set, each Raft poll round is deferred by a random delay of up to this many milliseconds. Default: poll rounds
    * run in a microtask.
@@ -57,15 +51,15 @@ export interface StoreMachineDeps {
   readonly transports: SimulatedTransports
   readonly checksum: Checksum
   readonly logger: Logger
-  readonly config: Config
+  readonly config: ConfigInput
   readonly pdEndpoints: readonly string[]
 }
 
 /** The components of a running store process. */
 export interface StoreProcess {
-  readonly node: ComposedNode
+  readonly node: StorageNode
+  /** Unlike `node.store.engine`, it bypasses the record cache. */
   readonly engine: KvEngine
-  readonly stopServing: () => void
 }
 
 /** One store machine: a persistent disk, a slightly inaccurate clock, and a store process that can be restarted. */
@@ -77,8 +71,6 @@ export class StoreMachine {
   #clock: ProcessClock
   #running: StoreProcess | undefined
   #startCount = 0
-  /** The cluster ID, kept across restarts. A real node persists it in the marker file of its data directory. */
-  #clusterId: ClusterId | undefined
   #isClosing = false
   /** Terminates the process if its store has failed but it has not exited yet. */
   #exitIfFailed = () => {}
@@ -114,90 +106,90 @@ export class StoreMachine {
   }
 
   async #open(clock: ProcessClock): Promise<void> {
-    const { servers, logger } = this.#deps
-    const random = this.#deps.random.fork(`start ${++this.#startCount}`)
-    const rpc = servers.createClient(this.host, clock)
-    this.#cleanups.push(() => void rpc.close())
-    const deps = { rpc, clock, random, logger }
-    const endpoints = [...this.#deps.pdEndpoints]
+    const { config, pdEndpoints } = this.#deps
+    let engine!: KvEngine
     try {
-      this.#clusterId = await awaitPlacementDriver(deps, endpoints, undefined, this.#clusterId)
-      const connection = new PdConnection(deps, { endpoints, clusterId: this.#clusterId })
-      this.#cleanups.push(() => connection.client.close())
-      await connection.withStartupRetries(() => this.#compose(clock, random, rpc, connection.client))
+      const node = await StorageNode.open({
+        dataDir: '/data',
+        config: { ...config, 'server.addr': this.address, 'pd.endpoints': pdEndpoints },
+        // The default module `drain-watcher` is left out, because it calls PD over real HTTP.
+        modules: [apiMigration(), resolvedTs(), cdc(), gc()],
+        logger: this.#createLogger(),
+        parts: {
+          ...this.#createParts(clock),
+          engine: async ({ fileSystem, directory }) => {
+            const readDelay = () => this.disk.readDelay(clock)
+            const compaction = new SimulatedCompaction(this.disk, clock)
+            engine = await openLoggedEngine({ ...this.#deps, fileSystem, readDelay, compaction }, directory)
+            return engine
+          },
+        },
+      })
+      void node.failed.then(async (error) => {
+        // A failed store keeps responding until it exits, and those responses must be correct.
+        if (!clock.isKilled) this.#exitIfFailed = () => this.#onFailure(clock, error)
+        await sleep(clock, pick(this.#deps.random, exitDelaysMs))
+        this.#onFailure(clock, error)
+      })
+      await node.serve()
+      if (!clock.isKilled) this.#running = { node, engine }
     } catch (error) {
       // Omit `cause`: an error that was caused by an injected fault is tolerated, but this timeout must be reported.
       throw error instanceof PdUnavailableError ? new Error(`a store timed out waiting for PD: ${error}`) : error
     }
   }
 
-  async #compose(clock: ProcessClock, random: SeededRandom, rpc: Rpc, placementDriver: PdClient): Promise<void> {
-    const { servers, transports, checksum, logger, config } = this.#deps
-    const fileSystem = this.disk.createFileSystem(clock)
-    const engine = await openLoggedEngine(
-      {
-        fileSystem,
-        checksum,
-        readDelay: () => this.disk.readDelay(clock),
-        compaction: new SimulatedCompaction(this.disk, clock),
-      },
-      '/db',
-    )
-    const logEngine = await openRaftEngine(
-      { fileSystem, clock },
-      {
-        directory: '/raft',
-        targetFileSize: 64 * 1024,
-        purgeThreshold: 1024 * 1024,
-        enableLogRecycle: true,
-        ...this.#deps.tuning.logEngine,
-      },
-    )
-    const { maxPollDelayMs } = this.#deps.tuning
-    const node = await composeNode(
-      {
-        engine,
-        logEngine,
-        diskSpace: async () => ({
-          capacityBytes: healthyDisk.availableBytes,
-          availableBytes: this.disk.behavior.availableBytes,
-        }),
-        ...(maxPollDelayMs !== undefined && {
-          schedule: (poll: () => void) => void clock.after(randomFraction(random) * maxPollDelayMs, poll),
-        }),
-        transport: ({ storeId }) => {
-          this.storeId = storeId
-          const transport = transports.connect(storeId, this.host, clock)
-          this.#cleanups.push(() => void transport.close())
-          return transport
-        },
-        rpc,
-        snapshots: { fileSystem, directory: '/snap' },
-        records: placementDriver.records,
-        placementDriver,
-        clock,
-        random,
-        checksum,
-        logger,
-      },
-      { ...config, 'server.advertise-addr': this.address, 'server.addr': this.address },
-    )
-    if (clock.isKilled) return
-    void node.failed.then(async (error) => {
-      // A failed store keeps responding until it exits, and those responses must be correct.
-      if (!clock.isKilled) this.#exitIfFailed = () => this.#onFailure(clock, error)
-      await sleep(clock, pick(this.#deps.random, exitDelaysMs))
-      this.#onFailure(clock, error)
-    })
-    const onUnexpectedError = (path: string, error: unknown) => {
-      this.failures.push(new Error(`${path} failed unexpectedly`, { cause: error }))
+  #createParts(clock: ProcessClock): Parts {
+    const { servers, transports, checksum, tuning } = this.#deps
+    const { host, address, disk } = this
+    const random = this.#deps.random.fork(`start ${++this.#startCount}`)
+    const fileSystem = disk.createFileSystem(clock)
+    /** Opens a connection that breaks when the process is killed. A process that is already dead gets no further. */
+    const connect = async <T extends { close(): unknown }>(open: () => T): Promise<T> => {
+      if (clock.isKilled) return new Promise(() => {})
+      const connection = open()
+      this.#cleanups.push(() => void connection.close())
+      return connection
     }
-    const serverProcess = { host: this.host, process: clock }
-    const stopServing = servers.serve(this.address, serverProcess, storeMethods(node, onUnexpectedError))
-    this.#cleanups.push(stopServing)
-    await node.registerStore({ address: this.address, statusAddress: '' })
-    if (clock.isKilled) return
-    this.#running = { node, engine, stopServing }
+    return {
+      clock: () => clock,
+      random: () => random,
+      checksum: () => checksum,
+      fileSystem: () => fileSystem,
+      rpc: () => connect(() => servers.createClient(host, clock)),
+      transport: ({ storeId }) => {
+        this.storeId = storeId
+        return connect(() => transports.connect(storeId, host, clock))
+      },
+      async listener({ methods, defer }) {
+        const server = await connect(() => ({ close: servers.serve(address, { host, process: clock }, methods) }))
+        defer(server.close)
+        return { address }
+      },
+      raftLog: ({ directory }) => openRaftEngine({ fileSystem, clock }, { directory, ...smallLog, ...tuning.raftLog }),
+      diskSpace: () => async () => ({
+        capacityBytes: healthyDisk.availableBytes,
+        availableBytes: disk.behavior.availableBytes,
+      }),
+      eventLoop: () => ({
+        schedule(poll) {
+          if (tuning.maxPollDelayMs === undefined) queueMicrotask(poll)
+          else clock.after(randomFraction(random) * tuning.maxPollDelayMs, poll)
+        },
+      }),
+    }
+  }
+
+  /** Creates a logger that records a failure for each error that a request handler did not map to a response. */
+  #createLogger(): Logger {
+    const { logger } = this.#deps
+    return {
+      ...logger,
+      error: (message, fields) => {
+        if (message.endsWith(' failed unexpectedly')) this.failures.push(new Error(`${message}: ${fields?.error}`))
+        logger.error(message, fields)
+      },
+    }
   }
 
   get address(): string {
@@ -213,18 +205,16 @@ export class StoreMachine {
   }
 
   /**
-   * Shuts the process down gracefully, as on SIGTERM, in the same order as `StorageNode`. Regardless of the state of
-   * other nodes, shutdown must not take much longer than `server.graceful-shutdown-timeout`.
+   * Shuts the process down gracefully, as on SIGTERM. Regardless of the state of other nodes, shutdown must not take
+   * much longer than `server.graceful-shutdown-timeout`.
    */
   async close(): Promise<void> {
     const clock = this.#clock
     const running = this.#running
     if (clock.isKilled || running === undefined || this.#isClosing) return
     this.#isClosing = true
-    void this.#checkShutdownDeadline(clock)
+    void this.#checkShutdownDeadline(clock, running.node.config['server.graceful-shutdown-timeout'])
     try {
-      await running.node.drain()
-      running.stopServing()
       await running.node.close()
     } catch (error) {
       this.failures.push(error as Error)
@@ -232,8 +222,7 @@ export class StoreMachine {
     if (clock === this.#clock) this.#kill()
   }
 
-  async #checkShutdownDeadline(clock: ProcessClock): Promise<void> {
-    const timeoutMs = this.#deps.config['server.graceful-shutdown-timeout']
+  async #checkShutdownDeadline(clock: ProcessClock, timeoutMs: number): Promise<void> {
     let waitedMs = 0
     // Wait in short steps, so that time spent paused is not counted, and so that the deadline is recomputed if the
     // disk becomes slow.

@@ -86,20 +86,27 @@ async function plantSlowdown({ pd, stores }) {
 async function waitForBar(page, chart, { fromMs, toMs }) {
   for (;;) {
     await page.reload()
-    await chart.locator('rect title').first().waitFor({ state: 'attached' })
-    const bars = await chart.locator('rect:has(title)').evaluateAll((all) =>
-      all.map((bar) => {
-        const { left, width, top, height } = bar.getBoundingClientRect()
-        const busy = Number(/utilization ([\d.]+)%/.exec(bar.textContent)?.[1] ?? 0)
-        return { x: left + width / 2, y: top + height / 2, busy }
-      }),
-    )
-    const worst = bars.reduce((best, bar) => (bar.busy > best.busy ? bar : best))
+    await chart.waitFor()
+    const worst = await findBusiestBar(page, chart)
     if (worst.busy > 60) return worst
     if (Date.now() > toMs + 30_000) throw new Error(`the slow time since ${new Date(fromMs)} cannot be seen`)
     // The next profile comes at the next full ten seconds.
     await page.waitForTimeout(2000)
   }
+}
+
+/** The bars are on a canvas, so this moves the mouse along the chart and reads the tooltips. */
+async function findBusiestBar(page, chart) {
+  const { x: left, y: top, width, height } = await chart.boundingBox()
+  const y = top + height / 2
+  const samples = []
+  for (let x = left + 2; x < left + width; x += 6) {
+    await page.mouse.move(x, y)
+    samples.push({ x, y, busy: Number(/utilization ([\d.]+)%/.exec(await chart.getAttribute('title'))?.[1] ?? 0) })
+  }
+  const highest = Math.max(...samples.map(({ busy }) => busy))
+  const worst = samples.filter(({ busy }) => busy === highest)
+  return worst[Math.floor(worst.length / 2)]
 }
 
 /** From the list to the flame graph, to a comparison, to a saved file. */

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from '../../src/cluster-status.ts'
+import type { ClusterStatus } from '@stratakv/client/cluster-status'
 import { usePolled } from './polled.ts'
 
 /** Polls the cluster status from PD. */

@@ -1,5 +1,5 @@
-import { useEffect, useRef } from 'preact/hooks'
-import UPlot from 'uplot'
+import uPlot from 'uplot'
+import { axisStyle, cssColor, Plot, type PlotOptions, zeroBasedScale } from '../charts/plot.tsx'
 import { formatTime } from '../ui/time-format.ts'
 
 interface StepChartProps {
@@ -13,7 +13,6 @@ interface StepChartProps {
   readonly formatValue: (value: number) => string
 }
 
-const heightPx = 150
 const axisWidthPx = 76
 /** Minimum spacing between ticks on the time axis: the width of a date and time label. */
 const timeTickSpacingPx = 150
@@ -22,72 +21,29 @@ const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power)
 
 /** A step chart: each value holds until the next data point. All step charts on a page share the cursor. */
 export function StepChart({ title, summary, times, values, formatValue }: StepChartProps) {
-  const container = useRef<HTMLDivElement>(null)
-  const plot = useRef<UPlot>()
-  const format = useRef(formatValue)
-  format.current = formatValue
-  useEffect(() => {
-    const element = container.current!
-    // Colors depend on the light or dark theme, so they are read on every redraw.
-    const color = (name: string) => getComputedStyle(element.querySelector(`.step-chart-${name}`)!).color
-    const axis = {
-      stroke: () => color('text'),
-      grid: { stroke: () => color('edge'), width: 1 },
-      ticks: { show: false },
-    }
-    const width = () => Math.max(200, element.clientWidth)
-    const chart = new UPlot(
+  const axis = { ...axisStyle, ticks: { show: false } }
+  const options: PlotOptions = {
+    cursor: { sync: { key: 'flow-control' } },
+    scales: { y: zeroBasedScale },
+    axes: [
+      { ...axis, space: timeTickSpacingPx, values: (_, ticks) => ticks.map((tick) => formatTime(tick)) },
+      { ...axis, size: axisWidthPx, incrs: powersOfTwo, values: (_, ticks) => ticks.map((tick) => formatValue(tick)) },
+    ],
+    series: [
+      {},
       {
-        width: width(),
-        height: heightPx,
-        legend: { show: false },
-        cursor: { sync: { key: 'flow-control' }, drag: { x: false, y: false } },
-        scales: { y: { range: (_plot, _min, max) => [0, max > 0 ? max * 1.1 : 1] } },
-        axes: [
-          { ...axis, space: timeTickSpacingPx, values: (_plot, ticks) => ticks.map((tick) => formatTime(tick * 1000)) },
-          {
-            ...axis,
-            size: axisWidthPx,
-            incrs: powersOfTwo,
-            values: (_plot, ticks) => ticks.map((tick) => format.current(tick)),
-          },
-        ],
-        series: [
-          {},
-          {
-            stroke: () => color('line'),
-            width: 1.5,
-            points: { show: false },
-            ...(UPlot.paths.stepped && { paths: UPlot.paths.stepped({ align: 1 }) }),
-          },
-        ],
+        stroke: cssColor('var(--accent)'),
+        width: 1.5,
+        points: { show: false },
+        paths: uPlot.paths.stepped!({ align: 1 }),
       },
-      [[], []],
-      element,
-    )
-    plot.current = chart
-    const resizeObserver = new ResizeObserver(() => chart.setSize({ width: width(), height: heightPx }))
-    resizeObserver.observe(element)
-    const darkModeQuery = matchMedia('(prefers-color-scheme: dark)')
-    const redraw = () => chart.redraw(false)
-    darkModeQuery.addEventListener('change', redraw)
-    return () => {
-      resizeObserver.disconnect()
-      darkModeQuery.removeEventListener('change', redraw)
-      chart.destroy()
-    }
-  }, [])
-  useEffect(() => {
-    plot.current?.setData([[...times], [...values]])
-  }, [times, values])
+    ],
+  }
+  const data: uPlot.AlignedData = [times.map((seconds) => seconds * 1000), [...values]]
   return (
     <figure class="step-chart">
       <figcaption>{title}</figcaption>
-      <div ref={container} role="img" aria-label={`${title}. ${summary}`}>
-        <span class="step-chart-line" />
-        <span class="step-chart-text" />
-        <span class="step-chart-edge" />
-      </div>
+      <Plot class="chart-field" label={`${title}. ${summary}`} options={options} data={data} />
     </figure>
   )
 }

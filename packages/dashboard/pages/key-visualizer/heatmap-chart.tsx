@@ -15,7 +15,7 @@ import {
 } from './heatmap-selection.ts'
 import { keyTicks, timeTicks } from './heatmap-ticks.ts'
 import type { HeatmapView } from './heatmap-view.ts'
-import { MarginalHistogram, rowPoints, timePoints } from './marginal-histogram.tsx'
+import { MarginalHistogram } from './marginal-histogram.tsx'
 
 interface HeatmapChartProps {
   readonly model: HeatmapModel
@@ -41,7 +41,6 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
   const [selection, setSelection] = useState<HeatmapSelection>()
   const [dragStart, setDragStart] = useState<{ readonly x: number; readonly y: number }>()
   const description = useMemo(() => describeHeatmap(model, view.type), [model, view.type])
-  const [rows, columns] = useMemo(() => [rowPoints(model), timePoints(model)], [model])
   // Decode the keys once, not on every mouse move.
   const maxTickCount = Math.max(1, Math.floor(size.height / 24))
   const ticks = useMemo(() => keyTicks(model.keys, view.separator, maxTickCount), [model, view.separator, maxTickCount])
@@ -127,8 +126,8 @@ export function HeatmapChart({ model, view }: HeatmapChartProps) {
         {selection !== undefined && <Highlight name="selected" rect={rectOf(model, selection)} />}
         {cursor !== undefined && <Tooltip model={model} view={view} cell={cursor} />}
       </div>
-      <MarginalHistogram axis="rows" points={rows} />
-      <MarginalHistogram axis="columns" points={columns} />
+      <MarginalHistogram axis="rows" model={model} />
+      <MarginalHistogram axis="columns" model={model} />
       <Axis
         side="bottom"
         ticks={timeTicks(start, end, Math.max(1, Math.floor(size.width / 64)), new Date(end).getTimezoneOffset())}

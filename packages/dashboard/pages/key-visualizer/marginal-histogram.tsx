@@ -1,40 +1,31 @@
-import { bucketAt, type HeatmapModel } from './heatmap-model.ts'
-
-/** Maximum number of histogram points, which gives roughly one point per pixel. */
-const maxPointCount = 400
-
-/** Returns the row totals from top to bottom. A point that covers several rows takes their maximum. */
-export function rowPoints({ rowSums }: Pick<HeatmapModel, 'rowSums'>): number[] {
-  const count = Math.min(rowSums.length, maxPointCount)
-  return Array.from({ length: count }, (_, point) => {
-    const [from, to] = [point, point + 1].map((index) => Math.floor((index * rowSums.length) / count))
-    return Math.max(...rowSums.subarray(from, to))
-  })
-}
-
-/** Returns the column totals at evenly spaced times. */
-export function timePoints({ times, columnSums }: Pick<HeatmapModel, 'times' | 'columnSums'>): number[] {
-  const [start, end] = [times[0]!, times.at(-1)!]
-  return Array.from({ length: maxPointCount }, (_, point) => {
-    return columnSums[bucketAt(times, start + ((point + 0.5) / maxPointCount) * (end - start))]!
-  })
-}
+import { useMemo } from 'preact/hooks'
+import uPlot from 'uplot'
+import { barePlot, cssColor, Plot, type PlotOptions, zeroBasedScale } from '../charts/plot.tsx'
+import type { HeatmapModel } from './heatmap-model.ts'
 
 interface MarginalHistogramProps {
-  readonly points: readonly number[]
+  readonly model: HeatmapModel
   /** `rows` draws horizontal bars, stacked vertically. `columns` draws downward bars, side by side. */
   readonly axis: 'rows' | 'columns'
 }
 
 /** Row or column totals beside the heatmap. The table and the summary give the same information as text. */
-export function MarginalHistogram({ points, axis }: MarginalHistogramProps) {
-  const maxValue = Math.max(...points, 1)
-  const [along, across, viewBox] =
-    axis === 'rows' ? ['V', 'H', `0 0 100 ${points.length}`] : ['H', 'V', `0 0 ${points.length} 100`]
-  const bars = points.map((value, index) => `${across}${((value / maxValue) * 100).toFixed(1)}${along}${index + 1}`)
-  return (
-    <svg class={`heatmap-sums heatmap-${axis}`} viewBox={viewBox} preserveAspectRatio="none" aria-hidden="true">
-      <path d={`M0 0${bars.join('')}${across}0Z`} />
-    </svg>
-  )
+export function MarginalHistogram({ model, axis }: MarginalHistogramProps) {
+  const isRows = axis === 'rows'
+  const data = useMemo((): uPlot.AlignedData => {
+    const sums = isRows ? model.rowSums : model.columnSums
+    // There is one more boundary than there are totals.
+    return [isRows ? [...model.keys.keys()] : [...model.times], [...sums, 0]]
+  }, [model, isRows])
+  const color = cssColor('var(--accent)')
+  const options: PlotOptions = {
+    ...barePlot,
+    cursor: { show: false },
+    scales: isRows
+      ? { x: { time: false, ori: 1, dir: -1 }, y: { ...zeroBasedScale, ori: 0 } }
+      : { y: { ...zeroBasedScale, dir: -1 } },
+    // The stroke keeps a bar visible that is thinner than a pixel.
+    series: [{}, { fill: color, stroke: color, paths: uPlot.paths.stepped!({ align: 1 }), points: { show: false } }],
+  }
+  return <Plot class={`heatmap-${axis}`} options={options} data={data} />
 }

@@ -1,6 +1,7 @@
-import { useState } from 'preact/hooks'
+import { useMemo, useRef, useState } from 'preact/hooks'
+import uPlot from 'uplot'
+import { barePlot, cssColor, Plot, type PlotOptions, timeAxis } from '../charts/plot.tsx'
 import { formatTimeRange } from '../key-visualizer/heatmap-format.ts'
-import { timeTicks } from '../key-visualizer/heatmap-ticks.ts'
 import { Link } from '../shell/link.tsx'
 import { type UrlChange, updateUrl, urlWith } from '../shell/url-state.ts'
 import { Table } from '../ui/table.tsx'
@@ -15,7 +16,14 @@ interface UtilizationChartProps {
   readonly selected: ProfileSelection
 }
 
-const maxTickCount = 6
+const barColors = ['var(--accent)', 'var(--danger)', 'var(--edge)'] as const
+
+const axisOptions: PlotOptions = {
+  ...barePlot,
+  cursor: { show: false },
+  axes: [{ ...timeAxis, space: 100, align: 1 }, { show: false }],
+  series: [{}],
+}
 
 /**
  * Event loop utilization, with one row of bars per store. Clicking or dragging selects the profiles of a time range;
@@ -23,20 +31,13 @@ const maxTickCount = 6
  */
 export function UtilizationChart({ stores, range, selected }: UtilizationChartProps) {
   const rows = stores.map((store) => ({ ...store, bars: utilizationBars(store.entries, range) }))
-  const ticks = timeTicks(range.fromMs, range.toMs, maxTickCount, new Date().getTimezoneOffset())
   return (
     <>
       <div class="busy">
         {rows.map(({ storeId, bars, error }) => (
           <UtilizationRow key={storeId} storeId={storeId} bars={bars} error={error} range={range} selected={selected} />
         ))}
-        <div class="busy-axis" aria-hidden="true">
-          {ticks.map(({ position, text }) => (
-            <span key={position} style={{ left: `${position * 100}%` }}>
-              {text}
-            </span>
-          ))}
-        </div>
+        <Plot class="busy-axis" options={axisOptions} data={[[range.fromMs, range.toMs]]} />
       </div>
       <UtilizationTable bars={rows.flatMap(({ storeId, bars }) => bars.map((bar) => ({ ...bar, storeId })))} />
     </>
@@ -49,77 +50,88 @@ interface UtilizationRowProps extends Omit<UtilizationChartProps, 'stores'> {
   readonly error: string | undefined
 }
 
-function UtilizationRow({ storeId, bars, error, range, selected }: UtilizationRowProps) {
-  const [drag, setDrag] = useState<{ readonly beginMs: number; readonly endMs: number }>()
-  const lengthMs = range.toMs - range.fromMs
-  const timeAt = ({ currentTarget, clientX }: PointerEvent) => {
-    const { left, width } = (currentTarget as Element).getBoundingClientRect()
-    const fraction = Math.min(1, Math.max(0, (clientX - left) / width))
-    return range.fromMs + fraction * lengthMs
-  }
-  const select = (beginMs: number, endMs: number) => {
-    const [fromMs, toMs] = [Math.min(beginMs, endMs), Math.max(beginMs, endMs)]
-    const selectedBars = bars.filter((bar) => bar.fromMs <= toMs && bar.toMs > fromMs)
+function UtilizationRow(props: UtilizationRowProps) {
+  const { storeId, bars, error, range, selected } = props
+  const [hovered, setHovered] = useState<UtilizationBar>()
+  const latest = useRef(props)
+  latest.current = props
+  // The plot also shows the range and the selection, so it needs new data to redraw when they change.
+  const data = useMemo(() => toPlotData(bars), [bars, range, selected])
+  const barsWithin = (fromMs: number, toMs: number) => bars.filter((bar) => bar.fromMs <= toMs && bar.toMs > fromMs)
+  const select = (fromMs: number, toMs = fromMs) => {
+    const selectedBars = barsWithin(fromMs, toMs)
     if (selectedBars.length > 0)
       updateUrl(selectTime(storeId, { fromMs: selectedBars[0]!.fromMs, toMs: selectedBars.at(-1)!.toMs }))
   }
-  const isSelected = selected.storeId === undefined || selected.storeId === storeId
-  const highlightedRange = drag
-    ? { fromMs: Math.min(drag.beginMs, drag.endMs), toMs: Math.max(drag.beginMs, drag.endMs) }
-    : isSelected && selected
-  const toX = (ms: number) => ((Math.min(Math.max(ms, range.fromMs), range.toMs) - range.fromMs) / lengthMs) * 1000
   return (
     <>
       <span class="busy-name">Store {storeId}</span>
       {error === undefined ? (
-        <svg
+        <Plot
           class="busy-bars"
-          viewBox="0 0 1000 100"
-          preserveAspectRatio="none"
-          role="img"
-          aria-label={`Utilization of store ${storeId}. The table below has the same data.`}
-          onPointerDown={(event) => {
-            event.currentTarget.setPointerCapture(event.pointerId)
-            setDrag({ beginMs: timeAt(event), endMs: timeAt(event) })
-          }}
-          onPointerMove={(event) => drag && setDrag({ ...drag, endMs: timeAt(event) })}
-          onPointerUp={() => {
-            if (drag) select(drag.beginMs, drag.endMs)
-            setDrag(undefined)
-          }}
-          onPointerCancel={() => setDrag(undefined)}
-        >
-          {highlightedRange && (
-            <rect
-              class="busy-selected"
-              x={toX(highlightedRange.fromMs)}
-              width={Math.max(3, toX(highlightedRange.toMs) - toX(highlightedRange.fromMs))}
-              height="100"
-            />
-          )}
-          {bars.map((bar) => {
-            const height = bar.missingReason === undefined ? Math.max(4, (bar.utilization ?? 0.1) * 100) : 100
-            const className =
-              bar.missingReason === undefined ? (bar.delayMs >= highDelayMs ? 'busy-late' : '') : 'busy-missing'
-            return (
-              <rect
-                key={bar.fromMs}
-                class={className}
-                x={toX(bar.fromMs)}
-                y={100 - height}
-                width={Math.max(1, (toX(bar.toMs) - toX(bar.fromMs)) * 0.85)}
-                height={height}
-              >
-                <title>{`${formatTimeRange(bar.fromMs, bar.toMs)}: ${describeBar(bar)}`}</title>
-              </rect>
-            )
-          })}
-        </svg>
+          label={`Utilization of store ${storeId}. The table below has the same data.`}
+          title={hovered ? `${formatTimeRange(hovered.fromMs, hovered.toMs)}: ${describeBar(hovered)}` : ''}
+          options={toPlotOptions(latest)}
+          data={data}
+          onCursorMove={(_, timeMs) => setHovered(barsWithin(timeMs, timeMs).at(-1))}
+          onSelectTime={select}
+          onSelectRange={select}
+        />
       ) : (
         <p class="failure busy-error">{error}</p>
       )}
     </>
   )
+}
+
+function toPlotOptions(row: { readonly current: UtilizationRowProps }): PlotOptions {
+  const highlightSelected = (chart: uPlot) => {
+    const { storeId, selected } = row.current
+    if (selected.storeId !== undefined && selected.storeId !== storeId) return
+    const [left, right] = [chart.valToPos(selected.fromMs, 'x', true), chart.valToPos(selected.toMs, 'x', true)]
+    chart.ctx.save()
+    chart.ctx.fillStyle = cssColor('color-mix(in srgb, var(--accent) 15%, transparent)')(chart)
+    chart.ctx.fillRect(left, 0, Math.max(3, right - left), chart.bbox.height)
+    chart.ctx.restore()
+  }
+  return {
+    ...barePlot,
+    // Rounding to whole pixels would close some of the gaps between bars.
+    pxAlign: 0,
+    cursor: { y: false, points: { show: false } },
+    scales: { x: { range: () => [row.current.range.fromMs, row.current.range.toMs] }, y: { range: [0, 1] } },
+    series: [
+      {},
+      ...barColors.map((color) => ({
+        fill: cssColor(color),
+        paths: uPlot.paths.stepped!({ align: 1 }),
+        width: 0,
+        points: { show: false },
+      })),
+    ],
+    hooks: { drawClear: [highlightSelected] },
+  }
+}
+
+/**
+ * Returns one step series per color, which rises at the start of a bar and falls shortly before its end. uPlot's own
+ * bars all have the same width, but an hourly aggregate is wider than the other bars.
+ */
+function toPlotData(bars: readonly UtilizationBar[]): uPlot.AlignedData {
+  const times = bars.flatMap(({ fromMs, toMs }, index) => [
+    fromMs,
+    fromMs + (Math.min(toMs, bars[index + 1]?.fromMs ?? toMs) - fromMs) * 0.85,
+  ])
+  return [times, ...barColors.map((color) => bars.flatMap((bar) => [barColor(bar) === color ? barHeight(bar) : 0, 0]))]
+}
+
+function barHeight({ utilization = 0.1, missingReason }: UtilizationBar): number {
+  return missingReason === undefined ? Math.max(0.04, utilization) : 1
+}
+
+function barColor({ delayMs, missingReason }: UtilizationBar): (typeof barColors)[number] {
+  if (missingReason !== undefined) return 'var(--edge)'
+  return delayMs >= highDelayMs ? 'var(--danger)' : 'var(--accent)'
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ClusterStatus, StoreStatus } from '../../src/cluster-status.ts'
+import type { ClusterStatus, StoreStatus } from '@stratakv/client/cluster-status'
 import { useCluster } from '../data/cluster.ts'
 import { usePolled } from '../data/polled.ts'
 import { Link } from '../shell/link.tsx'

@@ -1,4 +1,4 @@
-import type { LockReport } from '../../src/locks-report.ts'
+import type { LockReport } from '@stratakv/status-server/reports'
 
 const lockTypeLabels = {
   put: 'put',

@@ -1,4 +1,4 @@
-import type { ActiveWaitReport } from '../../src/locks-report.ts'
+import type { ActiveWaitReport } from '@stratakv/status-server/reports'
 
 /** A root blocker: a transaction that others wait for but that is not waiting itself. */
 export interface Blocker {

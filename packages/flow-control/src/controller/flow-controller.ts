@@ -1,5 +1,6 @@
 import {
   type AdmissionRejection,
+  type AdmissionRequest,
   type Clock,
   type CompactionBacklog,
   checkArgument,
@@ -26,6 +27,8 @@ import {
 } from '../flow-policy.ts'
 import { createFlowMetrics } from './flow-metrics.ts'
 import { rejectionFor, WriteRateLimiter } from './write-rate-limiter.ts'
+
+const admissionRequestCheck = is.having<Pick<AdmissionRequest, 'isHighPriority'>>({ isHighPriority: is.boolean })
 
 /** A policy action, with the resulting limits. */
 export interface RecordedFlowAction extends FlowAction {
@@ -144,8 +147,10 @@ export class FlowController implements WriteAdmission {
     return this.#actions
   }
 
-  admit(): 'admitted' | AdmissionRejection {
-    if (this.#limits === noLimits) return 'admitted'
+  /** Always admits a high-priority write, as TiKV does. `charge` still throttles it. */
+  admit(request: Pick<AdmissionRequest, 'isHighPriority'>): 'admitted' | AdmissionRejection {
+    checkArgument('request', request, admissionRequestCheck)
+    if (request.isHighPriority || this.#limits === noLimits) return 'admitted'
     const { waitMs } = this.#limiter
     const now = this.#deps.clock.now()
     if (waitMs === 0) this.#lastNoWaitAt = now

@@ -125,7 +125,10 @@ export class BatchReader {
       const end = cursor.next()
       if (end < previous || end > maxEntriesBytes) {
         if (end < 0) return this.#varintError(end, 'entry-end', "an entry's end offset")
-        return this.#createError('entry-end', `invalid entry range ${previous} to ${end} in ${maxEntriesBytes} bytes`)
+        return this.#createError(
+          'entry-end',
+          `entry end offset ${end} is not between ${previous} and ${maxEntriesBytes}`,
+        )
       }
       ends[entry] = end
       previous = end

@@ -1,6 +1,7 @@
 import {
   assert,
   type Checksum,
+  type Compressor,
   type LogIndex,
   maxCompressorRawBytes,
   maxVarintBytes,
@@ -36,7 +37,12 @@ const rawLengthBytes = 4
 export interface LogBatchWriterDeps {
   /** Creates a WASM instance for this writer's exclusive use. Called again when `reset` releases memory. */
   readonly createKernels: () => Kernels
+  /** Used for inputs that are too large for the kernels to be faster. */
   readonly checksum: Checksum
+  /** Replaces both `checksum` and the kernels' CRC32, for inputs of every size. */
+  readonly customChecksum?: Checksum | undefined
+  /** Replaces the kernels' LZ4. */
+  readonly customCompressor?: Compressor | undefined
 }
 
 export interface LogBatchWriterOptions {
@@ -293,24 +299,34 @@ export class LogBatchWriter {
     const { compressionThresholdBytes, compressionAcceleration } = this.#options
     if (compressionThresholdBytes === 0 || lengthBytes < compressionThresholdBytes) return 0
     if (lengthBytes > maxCompressorRawBytes) return 0
+    const { customCompressor } = this.#deps
     const target = source + lengthBytes
+    const targetEnd = target + (customCompressor?.compressBound(lengthBytes) ?? lz4CompressBound(lengthBytes))
     try {
-      this.#grow(target + lz4CompressBound(lengthBytes))
+      this.#grow(targetEnd)
     } catch (error) {
       if (!(error instanceof KernelMemoryError)) throw error
       return 0
     }
-    const blockBytes = this.#kernels.lz4CompressAt(source, lengthBytes, target, compressionAcceleration)
-    if (rawLengthBytes + blockBytes >= lengthBytes) return 0
     const memory = this.#kernels.view()
+    const blockBytes =
+      customCompressor?.compressInto(
+        memory.subarray(source, target),
+        memory.subarray(target, targetEnd),
+        0,
+        compressionAcceleration,
+      ) ?? this.#kernels.lz4CompressAt(source, lengthBytes, target, compressionAcceleration)
+    if (rawLengthBytes + blockBytes >= lengthBytes) return 0
     putU32(memory, source, lengthBytes)
     memory.copyWithin(source + rawLengthBytes, target, target + blockBytes)
     return rawLengthBytes + blockBytes
   }
 
   #crc32(pointer: number, lengthBytes: number): number {
-    if (lengthBytes < minNativeChecksumBytes) return this.#kernels.crc32At(pointer, lengthBytes)
-    return this.#deps.checksum.crc32(this.#kernels.view().subarray(pointer, pointer + lengthBytes))
+    const { customChecksum, checksum } = this.#deps
+    if (customChecksum === undefined && lengthBytes < minNativeChecksumBytes)
+      return this.#kernels.crc32At(pointer, lengthBytes)
+    return (customChecksum ?? checksum).crc32(this.#kernels.view().subarray(pointer, pointer + lengthBytes))
   }
 }
 

@@ -1,13 +1,13 @@
 import type { LogIndex, PeerId } from '@stratakv/core'
 import { AsyncReadyNode } from '@stratakv/raft'
-import type { ReplicaLog } from './replica-log.ts'
+import type { PeerStorage } from './peer-storage.ts'
 import type { ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
 /** Creates the Raft node of a replica that has applied its log up to `applied`. */
 export function createRaftNode(
   id: PeerId,
   { applied, needsSnapshot }: { readonly applied: LogIndex; readonly needsSnapshot: boolean },
-  storage: ReplicaLog,
+  storage: PeerStorage,
   { confChangeCodec, random }: ReplicaDeps,
   options: ReplicaOptions,
 ): AsyncReadyNode {

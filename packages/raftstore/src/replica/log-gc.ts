@@ -1,6 +1,6 @@
 import type { LogIndex } from '@stratakv/core'
 import type { ApplyProgress, MergeState } from '../region-state.ts'
-import type { ReplicaLog } from './replica-log.ts'
+import type { PeerStorage } from './peer-storage.ts'
 import type { ReplicaMembers } from './replica-members.ts'
 
 export interface LogGcOptions {
@@ -72,7 +72,7 @@ const maxCachedCount = 128
 /** The live replica state that log GC reads. */
 export interface LogGcContext {
   readonly isLeader: boolean
-  readonly log: ReplicaLog
+  readonly log: PeerStorage
   readonly progress: ApplyProgress
   readonly merging: MergeState | undefined
   readonly members: Pick<ReplicaMembers, 'otherPeersProgress'>

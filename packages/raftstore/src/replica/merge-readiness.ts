@@ -4,8 +4,8 @@ import { isJointRegion } from '../apply/change-peers.ts'
 import { areAdjacent, haveSameStores, MergeError } from '../apply/merge-region.ts'
 import type { CommandBody, RegionCommand } from '../command/region-command.ts'
 import { decodeCommand } from '../wire/command-codec.ts'
+import type { PeerStorage } from './peer-storage.ts'
 import type { Replica } from './replica.ts'
-import type { ReplicaLog } from './replica-log.ts'
 
 export interface MergeLimits {
   /** `raftstore.merge-max-log-gap`: maximum number of entries by which a replica of the source may lag. */
@@ -28,7 +28,7 @@ export interface MergeContext {
   readonly persisted: LogIndex
   /** Upper bound on the index of any snapshot that may still be in flight. */
   readonly sentSnapshotIndex: LogIndex
-  readonly log: Pick<ReplicaLog, 'entries' | 'firstIndex'>
+  readonly log: Pick<PeerStorage, 'entries' | 'firstIndex'>
 }
 
 /**
@@ -65,7 +65,7 @@ function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIn
 }
 
 /** The entries `(from, to]`; `undefined` while they are being read from the log engine. */
-export function entriesAfter(log: Pick<ReplicaLog, 'entries'>, from: LogIndex, to: LogIndex): Entry[] | undefined {
+export function entriesAfter(log: Pick<PeerStorage, 'entries'>, from: LogIndex, to: LogIndex): Entry[] | undefined {
   const entries: Entry[] = []
   try {
     while (from + entries.length < to) {

@@ -16,8 +16,8 @@ import type { CommandBody, RegionCommand } from '../command/region-command.ts'
 import type { LogPosition } from '../region-state.ts'
 import { encodeCommand } from '../wire/command-codec.ts'
 import { encodeWrite } from '../wire/write-codec.ts'
+import type { CommitLatencyHistogram } from './commit-latency-histogram.ts'
 import { type Proposal, Proposals } from './proposals.ts'
-import type { ProposeWaitHistogram } from './propose-wait-histogram.ts'
 
 /** A command that has not been proposed to Raft yet. */
 export interface QueuedCommand {
@@ -100,7 +100,7 @@ export interface ProposerDeps {
   readonly clock: Clock
   readonly regionId: RegionId
   /** Shared by all replicas of the store. */
-  readonly waitHistogram: ProposeWaitHistogram
+  readonly waitHistogram: CommitLatencyHistogram
   /** Returns an error if the region cannot accept the command now, otherwise `undefined`. */
   readonly checkProposal: (command: RegionCommand) => Error | undefined
 }

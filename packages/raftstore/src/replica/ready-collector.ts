@@ -4,7 +4,7 @@ import type { PeerMessage } from '../peer-message.ts'
 import { encodePeerId, peerIdKey } from '../state-records.ts'
 import { readyToLogChanges } from './log-changes.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
-import type { ReplicaLog } from './replica-log.ts'
+import type { PeerStorage } from './peer-storage.ts'
 import type { ReplicaMembers } from './replica-members.ts'
 import type { ReplicaReady } from './replica-options.ts'
 import type { ReplicaReads } from './replica-reads.ts'
@@ -14,7 +14,7 @@ import { UnpersistedReadies } from './unpersisted-readies.ts'
 export interface ReadyContext extends SenderContext {
   readonly regionId: RegionId
   readonly hardState: HardState
-  readonly log: ReplicaLog
+  readonly log: PeerStorage
   readonly node: AsyncReadyNode
   readonly members: ReplicaMembers
 }

@@ -3,7 +3,7 @@ import type { AsyncReadyNode } from '@stratakv/raft'
 import type { ExtraMessageKind, PeerMessage } from '../peer-message.ts'
 import type { ApplyProgress } from '../region-state.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
-import type { ReplicaLog } from './replica-log.ts'
+import type { PeerStorage } from './peer-storage.ts'
 import type { HibernationOptions, ReplicaDeps, ReplicaOptions } from './replica-options.ts'
 
 /** The state that determines whether a leader may hibernate. */
@@ -152,7 +152,7 @@ export interface HibernationContext extends SenderContext {
     AsyncReadyNode,
     'leader' | 'status' | 'progress' | 'hasReady' | 'lastIndex' | 'ping' | 'addMissedTicks'
   >
-  readonly log: Pick<ReplicaLog, 'evictTo'>
+  readonly log: Pick<PeerStorage, 'evictTo'>
 }
 
 /**

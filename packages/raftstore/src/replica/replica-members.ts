@@ -3,13 +3,13 @@ import type { AsyncReadyNode, Progress } from '@stratakv/raft'
 import type { PeerMessage } from '../peer-message.ts'
 import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import { PeerActivity } from './peer-activity.ts'
-import type { ReplicaLog } from './replica-log.ts'
+import type { PeerStorage } from './peer-storage.ts'
 
 /** The live replica state that {@link ReplicaMembers} reads. */
 export interface MembersContext extends SenderContext {
   readonly isLeader: boolean
   readonly isHibernating: boolean
-  readonly log: Pick<ReplicaLog, 'firstIndex'>
+  readonly log: Pick<PeerStorage, 'firstIndex'>
   readonly node: AsyncReadyNode
 }
 

@@ -3,15 +3,15 @@ import type { ConfChangeCodec, Entry, Snapshot } from '@stratakv/raft'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import type { CommandLimits } from './command-checks.ts'
-import type { ProposeWaitHistogram } from './propose-wait-histogram.ts'
-import type { ReadEntries } from './replica-log.ts'
+import type { CommitLatencyHistogram } from './commit-latency-histogram.ts'
+import type { ReadEntries } from './peer-storage.ts'
 
 export interface ReplicaDeps {
   readonly clock: Clock
   readonly random: Random
   readonly confChangeCodec: ConfChangeCodec
   /** Shared by all replicas of the store. */
-  readonly proposeWaitHistogram: ProposeWaitHistogram
+  readonly commitLatencyHistogram: CommitLatencyHistogram
   readonly readEntries: ReadEntries
   readonly limits: CommandLimits
   /** Called when the log engine fails. The store must stop. */

@@ -35,10 +35,10 @@ import { createRaftNode } from './create-raft-node.ts'
 import { Handover } from './handover.ts'
 import type { LoadedReplica } from './load-replica.ts'
 import { type LogGcOptions, RaftLogGc } from './log-gc.ts'
+import { PeerStorage } from './peer-storage.ts'
 import { Proposer } from './proposer.ts'
 import { ReadyCollector } from './ready-collector.ts'
 import { ReplicaHibernation } from './replica-hibernation.ts'
-import { ReplicaLog } from './replica-log.ts'
 import { ReplicaMembers } from './replica-members.ts'
 import type { ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
 import { ReplicaReads } from './replica-reads.ts'
@@ -50,7 +50,7 @@ import { Waiters } from './waiters.ts'
  */
 export class Replica {
   readonly #meta: Peer
-  readonly log: ReplicaLog
+  readonly log: PeerStorage
   readonly node: AsyncReadyNode
   /** The region's state after the last applied entry. This is the state that reads see. */
   #state: RegionState
@@ -117,7 +117,7 @@ export class Replica {
     this.hibernation = new ReplicaHibernation(this, deps, options)
     const confState = confStateOfRegion(region)
     this.#voteGuard = new RestartVoteGuard(isRestart && !isSoleVoter(region, meta) ? options.electionTicks : 0)
-    this.log = new ReplicaLog(
+    this.log = new PeerStorage(
       { hardState, confState, truncated: progress.truncated, entries },
       {
         read: deps.readEntries,
@@ -130,7 +130,7 @@ export class Replica {
       },
     )
     this.node = createRaftNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
-    const { clock, confChangeCodec, proposeWaitHistogram: waitHistogram } = deps
+    const { clock, confChangeCodec, commitLatencyHistogram: waitHistogram } = deps
     const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
     this.#proposer = new Proposer(
       { node: this.node, clock, confChangeCodec, regionId: region.id, waitHistogram, checkProposal },

@@ -11,8 +11,8 @@ import {
 import { decodeEntry, eraftConfChangeCodec } from '@stratakv/raft/wire'
 import type { AppliedEntry } from '../apply/apply-entry.ts'
 import { estimateWriteBytes } from '../command/region-command.ts'
+import type { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
-import type { ProposeWaitHistogram } from '../replica/propose-wait-histogram.ts'
 import { Replica } from '../replica/replica.ts'
 import type { SnapshotManager } from '../snapshot/snapshot-manager.ts'
 import { initialTerm } from '../state-records.ts'
@@ -32,7 +32,7 @@ export interface StoreContext {
   readonly applyScheduler: ApplyScheduler
   readonly observers: RegionObservers
   readonly snapshots: SnapshotManager
-  readonly proposeWaits: ProposeWaitHistogram
+  readonly commitLatencies: CommitLatencyHistogram
   readonly readGuard: () => ReplicaReadGuard | undefined
   /** Called when entries of the replica are in the engine. */
   readonly onApplied: (replica: Replica, entries: readonly AppliedEntry[]) => void
@@ -57,7 +57,7 @@ export function createReplica(
     applyScheduler,
     observers,
     snapshots,
-    proposeWaits: proposeWaitHistogram,
+    commitLatencies: commitLatencyHistogram,
     readGuard,
     onApplied,
     onFailed,
@@ -73,7 +73,7 @@ export function createReplica(
       clock,
       random,
       confChangeCodec: eraftConfChangeCodec,
-      proposeWaitHistogram,
+      commitLatencyHistogram,
       limits: {
         maxEntryBytes: options.merge.maxEntryBytes,
         isKnownRegion: (regionId) =>

@@ -1,4 +1,4 @@
-import type { RegionId, RegionReads } from '@stratakv/core'
+import type { RegionId, RegionReadStats } from '@stratakv/core'
 
 /** The part of a replica that {@link HotReadTracker} reads. */
 export interface ReadSource {
@@ -22,8 +22,8 @@ export class HotReadTracker {
    * Returns the read flow per region since the last call, by descending bytes. Regions below the thresholds are
    * omitted.
    */
-  take(replicas: Iterable<ReadSource>): RegionReads[] {
-    const hot: RegionReads[] = []
+  take(replicas: Iterable<ReadSource>): RegionReadStats[] {
+    const hot: RegionReadStats[] = []
     for (const replica of replicas) {
       const { regionId, bytesRead, keysRead } = replica
       const previous = this.#previous.get(replica) ?? { bytesRead: 0, keysRead: 0 }

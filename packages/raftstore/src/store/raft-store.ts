@@ -7,7 +7,7 @@ import {
   type Region,
   type RegionId,
   type RegionObserver,
-  type RegionReads,
+  type RegionReadStats,
   type ReplicaReadGuard,
   regionCheck,
   regionObserverCheck,
@@ -19,8 +19,8 @@ import { SnapshotRejectedError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
+import { CommitLatencyHistogram } from '../replica/commit-latency-histogram.ts'
 import type { LoadedReplica } from '../replica/load-replica.ts'
-import { ProposeWaitHistogram } from '../replica/propose-wait-histogram.ts'
 import type { Replica } from '../replica/replica.ts'
 import { type ReplicaView, replicaView } from '../replica/replica-view.ts'
 import { SnapshotFileStore } from '../snapshot/snapshot-file-store.ts'
@@ -92,7 +92,7 @@ export class RaftStore {
   readonly #merges: MergeDriver
   readonly #consistency: ConsistencyChecker
   readonly #writer: LogWriter
-  readonly #proposeWaits = new ProposeWaitHistogram()
+  readonly #commitLatencies = new CommitLatencyHistogram()
   readonly #hotReads = new HotReadTracker()
   readonly #inbox: Inbox
   readonly #poller: RaftPoller
@@ -214,7 +214,7 @@ export class RaftStore {
       applyScheduler: this.#applyScheduler,
       observers: this.#observers,
       snapshots: this.#snapshots,
-      proposeWaits: this.#proposeWaits,
+      commitLatencies: this.#commitLatencies,
       readGuard: () => this.#readGuard,
       onApplied: (replica, entries) => {
         if (!this.#isClosed) resultHandler.onApplied(replica, entries)
@@ -337,12 +337,12 @@ export class RaftStore {
    * The 99th percentile of the time from proposal to commit since the last call, in ms; `undefined` if there were no
    * writes.
    */
-  takeProposeWaitMs(): number | undefined {
-    return this.#proposeWaits.takeP99()
+  takeCommitLatencyMs(): number | undefined {
+    return this.#commitLatencies.takeP99()
   }
 
   /** Returns the read flow of the store's hot regions since the last call, for both leaders and followers. */
-  takeHotReads(): readonly RegionReads[] {
+  takeHotReads(): readonly RegionReadStats[] {
     return this.#hotReads.take(this.replicas.values())
   }
 

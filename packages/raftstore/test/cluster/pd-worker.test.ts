@@ -1,6 +1,6 @@
 import { noTelemetry, type StoreId, type StoreMeta, seededRandom } from '@stratakv/core'
 import { createMemoryDisk } from '@stratakv/memory'
-import { openPlacementDriver, type PlacementConfig } from '@stratakv/pd-scheduler'
+import { openPlacementDriver, type PdConfig } from '@stratakv/pd-server'
 import { describe, expect, it } from 'vitest'
 import { PdWorker } from '../../src/index.ts'
 import { baseTickMs, electionTicks, SimulatedCluster } from './simulated-cluster.ts'
@@ -37,7 +37,7 @@ const statsOf = (storeId: StoreId) => ({
 })
 
 /** Three stores and PD. All data starts on the first store. */
-async function startCluster(placement: Partial<PlacementConfig> = {}, { heartbeatIntervalMs = 1_000 } = {}) {
+async function startCluster(placement: Partial<PdConfig> = {}, { heartbeatIntervalMs = 1_000 } = {}) {
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, voterCount: 1 })
   const { clock } = cluster
   const random = seededRandom(2)

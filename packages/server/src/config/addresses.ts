@@ -1,3 +1,5 @@
+import { checkArgument, is } from '@stratakv/core'
+
 export interface HostPort {
   readonly host: string
   readonly port: number
@@ -5,6 +7,7 @@ export interface HostPort {
 
 /** Parses `host:port` or `[IPv6]:port`. `undefined` when `value` is neither. */
 export function parseAddress(value: string): HostPort | undefined {
+  checkArgument('address', value, is.string)
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:[\]/]+)):(\d{1,5})$/.exec(value)
   if (match === null) return undefined
   const port = Number(match[3])

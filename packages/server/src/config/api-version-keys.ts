@@ -11,11 +11,6 @@ export const apiVersionKeys = {
     false,
     'Enables TTL for raw data. With storage.api-version = 1, this disables transactions. With storage.api-version = 2, it is always true. It cannot be changed on a store that has data.',
   ),
-  'storage.ttl-check-poll-interval': duration(
-    '12h',
-    '1s',
-    'Interval between scans that delete expired data. Until it is deleted, expired data uses disk space but cannot be read.',
-  ),
 } as const
 
 /** Config keys for the timestamps of API V2 raw writes. */

@@ -1,47 +1,35 @@
 import { open, readFile, rename, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { patch } from '@decimalturn/toml-patch'
-import { checkConfig, readToml } from './config.ts'
+import { type ConfigSchema, nestTables, readToml } from './config-schema.ts'
 import { ConfigFileError } from './errors.ts'
-import type { ConfigChanges, LoadConfig, SaveConfig } from './live-config.ts'
+import type { Config } from './keys.ts'
 
-/** Returns a function that atomically writes changes to a TOML file, preserving comments, order and all other keys. */
-export function createConfigFileSaver(path: string): SaveConfig {
-  return async (changes) => {
-    try {
-      await replaceFile(path, applyTomlChanges(path, await readFile(path, 'utf8'), changes))
-    } catch (cause) {
-      if (cause instanceof ConfigFileError) throw cause
-      throw new ConfigFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
-    }
+/** New values by key, formatted as in the config file. */
+export type ConfigChanges = ReadonlyMap<string, unknown>
+
+/** Atomically writes changes to a TOML file, preserving comments, order and all other keys. @throws ConfigFileError */
+export async function saveConfigFile(path: string, changes: ConfigChanges): Promise<void> {
+  try {
+    await replaceFile(path, await applyTomlChanges(path, await readFile(path, 'utf8'), changes))
+  } catch (cause) {
+    if (cause instanceof ConfigFileError) throw cause
+    throw new ConfigFileError(path, cause instanceof Error ? cause.message : String(cause), { cause })
   }
 }
 
-/** Returns a function that reads the configuration in a TOML file. */
-export function createConfigFileLoader(path: string): LoadConfig {
-  return async () => {
-    const source = await readFile(path, 'utf8').catch((cause: Error) => {
-      throw new ConfigFileError(path, cause.message, { cause })
-    })
-    return checkConfig(readToml(path, source)).config
-  }
+/** Reads a TOML file and fills in the defaults. @throws ConfigFileError, ConfigValueError */
+export async function loadConfigFile(path: string, schema: ConfigSchema): Promise<Config> {
+  const source = await readFile(path, 'utf8').catch((cause: Error) => {
+    throw new ConfigFileError(path, cause.message, { cause })
+  })
+  return schema.check(readToml(path, source, schema)).config
 }
 
 /** Returns the TOML source with the changes applied. @throws ConfigFileError if `source` is not valid TOML */
-export function applyTomlChanges(path: string, source: string, changes: ConfigChanges): string {
-  const values = new Map([...readToml(path, source), ...changes])
-  const root: Record<string, unknown> = {}
-  for (const [key, value] of values) {
-    const segments = key.split('.')
-    const leaf = segments.pop()!
-    let table = root
-    for (const name of segments) {
-      table[name] ??= {}
-      table = table[name] as Record<string, unknown>
-    }
-    table[leaf] = value
-  }
-  return patch(source, root)
+export async function applyTomlChanges(path: string, source: string, changes: ConfigChanges): Promise<string> {
+  // Imported lazily to speed up startup.
+  const { patch } = await import('@decimalturn/toml-patch')
+  return patch(source, nestTables(new Map([...readToml(path, source), ...changes])))
 }
 
 async function replaceFile(path: string, text: string): Promise<void> {

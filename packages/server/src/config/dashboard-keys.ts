@@ -1,25 +1,20 @@
-import { ConfigValueError } from './errors.ts'
-import { type ConfigKey, duration, flag, hostNames, oneOf } from './key-types.ts'
+import * as v from 'valibot'
+import { duration, hostNames, oneOf, online, schema } from './key-types.ts'
 
 /** Minimum length of `dashboard.token`, so that it cannot be guessed. */
 const minTokenLength = 16
 
-const tokenKey: ConfigKey<string> = {
-  default: '',
-  doc: 'An additional dashboard token that this node accepts, besides the generated cluster token. At least 16 characters: letters, digits, - and _. "" = none. It is redacted in /config.',
-  isSecret: true,
-  parse(key, value) {
-    if (value === '') return value
-    // The error must not reveal the secret.
-    if (typeof value !== 'string' || !/^[\w-]+$/.test(value) || value.length < minTokenLength) {
-      throw new ConfigValueError(key, '...', `at least ${minTokenLength} letters, digits and the characters - and _`)
-    }
-    return value
+const tokenKey = schema<string>(
+  v.union([v.literal(''), v.pipe(v.string(), v.regex(/^[\w-]+$/), v.minLength(minTokenLength))]),
+  {
+    default: '',
+    doc: 'An additional dashboard token that this node accepts, besides the generated cluster token. At least 16 characters: letters, digits, - and _. "" = none. It is redacted in /config.',
+    isSecret: true,
+    expected: `at least ${minTokenLength} letters, digits and the characters - and _`,
   },
-  format: (value) => value,
-}
+)
 
-/** Config keys for the dashboard and the privileged HTTP endpoints. TiKV has none of them. */
+/** Config keys for HTTP access control and the slow log. TiKV has none of them. */
 export const dashboardKeys = {
   'dashboard.access': oneOf(
     'auto',
@@ -27,19 +22,12 @@ export const dashboardKeys = {
     'Who may access /dashboard/ and the HTTP endpoints that expose keys or modify state. "auto": anyone if the port is reachable only from this machine; otherwise a token or client certificate is required. "token": authentication is required even on this machine, for example behind a proxy. "open": no authentication, as in TiKV.',
   ),
   'dashboard.token': tokenKey,
-  'dashboard.data-changes': flag(
-    false,
-    'Allows operators to put and delete keys on the Data page of the dashboard. Otherwise the page is read-only.',
-  ),
-  'dashboard.slow-command-threshold': duration(
-    '200ms',
-    '0s',
-    'Commands that take at least this long are recorded in the slow log, including, for a write, the stage in which it waited. The last 500 are kept.',
-  ),
-  'dashboard.loop-stall-threshold': duration(
-    '100ms',
-    '10ms',
-    'Event loop stalls of at least this duration are recorded in the slow log. The last 500 are kept.',
+  'dashboard.slow-command-threshold': online(
+    duration(
+      '200ms',
+      '0s',
+      'Commands that take at least this long are recorded in the slow log, including, for a write, the stage in which it waited. The last 500 are kept.',
+    ),
   ),
   'dashboard.host-names': hostNames(
     'Additional host names of this node for HTTP requests, such as ["tikv.example.com"]. A request for any other host name is rejected unless it has a token or certificate, to prevent DNS rebinding attacks.',

@@ -1,5 +1,4 @@
-import { StrataError } from '@stratakv/core'
-import { formatValueForError } from '../format-value.ts'
+import { formatValueForError, StrataError } from '@stratakv/core'
 
 /** A config value is invalid. The node does not start. */
 export class ConfigValueError extends StrataError {

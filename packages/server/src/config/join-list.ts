@@ -3,7 +3,6 @@ import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { StrataError } from '@stratakv/core'
 import { isLoopback, parseAddress } from './addresses.ts'
-import { completeConfig } from './config.ts'
 import { ConfigValueError } from './errors.ts'
 import type { Config } from './keys.ts'
 
@@ -27,12 +26,6 @@ export class JoinAddressError extends StrataError {
   }
 }
 
-/** Builds a node's config with `completeConfig` and, if `embedded-pd.join` is set, {@link applyJoinList}. */
-export async function resolveNodeConfig(overrides: Partial<Config>): Promise<Config> {
-  const config = completeConfig(overrides)
-  return config['embedded-pd.join'].length === 0 ? config : applyJoinList(config, localMachineAddresses())
-}
-
 /**
  * Derives a node's listen and advertise addresses from the shared `embedded-pd.join` list, so that the same command
  * works on every machine. It finds the node's own address in the list and makes the node listen on an address that the
@@ -43,7 +36,7 @@ export async function resolveNodeConfig(overrides: Partial<Config>): Promise<Con
  *
  * @throws JoinAddressError, ConfigValueError
  */
-export async function applyJoinList(config: Config, machine: MachineAddresses): Promise<Config> {
+export async function applyJoinList(config: Config, machine = localMachineAddresses()): Promise<Config> {
   const ownAddress = await findOwnAddress(config, machine)
   const { host, port } = parseAddress(ownAddress)!
   const withAdvertiseAddr = { ...config, 'embedded-pd.advertise-addr': ownAddress }

@@ -1,31 +1,66 @@
-import { is } from '@stratakv/core'
+/** Constructors of config keys. Each takes the key's description for operators as `doc`. */
+import { checkArgument, is } from '@stratakv/core'
+import * as v from 'valibot'
 import { parseAddress } from './addresses.ts'
 import { ConfigValueError } from './errors.ts'
 import { formatDuration, formatSize, parseDuration, parseSize } from './quantities.ts'
 
 /** A config key: its default, its description, and how its values are parsed and formatted. */
-export interface ConfigKey<T> {
+export interface ConfigKey<T = unknown> {
   readonly default: T
   /** Description for operators. If the default differs from TiKV's, the description explains why. */
   readonly doc: string
-  /** True if the value must be redacted. */
+  /** True if the value is redacted in `/config` and in errors. */
   readonly isSecret?: boolean
+  /** True if the value can be changed while the node runs. */
+  readonly isOnline?: boolean
   /** Parses and validates a value from the config file. @throws ConfigValueError naming `key` */
   parse(key: string, value: unknown): T
   /** Formats a value as it appears in the config file and in `/config`. */
   format(value: T): unknown
 }
 
-export function path(defaultValue: string, doc: string): ConfigKey<string> {
+/** Config keys by dotted name, such as `audit-log.path`. */
+export type ConfigKeys = Readonly<Record<string, ConfigKey>>
+
+/** The validated value of each key. Sizes are in bytes, durations in milliseconds. */
+export type ConfigValues<Keys extends ConfigKeys> = { readonly [Name in keyof Keys]: Keys[Name]['default'] }
+
+/** The properties of a key that is defined by a schema. */
+export interface SchemaKeyOptions<T> extends Pick<ConfigKey<T>, 'default' | 'doc' | 'isSecret'> {
+  /** Describes the allowed values in errors, such as `true or false`. */
+  readonly expected: string
+  /** The inverse of the schema's transformation. Default: the value is unchanged. */
+  readonly format?: (value: T) => unknown
+}
+
+/** A key whose values are validated and transformed by a Valibot schema. */
+export function schema<T>(
+  valueSchema: v.GenericSchema<unknown, T>,
+  { expected, format = (value) => value, ...properties }: SchemaKeyOptions<T>,
+): ConfigKey<T> {
+  checkArgument('doc', properties.doc, is.nonEmptyString)
   return {
-    default: defaultValue,
-    doc,
+    ...properties,
+    format,
     parse(key, value) {
-      if (typeof value !== 'string' || value === '') throw new ConfigValueError(key, value, 'a directory path')
-      return value
+      const result = v.safeParse(valueSchema, value)
+      if (!result.success) throw new ConfigValueError(key, properties.isSecret ? '...' : value, expected)
+      return result.output
     },
-    format: (value) => value,
   }
+}
+
+/** Allows a key to be changed while the node runs. Read its value on each use, or listen with `LiveConfig.onChange`. */
+export function online<T>(key: ConfigKey<T>): ConfigKey<T> {
+  return { ...key, isOnline: true }
+}
+
+const nonEmptyString = v.pipe(v.string(), v.nonEmpty())
+
+/** A directory path. */
+export function path(defaultValue: string, doc: string): ConfigKey<string> {
+  return schema(nonEmptyString, { default: defaultValue, doc, expected: 'a directory path' })
 }
 
 /** A file path, or `""`. `whenEmpty` describes what the empty string means. */
@@ -34,24 +69,15 @@ export function optionalPath(
   doc: string,
   { whenEmpty }: { readonly whenEmpty: string },
 ): ConfigKey<string> {
-  return {
-    default: defaultValue,
-    doc: `${doc} "" = ${whenEmpty}.`,
-    parse(key, value) {
-      if (typeof value !== 'string') throw new ConfigValueError(key, value, `a file path, or "" for ${whenEmpty}`)
-      return value
-    },
-    format: (value) => value,
-  }
+  const expected = `a file path, or "" for ${whenEmpty}`
+  return schema(v.string(), { default: defaultValue, doc: `${doc} "" = ${whenEmpty}.`, expected })
 }
 
-/**
- * The address must also be valid in a URL, because connections are opened by URL. This rejects hosts such as
- * `10.0.0.1.5`.
- */
-function isAddress(value: unknown): value is string {
-  return typeof value === 'string' && parseAddress(value) !== undefined && URL.canParse(`http://${value}`)
-}
+/** Connections are opened by URL, so an address must also be valid in one. This rejects hosts such as `10.0.0.1.5`. */
+const addressSchema = v.pipe(
+  v.string(),
+  v.check((value) => parseAddress(value) !== undefined && URL.canParse(`http://${value}`)),
+)
 
 /**
  * An address, `host:port`. If `optional` is given, the value may be `""`, and `optional.whenEmpty` describes what that
@@ -63,102 +89,64 @@ export function address(
   optional?: { readonly whenEmpty: string },
 ): ConfigKey<string> {
   const expected = `an address such as "127.0.0.1:20160"${optional ? `, or "" for ${optional.whenEmpty}` : ''}`
-  return {
-    default: defaultValue,
-    doc,
-    parse(key, value) {
-      if (value === '' && optional !== undefined) return ''
-      if (!isAddress(value)) throw new ConfigValueError(key, value, expected)
-      return value
-    },
-    format: (value) => value,
-  }
+  const allowed = optional ? v.union([v.literal(''), addressSchema]) : addressSchema
+  return schema<string>(allowed, { default: defaultValue, doc, expected })
 }
 
+/** One of a fixed list of values. */
 export function oneOf<T extends string | number>(defaultValue: T, choices: readonly T[], doc: string): ConfigKey<T> {
-  return {
-    default: defaultValue,
-    doc,
-    parse(key, value) {
-      const chosen = choices.find((choice) => choice === value)
-      if (chosen === undefined)
-        throw new ConfigValueError(key, value, choices.map((choice) => JSON.stringify(choice)).join(' or '))
-      return chosen
-    },
-    format: (value) => value,
-  }
+  const expected = choices.map((choice) => JSON.stringify(choice)).join(' or ')
+  return schema(v.picklist(choices), { default: defaultValue, doc, expected })
 }
 
+/** A boolean. */
 export function flag(defaultValue: boolean, doc: string): ConfigKey<boolean> {
-  return {
-    default: defaultValue,
-    doc,
-    parse(key, value) {
-      if (typeof value !== 'boolean') throw new ConfigValueError(key, value, 'true or false')
-      return value
-    },
-    format: (value) => value,
-  }
+  return schema(v.boolean(), { default: defaultValue, doc, expected: 'true or false' })
 }
 
+function integerSchema(min: number, max: number) {
+  return v.pipe(v.number(), v.safeInteger(), v.minValue(min), v.maxValue(max))
+}
+
+/** An integer in an inclusive range. */
 export function integer(
   defaultValue: number,
-  range: { readonly min: number; readonly max: number },
+  { min, max }: { readonly min: number; readonly max: number },
   doc: string,
 ): ConfigKey<number> {
-  return {
-    default: defaultValue,
-    doc,
-    parse(key, value) {
-      if (typeof value !== 'number' || !Number.isInteger(value) || value < range.min || value > range.max) {
-        throw new ConfigValueError(key, value, `an integer from ${range.min} to ${range.max}`)
-      }
-      return value
-    },
-    format: (value) => value,
-  }
+  return schema(integerSchema(min, max), { default: defaultValue, doc, expected: `an integer from ${min} to ${max}` })
+}
+
+function formatRange(min: string, max: string | undefined): string {
+  return `at least ${min}${max === undefined ? '' : ` and at most ${max}`}`
 }
 
 /** A size: `"8MiB"` in the file, a number of bytes in `Config`. */
 export function size(
   defaultText: string,
-  range: { readonly min: string; readonly max?: string },
+  { min, max }: { readonly min: string; readonly max?: string },
   doc: string,
 ): ConfigKey<number> {
-  const min = parseSize(range.min)!
-  const max = range.max === undefined ? Number.MAX_SAFE_INTEGER : parseSize(range.max)!
-  const expected = `a size such as "${defaultText}", at least ${range.min}${range.max === undefined ? '' : ` and at most ${range.max}`}`
-  return {
-    default: parseSize(defaultText)!,
-    doc,
-    parse(key, value) {
-      const bytes = typeof value === 'number' ? value : typeof value === 'string' ? parseSize(value) : undefined
-      if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes < min || bytes > max) {
-        throw new ConfigValueError(key, value, expected)
-      }
-      return bytes
-    },
-    format: formatSize,
-  }
+  const bytes = v.pipe(
+    v.unknown(),
+    v.transform((value) => (typeof value === 'string' ? parseSize(value) : value)),
+    integerSchema(parseSize(min)!, max === undefined ? Number.MAX_SAFE_INTEGER : parseSize(max)!),
+  )
+  const expected = `a size such as "${defaultText}", ${formatRange(min, max)}`
+  return schema(bytes, { default: parseSize(defaultText)!, doc, expected, format: formatSize })
 }
 
 /** A duration: `"10s"` in the file, a number of milliseconds in `Config`. */
 export function duration(defaultText: string, min: string, doc: string, max?: string): ConfigKey<number> {
-  const minMs = parseDuration(min)!
-  const maxMs = max === undefined ? Number.POSITIVE_INFINITY : parseDuration(max)!
-  const expected = `a duration such as "${defaultText}", at least ${min}${max === undefined ? '' : ` and at most ${max}`}`
-  return {
-    default: parseDuration(defaultText)!,
-    doc,
-    parse(key, value) {
-      const durationMs = typeof value === 'string' ? parseDuration(value) : undefined
-      if (durationMs === undefined || durationMs < minMs || durationMs > maxMs) {
-        throw new ConfigValueError(key, value, expected)
-      }
-      return durationMs
-    },
-    format: formatDuration,
-  }
+  const milliseconds = v.pipe(
+    v.string(),
+    v.transform((text): unknown => parseDuration(text)),
+    v.number(),
+    v.minValue(parseDuration(min)!),
+    v.maxValue(max === undefined ? Number.POSITIVE_INFINITY : parseDuration(max)!),
+  )
+  const expected = `a duration such as "${defaultText}", ${formatRange(min, max)}`
+  return schema(milliseconds, { default: parseDuration(defaultText)!, doc, expected, format: formatDuration })
 }
 
 /**
@@ -167,77 +155,38 @@ export function duration(defaultText: string, min: string, doc: string, max?: st
  */
 export function durationOrMs(defaultText: string, min: string, doc: string): ConfigKey<number> {
   const inner = duration(defaultText, min, doc)
-  const parse = (key: string, value: unknown) =>
-    inner.parse(key, typeof value === 'number' && Number.isSafeInteger(value) ? `${value}ms` : value)
-  return { ...inner, parse }
+  return { ...inner, parse: (key, value) => inner.parse(key, Number.isSafeInteger(value) ? `${value}ms` : value) }
+}
+
+function list(item: v.GenericSchema<string>, doc: string, expected: string): ConfigKey<readonly string[]> {
+  return schema<readonly string[]>(v.array(item), { default: [], doc, expected })
 }
 
 /** A list of host names, without ports. */
 export function hostNames(doc: string): ConfigKey<readonly string[]> {
-  return {
-    default: [],
-    doc,
-    parse(key, value) {
-      const isName = (name: unknown) => typeof name === 'string' && /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(name)
-      if (!Array.isArray(value) || !value.every(isName)) {
-        throw new ConfigValueError(key, value, 'a list of host names in lower case, such as ["tikv.example.com"]')
-      }
-      return value as readonly string[]
-    },
-    format: (value) => value,
-  }
+  const hostName = v.pipe(v.string(), v.regex(/^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/))
+  return list(hostName, doc, 'a list of host names in lower case, such as ["tikv.example.com"]')
 }
 
+/** A list of non-empty strings. */
 export function names(doc: string): ConfigKey<readonly string[]> {
-  return {
-    default: [],
-    doc,
-    parse(key, value) {
-      if (!Array.isArray(value) || value.some((name) => typeof name !== 'string' || name === '')) {
-        throw new ConfigValueError(key, value, 'a list of names such as ["client", "tidb"]')
-      }
-      return value
-    },
-    format: (value) => value,
-  }
+  return list(nonEmptyString, doc, 'a list of names such as ["client", "tidb"]')
 }
 
 /** A list of addresses, each `host:port`. */
 export function addresses(doc: string): ConfigKey<readonly string[]> {
-  return {
-    default: [],
-    doc,
-    parse(key, value) {
-      const isList = Array.isArray(value) && value.every(isAddress)
-      if (!isList) throw new ConfigValueError(key, value, 'a list of addresses such as ["127.0.0.1:2379"]')
-      return value as readonly string[]
-    },
-    format: (value) => value,
-  }
+  return list(addressSchema, doc, 'a list of addresses such as ["127.0.0.1:2379"]')
 }
-
-// Both patterns are the same as PD's (server/config/util.go), because PD rejects a store with invalid labels.
-const labelNamePattern = /^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/
-const labelValuePattern = /^[-A-Za-z0-9_./]+$/
 
 /** Store labels: a table of string values. */
 export function labels(doc: string): ConfigKey<Readonly<Record<string, string>>> {
-  return {
-    default: {},
-    doc,
-    parse(key, value) {
-      const isTable = is.record(value) === undefined
-      const isLabel = ([name, text]: [string, unknown]) =>
-        labelNamePattern.test(name) && typeof text === 'string' && labelValuePattern.test(text)
-      if (!isTable || !Object.entries(value as object).every(isLabel)) {
-        throw new ConfigValueError(
-          key,
-          value,
-          'a table such as { zone = "a", host = "b1" }, with letters, digits and the characters - _ . /',
-        )
-      }
-      return value as Readonly<Record<string, string>>
-    },
-    format: (value) => value,
-  }
+  // Both patterns are the same as PD's (server/config/util.go), because PD rejects a store with invalid labels.
+  const name = v.pipe(v.string(), v.regex(/^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/))
+  const text = v.pipe(v.string(), v.regex(/^[-A-Za-z0-9_./]+$/))
+  // `v.record` would accept arrays, and silently drop a label named `constructor`.
+  const table = v.custom<Readonly<Record<string, string>>>(
+    (value) => is.record(value) === undefined && v.is(v.array(v.tuple([name, text])), Object.entries(value as object)),
+  )
+  const expected = 'a table such as { zone = "a", host = "b1" }, with letters, digits and the characters - _ . /'
+  return schema(table, { default: {}, doc, expected })
 }

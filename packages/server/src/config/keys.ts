@@ -1,11 +1,10 @@
 import { apiVersionKeys, causalTsKeys } from './api-version-keys.ts'
-import { cdcKeys } from './cdc-keys.ts'
 import { dashboardKeys } from './dashboard-keys.ts'
 import { flowKeys } from './flow-keys.ts'
 import {
   address,
   addresses,
-  type ConfigKey,
+  type ConfigValues,
   duration,
   durationOrMs,
   flag,
@@ -13,21 +12,20 @@ import {
   labels,
   names,
   oneOf,
+  online,
   optionalPath,
   path,
   size,
 } from './key-types.ts'
-import { placementKeys } from './placement-keys.ts'
-import { profilingKeys } from './profiling-keys.ts'
+import { pdKeys } from './pd-keys.ts'
 import { raftKeys } from './raft-keys.ts'
-import { resolvedTsKeys } from './resolved-ts-keys.ts'
 
 /** Values of `storage.io-backend`. */
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
 
 /**
- * All config keys, in the order of docs/configuration.md. Keys that also exist in TiKV have the same name and usually
- * the same default.
+ * The config keys of the kernel. Modules add their own. Keys that also exist in TiKV have the same name and usually the
+ * same default.
  */
 export const configKeys = {
   'memory-usage-limit': size(
@@ -69,7 +67,7 @@ export const configKeys = {
   ),
   'server.status-addr': address(
     '127.0.0.1:20180',
-    'Listen address of the HTTP status server, which serves /status, /metrics, /config and /dashboard/.',
+    'Listen address of the HTTP status server, which serves /status, /metrics, /config, /dashboard/ and the routes of other modules.',
     {
       whenEmpty: 'no status server',
     },
@@ -84,10 +82,12 @@ export const configKeys = {
   'server.labels': labels(
     'Topology labels of the store, for example { zone = "a", host = "b1" }. With replication.location-labels, PD spreads the replicas of a region across locations. Removing a label here does not remove it from PD: use pd-ctl for that.',
   ),
-  'server.graceful-shutdown-timeout': duration(
-    '10s',
-    '0s',
-    'Maximum time that a node spends at shutdown on transferring its leaders and finishing in-flight commands. Newer TiKV versions also have this key, with a default of 20s.',
+  'server.graceful-shutdown-timeout': online(
+    duration(
+      '10s',
+      '0s',
+      'Maximum time that a node spends at shutdown on transferring its leaders and finishing in-flight commands. Newer TiKV versions also have this key, with a default of 20s.',
+    ),
   ),
   'server.grpc-concurrent-stream': integer(
     1024,
@@ -145,62 +145,60 @@ export const configKeys = {
     { min: 1, max: 16_777_216 },
     'Number of latch slots. Writes to two keys that share a slot wait for each other.',
   ),
-  'storage.scheduler-pending-write-threshold': size(
-    '100MiB',
-    { min: '1KiB' },
-    'Maximum total size of in-flight write commands. Above it, new writes fail with ServerIsBusy.',
+  'storage.scheduler-pending-write-threshold': online(
+    size(
+      '100MiB',
+      { min: '1KiB' },
+      'Maximum total size of in-flight write commands. Above it, new writes fail with ServerIsBusy.',
+    ),
   ),
   ...flowKeys,
 
-  'storage.reserve-space': size(
-    '64MiB',
-    { min: '0B' },
-    'Writes of new data are rejected when free disk space falls below this. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
+  'storage.reserve-space': online(
+    size(
+      '64MiB',
+      { min: '0B' },
+      'Writes of new data are rejected when free disk space falls below this. Reads, deletes and commits still work. TiKV reserves 5 GB; this default is small so that a node can run on a laptop. 0 = disabled.',
+    ),
   ),
   'storage.block-cache.capacity': size('128MiB', { min: '1MiB' }, 'Size of the cache for uncompressed LevelDB blocks.'),
 
   ...raftKeys,
-  ...resolvedTsKeys,
 
-  'pessimistic-txn.wait-for-lock-timeout': durationOrMs(
-    '1s',
-    '1ms',
-    'Maximum time that a pessimistic transaction waits for a lock. Its client then retries or aborts.',
+  'pessimistic-txn.wait-for-lock-timeout': online(
+    durationOrMs(
+      '1s',
+      '1ms',
+      'Maximum time that a pessimistic transaction waits for a lock. Its client then retries or aborts.',
+    ),
   ),
-  'pessimistic-txn.wake-up-delay-duration': durationOrMs(
-    '20ms',
-    '0s',
-    'When a lock is released, the oldest waiting transaction is woken first, and the others after this delay.',
+  'pessimistic-txn.wake-up-delay-duration': online(
+    durationOrMs(
+      '20ms',
+      '0s',
+      'When a lock is released, the oldest waiting transaction is woken first, and the others after this delay.',
+    ),
   ),
-  'pessimistic-txn.pipelined': flag(
-    true,
-    'Acknowledges pessimistic locks before they are replicated. In rare cases a lock is lost, and its transaction then fails if another transaction has written the key.',
+  'pessimistic-txn.pipelined': online(
+    flag(
+      true,
+      'Acknowledges pessimistic locks before they are replicated. In rare cases a lock is lost, and its transaction then fails if another transaction has written the key.',
+    ),
   ),
-  'pessimistic-txn.in-memory': flag(
-    true,
-    'Keeps pessimistic locks in memory instead of persisting them, up to a memory limit. Applies only with pessimistic-txn.pipelined.',
+  'pessimistic-txn.in-memory': online(
+    flag(
+      true,
+      'Keeps pessimistic locks in memory instead of persisting them, up to a memory limit. Applies only with pessimistic-txn.pipelined.',
+    ),
   ),
 
   ...causalTsKeys,
 
-  'gc.enable': flag(
-    true,
-    'Lets this node advance the GC safe point, so that stores delete old versions. The node leaves the safe point alone while another process, such as TiDB, is advancing it. Corresponds to tidb_gc_enable in TiDB.',
-  ),
-  'gc.run-interval': duration(
-    '10m',
-    '1s',
-    'Interval at which the GC safe point is advanced. Corresponds to tidb_gc_run_interval in TiDB.',
-  ),
   'gc.life-time': duration(
     '10m',
     '1s',
     'How long an overwritten version is retained, and therefore how long a snapshot stays readable. Corresponds to tidb_gc_life_time in TiDB, where the minimum is 10m.',
   ),
-
-  ...cdcKeys,
-
-  ...profilingKeys,
 
   'security.ca-path': optionalPath(
     '',
@@ -244,9 +242,12 @@ export const configKeys = {
     'Time span of one column of the Key Visualizer heatmap. Older columns are merged; with one-minute columns the history covers 5 weeks. Regions must send heartbeats at least this often: see raftstore.pd-heartbeat-tick-interval.',
   ),
 
-  ...placementKeys,
+  ...pdKeys,
 } as const
 
 export type ConfigKeyName = keyof typeof configKeys
-/** The validated value of every key. Sizes are in bytes, durations in milliseconds. */
-export type Config = { readonly [K in ConfigKeyName]: (typeof configKeys)[K] extends ConfigKey<infer T> ? T : never }
+/** The validated value of every key of the kernel. Sizes are in bytes, durations in milliseconds. */
+export type Config = ConfigValues<typeof configKeys>
+
+/** Values for some keys of the kernel and of modules, in the units of {@link Config}. */
+export type ConfigInput = Partial<Config> & Readonly<Record<string, unknown>>

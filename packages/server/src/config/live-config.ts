@@ -1,36 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
-import { checkArgument, is, StrataError } from '@stratakv/core'
-import { checkConfigArgument } from './config.ts'
-import { type Config, type ConfigKeyName, configKeys } from './keys.ts'
+import { checkArgument, is, type Logger, StrataError, silentLogger } from '@stratakv/core'
+import { type ConfigChanges, loadConfigFile, saveConfigFile } from './config-file.ts'
+import type { ConfigSchema } from './config-schema.ts'
+import type { ConfigKey } from './key-types.ts'
+import type { Config, ConfigInput } from './keys.ts'
 import { checkRelatedKeys } from './related-keys.ts'
-
-/** The keys that can be changed online. Components read their current values on each use. */
-export const onlineKeys = [
-  'continuous-profiling.enable',
-  'continuous-profiling.interval',
-  'continuous-profiling.merged-retention',
-  'continuous-profiling.overload-delay',
-  'continuous-profiling.retention',
-  'continuous-profiling.size-limit',
-  'dashboard.loop-stall-threshold',
-  'dashboard.slow-command-threshold',
-  'pessimistic-txn.wait-for-lock-timeout',
-  'pessimistic-txn.wake-up-delay-duration',
-  'pessimistic-txn.pipelined',
-  'pessimistic-txn.in-memory',
-  'server.graceful-shutdown-timeout',
-  'storage.flow-control.enable',
-  'storage.flow-control.policy',
-  'storage.flow-control.memtables-threshold',
-  'storage.flow-control.l0-files-threshold',
-  'storage.flow-control.soft-pending-compaction-bytes-limit',
-  'storage.flow-control.hard-pending-compaction-bytes-limit',
-  'storage.reserve-space',
-  'storage.scheduler-pending-write-threshold',
-  'storage.ttl-check-poll-interval',
-] as const satisfies readonly ConfigKeyName[]
-
-type OnlineKey = (typeof onlineKeys)[number]
 
 /** A config change was rejected. None of the requested values were applied. */
 export class ConfigChangeError extends StrataError {
@@ -42,66 +16,61 @@ export class ConfigNotSavedError extends StrataError {
   readonly code = 'SERVER_CONFIG_NOT_SAVED'
 }
 
-/** New values by key, formatted as in the config file. */
-export type ConfigChanges = ReadonlyMap<ConfigKeyName, unknown>
-
-/** Writes changes into the configuration file. */
-export type SaveConfig = (changes: ConfigChanges) => Promise<void>
-
-/** Reads the config file again, filling in defaults. @throws ConfigFileError, ConfigValueError */
-export type LoadConfig = () => Promise<Config>
-
 /** The config of a running node, some of whose keys can be changed online. */
-export class LiveConfig {
-  #current: Config
-  readonly #save: SaveConfig | undefined
-  readonly #load: LoadConfig | undefined
+export class LiveConfig<Values extends Config = Config> {
+  /** The keys of this node. */
+  readonly schema: ConfigSchema
+  #current: Values
+  readonly #file: string | undefined
+  readonly #logger: Logger
   /** Saves are serialized, so that concurrent changes do not overwrite each other in the file. */
   #saving: Promise<void> = Promise.resolve()
-
   readonly #listeners: ((config: Config) => void)[] = []
 
-  /** Without `save` and `load` there is no config file, and changes are lost at restart. */
-  constructor(config: Config, save?: SaveConfig, load?: LoadConfig) {
-    checkConfigArgument(config)
-    checkArgument('save', save, is.optional(is.function))
-    checkArgument('load', load, is.optional(is.function))
+  /**
+   * @param file path of the config file. If `undefined`, changes are lost at restart.
+   * @internal
+   */
+  constructor(schema: ConfigSchema, config: Values, file?: string, logger: Logger = silentLogger()) {
+    this.schema = schema
     this.#current = config
-    this.#save = save
-    this.#load = load
+    this.#file = file
+    this.#logger = logger
   }
 
-  /**
-   * The current values. A change replaces this object, so do not cache it if you read any of the {@link onlineKeys}.
-   */
-  get current(): Config {
+  /** The current values. A change replaces this object, so do not cache it if you read a key that can change online. */
+  get current(): Values {
     return this.#current
   }
 
-  /** Calls `listener` after each change, for components that cache values. */
-  onChange(listener: (config: Config) => void): void {
+  /** Calls `listener` after each change, for components that cache values. Its errors are logged. */
+  onChange(listener: (config: Values) => void): void {
     checkArgument('listener', listener, is.function)
-    this.#listeners.push(listener)
+    this.#listeners.push(listener as (config: Config) => void)
   }
 
   /**
    * Reloads the config file and applies its online keys. Other keys keep their values until the next restart.
    *
    * @returns the keys whose values in the file still differ from the running config
-   * @throws ConfigChangeError if there is no file, or an error of {@link LoadConfig}; the config is then unchanged
+   * @throws ConfigChangeError if there is no file, ConfigFileError, ConfigValueError; the config is then unchanged
    */
-  async reload(): Promise<ConfigKeyName[]> {
-    if (this.#load === undefined) throw new ConfigChangeError('this node has no configuration file')
-    const loaded = await this.#load()
-    const updated = { ...this.#current, ...Object.fromEntries(onlineKeys.map((key) => [key, loaded[key]])) }
+  async reload(): Promise<string[]> {
+    if (this.#file === undefined) throw new ConfigChangeError('this node has no configuration file')
+    const loaded: ConfigInput = await loadConfigFile(this.#file, this.schema)
+    const online = [...this.schema.keys].filter(([, { isOnline }]) => isOnline).map(([key]) => [key, loaded[key]])
+    const updated = { ...this.#current, ...Object.fromEntries(online) }
     checkRelatedKeys(updated)
     this.#replace(updated)
-    return (Object.keys(configKeys) as ConfigKeyName[]).filter((key) => !isDeepStrictEqual(loaded[key], updated[key]))
+    return [...this.schema.keys.keys()].filter((key) => !isDeepStrictEqual(loaded[key], updated[key]))
   }
 
-  #replace(config: Config): void {
+  #replace(config: Values): void {
     this.#current = config
-    for (const listener of this.#listeners) listener(config)
+    // A failing listener must not keep the change from the others, or from the file.
+    const notify = async (listener: (config: Config) => void) => listener(config)
+    for (const listener of this.#listeners)
+      notify(listener).catch((error) => this.#logger.error('failed to apply a config change', { error: String(error) }))
   }
 
   /**
@@ -112,19 +81,20 @@ export class LiveConfig {
   async change(values: Readonly<Record<string, unknown>>): Promise<void> {
     checkArgument('values', values, is.record)
     const parsedValues: Record<string, unknown> = {}
-    const changes = new Map<ConfigKeyName, unknown>()
+    const changes = new Map<string, unknown>()
     const rejections: string[] = []
     for (const [key, value] of Object.entries(values)) {
       try {
-        if (!isOnline(key)) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
-        parsedValues[key] = parseOnlineValue(key, value)
-        changes.set(key, configKeys[key].format(parsedValues[key] as never))
+        const definition = this.schema.keys.get(key)
+        if (!definition?.isOnline) throw new ConfigChangeError(`configuration key ${key} cannot be changed online`)
+        parsedValues[key] = parseOnlineValue(definition, key, value)
+        changes.set(key, definition.format(parsedValues[key]))
       } catch (error) {
         if (!(error instanceof StrataError)) throw error
         rejections.push(error.message)
       }
     }
-    const updated: Config = { ...this.#current, ...parsedValues }
+    const updated = { ...this.#current, ...parsedValues }
     try {
       checkRelatedKeys(updated)
     } catch (error) {
@@ -132,7 +102,7 @@ export class LiveConfig {
     }
     if (rejections.length > 0) throw new ConfigChangeError(rejections.join('\n'))
     this.#replace(updated)
-    const saved = this.#saving.then(() => this.#save?.(changes))
+    const saved = this.#saving.then(() => this.#save(changes))
     this.#saving = saved.catch(() => {})
     try {
       await saved
@@ -143,18 +113,18 @@ export class LiveConfig {
       })
     }
   }
-}
 
-/** @throws ConfigValueError */
-function parseOnlineValue(key: OnlineKey, value: unknown): unknown {
-  try {
-    return configKeys[key].parse(key, value)
-  } catch (error) {
-    if (typeof value !== 'string' || !/^(true|false|\d+)$/.test(value)) throw error
-    return configKeys[key].parse(key, JSON.parse(value))
+  async #save(changes: ConfigChanges): Promise<void> {
+    if (this.#file !== undefined) await saveConfigFile(this.#file, changes)
   }
 }
 
-function isOnline(key: string): key is OnlineKey {
-  return (onlineKeys as readonly string[]).includes(key)
+/** @throws ConfigValueError */
+function parseOnlineValue(definition: ConfigKey, key: string, value: unknown): unknown {
+  try {
+    return definition.parse(key, value)
+  } catch (error) {
+    if (typeof value !== 'string' || !/^(true|false|\d+)$/.test(value)) throw error
+    return definition.parse(key, JSON.parse(value))
+  }
 }

@@ -4,11 +4,11 @@ import {
   type FileLock,
   FileLockedError,
   type FileSystem,
+  type Logger,
   parentDirectory,
 } from '@stratakv/core'
-import { readPlacementDriverRecords } from '@stratakv/pd-scheduler'
+import { readPlacementDriverRecords } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
-import type { Logger } from '../log/logger.ts'
 import {
   DataDirectoryClusterMismatchError,
   DataDirectoryIncompleteError,
@@ -33,28 +33,31 @@ import { upgradeDirectory } from './upgrade.ts'
 /*
  * <data-dir>/STRATAKV     the marker: identifies the directory and its format
  * <data-dir>/LOCK         locked while a node runs
- * <data-dir>/kv/          the key-value engine
+ * <data-dir>/kv/          the key-value engine, or
+ * <data-dir>/engine/      the engine of a custom part
  * <data-dir>/pd/          the embedded PD
  * <data-dir>/raft-engine/ the Raft log, or
  * <data-dir>/raft/        the Raft log with raft-engine.enable = false
+ * <data-dir>/raft-log/    the Raft log of a custom part
  * <data-dir>/snap/        Raft snapshots received from other stores
- * <data-dir>/profiles/    profiles of the process
- * <data-dir>/history      metric history of the last 3 days
+ *
+ * Modules keep their own files next to these.
  */
 const lockFileName = 'LOCK'
 export const engineDirectory = 'kv'
 export const placementDriverDirectory = 'pd'
 export const raftEngineDirectory = 'raft-engine'
-export const levelLogDirectory = 'raft'
+export const raftDbDirectory = 'raft'
+// Custom parts have their own directories, so that they never open the files of a default part.
+export const customEngineDirectory = 'engine'
+export const customLogDirectory = 'raft-log'
 const snapshotDirectory = 'snap'
-const profilesDirectory = 'profiles'
-const historyFileName = 'history'
 
-export type RaftLogDirectory = typeof raftEngineDirectory | typeof levelLogDirectory
+export type RaftLogDirectory = typeof raftEngineDirectory | typeof raftDbDirectory
 
 /** The directory of the Raft log, which depends on `raft-engine.enable`. */
 export function raftLogDirectory(config: Config): RaftLogDirectory {
-  return config['raft-engine.enable'] ? raftEngineDirectory : levelLogDirectory
+  return config['raft-engine.enable'] ? raftEngineDirectory : raftDbDirectory
 }
 
 export interface DataDirectoryDeps {
@@ -67,6 +70,8 @@ export interface DataDirectoryOptions {
   readonly path: string
   /** `storage.engine`. */
   readonly engine: string
+  /** True if a custom part decides on the engine. The caller must then call `claimEngine`. */
+  readonly hasCustomEngine?: boolean
   /** Version of this software. It is written into the marker. */
   readonly version: string
   /** `raft-engine.dir`. If omitted or empty, the Raft log is in the data directory. */
@@ -85,16 +90,17 @@ export interface DataDirectory {
   readonly enginePath: string
   readonly placementDriverPath: string
   readonly raftEnginePath: string
-  readonly levelLogPath: string
+  readonly raftDbPath: string
   readonly snapshotPath: string
-  /** May be missing. Its contents are safe to delete. */
-  readonly profilesPath: string
-  /** Path of the metric history file, which may not exist. */
-  readonly historyPath: string
   /** The cluster that the data belongs to; `undefined` until `bindToCluster` is first called. */
   readonly clusterId: ClusterId | undefined
   /** Names of the subdirectories that must exist, according to the marker. */
   readonly requiredDirectories: readonly string[]
+  /**
+   * Checks that the directory holds data of `engine`. A directory that has no engine yet is assigned to it.
+   * @throws EngineMismatchError
+   */
+  claimEngine(engine: string): Promise<void>
   /** Durably records the required subdirectories in the marker. The subdirectories must already be durable. */
   setRequiredDirectories(requiredDirectories: readonly string[]): Promise<void>
   /**
@@ -141,15 +147,22 @@ export async function openDataDirectory(
     enginePath: `${path}/${engineDirectory}`,
     placementDriverPath: `${path}/${placementDriverDirectory}`,
     raftEnginePath: raftEnginePath(path, options),
-    levelLogPath: `${path}/${levelLogDirectory}`,
+    raftDbPath: `${path}/${raftDbDirectory}`,
     snapshotPath: `${path}/${snapshotDirectory}`,
-    profilesPath: `${path}/${profilesDirectory}`,
-    historyPath: `${path}/${historyFileName}`,
     get clusterId() {
       return marker.clusterId
     },
     get requiredDirectories() {
       return marker.parts
+    },
+    async claimEngine(engine) {
+      // A marker without a cluster id can belong to a store: it has format 1, or the first start crashed after joining.
+      const isNew =
+        marker.clusterId === undefined &&
+        marker.engine !== 'custom' &&
+        (await isEmptyOrMissing(fs, `${path}/${engineDirectory}`))
+      if (!isNew && marker.engine !== engine) throw new EngineMismatchError(path, marker.engine, engine)
+      await updateMarker({ ...marker, engine })
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
     bindToCluster(clusterId, requiredDirectories) {
@@ -209,7 +222,7 @@ async function loadOrCreateMarker(
     return marker
   }
   const marker = validateMarker(path, readResult, createMarker(engine, version))
-  if (marker.engine !== engine) throw new EngineMismatchError(path, marker.engine, engine)
+  if (marker.engine !== engine && !options.hasCustomEngine) throw new EngineMismatchError(path, marker.engine, engine)
   if (marker.clusterId !== undefined)
     await checkRequiredDirectories(fs, path, options, { ...marker, clusterId: marker.clusterId })
   return upgradeDirectory(deps, path, marker)
@@ -279,7 +292,7 @@ export function createMarker(engine: string, version: string): Marker {
   }
 }
 
-async function isEmptyOrMissing(fs: FileSystem, path: string): Promise<boolean> {
+export async function isEmptyOrMissing(fs: FileSystem, path: string): Promise<boolean> {
   return (await fs.stat(path)) === undefined || (await fs.list(path)).length === 0
 }
 

@@ -71,7 +71,10 @@ export class MarkerCorruptionError extends StrataError {
 export class EngineMismatchError extends StrataError {
   readonly code = 'SERVER_ENGINE_MISMATCH'
   constructor(directory: string, found: string, configured: string) {
-    super(`data directory ${directory} was created with storage.engine = "${found}", but "${configured}" is configured`)
+    const custom = 'a custom engine part'
+    const before = found === 'custom' ? custom : `storage.engine = "${found}"`
+    const now = configured === 'custom' ? custom : `"${configured}"`
+    super(`data directory ${directory} was created with ${before}, but ${now} is configured`)
   }
 }
 

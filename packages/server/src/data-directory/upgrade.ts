@@ -1,5 +1,4 @@
-import { assert, type FileSystem } from '@stratakv/core'
-import type { Logger } from '../log/logger.ts'
+import { assert, type FileSystem, type Logger } from '@stratakv/core'
 import { formatVersion, type Marker, writeMarker } from './marker.ts'
 
 export interface UpgradeDeps {
@@ -29,13 +28,13 @@ export interface UpgradeStep {
 export const upgradeSteps: readonly UpgradeStep[] = [
   {
     from: 1,
-    name: 'add a checksum, the cluster id and the versions to the marker',
+    name: "add a checksum, the cluster id and the StrataKV version to the data directory's marker file",
     // The version that created the directory is not known. The cluster id is written later, as in a new directory, when kv/ and pd/ are open.
     run: async (_context, marker) => ({ ...marker, clusterId: undefined, createdBy: undefined, format: 2 }),
   },
   {
     from: 2,
-    name: 'add the list of required directories to the marker',
+    name: 'add the list of required directories to the marker file',
     // Format 3 adds a Raft log, but this step does not create it. When the node opens, it creates an empty log (the
     // existing data stays in kv/ and is not copied into it), and then adds the log's directory to the marker.
     run: async (_context, marker) => ({ ...marker, format: 3 }),

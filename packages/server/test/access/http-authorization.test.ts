@@ -1,5 +1,6 @@
+import type { HttpAccess } from '@stratakv/core'
 import { describe, expect, it } from 'vitest'
-import { type Credential, checkHttpAccess, type PortAccessPolicy } from '../../src/access/http-authorization.ts'
+import { type Credential, checkHttpAccess, type PortAccessPolicy } from '../../src/http/http-authorization.ts'
 
 /** A loopback port. */
 const privatePort: PortAccessPolicy = {
@@ -10,6 +11,17 @@ const privatePort: PortAccessPolicy = {
 const openPort: PortAccessPolicy = { ...privatePort, allowsAnonymous: false }
 const host = '127.0.0.1:2379'
 
+/** The levels of the routes used here. test/node/http-access.test.ts checks the level of every real route. */
+const levels: Readonly<Record<string, HttpAccess>> = {
+  'GET /metrics': 'scrapers',
+  'GET /status': 'scrapers',
+  'GET /config': 'scrapers',
+  'GET /debug/pprof/profile': 'scrapers',
+  'GET /dashboard/': 'anyone',
+  'GET /dashboard/sign-in': 'anyone',
+  'POST /dashboard/sign-in': 'anyone',
+}
+
 const send = (
   request: string,
   {
@@ -19,7 +31,8 @@ const send = (
   }: { headers?: object; port?: PortAccessPolicy; credential?: Credential } = {},
 ) => {
   const [method, path] = request.split(' ') as [string, string]
-  const rejection = checkHttpAccess({ method, path, headers: { host, ...headers }, credential }, port)
+  const access = levels[request] ?? (path.startsWith('/pd/') ? 'pd-clients' : 'operators')
+  const rejection = checkHttpAccess({ method, access, headers: { host, ...headers }, credential }, port)
   return rejection && `${rejection.status} ${rejection.reason}`
 }
 const changes = ['POST /pd/api/v1/operators', 'POST /config', 'DELETE /faults']

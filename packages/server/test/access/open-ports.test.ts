@@ -1,6 +1,8 @@
-import { completeConfig, silentLogger } from '@stratakv/server'
+import { silentLogger } from '@stratakv/core'
+import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
-import { openNodeSecurity } from '../../src/node-security.ts'
+import { statusRoute } from '../support/status-route.ts'
+import { anyPorts } from '../support/test-node.ts'
 
 it.each([
   ['auto', ['server.addr']],
@@ -8,8 +10,14 @@ it.each([
 ] as const)('warns at startup about non-loopback ports without TLS; dashboard.access = %s', async (access, keys) => {
   const logged: { readonly text: string; readonly key?: unknown }[] = []
   const logger = { ...silentLogger(), warn: (text: string, fields?: object) => logged.push({ text, ...fields }) }
-  const config = { 'server.addr': '0.0.0.0:20160', 'server.status-addr': '0.0.0.0:20180', 'dashboard.access': access }
-  expect(await openNodeSecurity(completeConfig(config), logger)).toBeUndefined()
+  const exposed = {
+    'server.addr': '0.0.0.0:0',
+    'server.advertise-addr': '127.0.0.1:1',
+    'server.status-addr': '0.0.0.0:0',
+  }
+  const config = { ...anyPorts, ...exposed, 'storage.engine': 'memory', 'dashboard.access': access } as const
+  await using node = await StorageNode.open({ config, logger, modules: [statusRoute] })
+  await node.serve()
   expect(logged.map(({ key }) => key)).toEqual(keys)
   for (const { text } of logged) expect(text).toMatch(/this address allows unauthenticated .*security\.\*/)
 })

@@ -4,9 +4,9 @@ import { CallRejectedError, type ChangeBatch, ChangesExpiredError, type ChangesO
 import { DataIsNotReadyError, noTelemetry, sleep, type Timestamp } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { appendTs, encodeKey } from '@stratakv/mvcc'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
+import { openPlacementDriver } from '@stratakv/pd-server'
 import { dataKey } from '@stratakv/raftstore'
-import { type Config, completeConfig, composeNode } from '@stratakv/server'
+import { type ConfigInput, resolvedTs } from '@stratakv/server'
 import {
   type CommitRequest,
   cleanupCommand,
@@ -17,6 +17,7 @@ import {
 } from '@stratakv/storage'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { openSimulatedOnDisk } from '../support/simulated-node.ts'
 import { bytes } from '../support/test-node.ts'
 
 const minuteMs = 60_000
@@ -27,7 +28,7 @@ function commitOf({ context, keys, startTs }: Omit<CommitRequest, 'commitTs'>, c
 }
 
 /** A real node on a simulated clock, for the guarantees of docs/guides/changes.md. */
-async function openNode(config: Partial<Config> = {}) {
+async function openNode(config: ConfigInput = {}) {
   const clock = simulatedClock({ unixMs: 1_700_000_000_000 })
   const random = seededRandom(1)
   const pd = await openPlacementDriver(
@@ -36,7 +37,7 @@ async function openNode(config: Partial<Config> = {}) {
   )
   const engine = createMemoryEngine()
   const logEngine = createMemoryRaftLog()
-  const node = await composeNode({ engine, logEngine, placementDriver: pd, clock, random }, completeConfig(config))
+  const node = await openSimulatedOnDisk({ clock, random, config }, { engine, raftLog: logEngine, placementDriver: pd })
   onTestFinished(async () => {
     await node.close()
     await pd.close()
@@ -101,7 +102,7 @@ describe('an abandoned lock', () => {
     await node.storage.execute(commitOf({ ...committed, keys: [a] }, await now()))
     await prewrite([c])
     for (let count = 0; count < 20; count++) await prewrite([bytes(`more/${count}`)])
-    await node.splitRegion(committed.context.kv, [encodeKey(b)])
+    await node.store.split(node.store.regions[0]!, [encodeKey(b)])
     const version = await now()
     await clock.advance(lockTtlMs + 10_000)
     expect([await staleRead(b, version), await staleRead(c, version)]).toEqual([b, undefined])
@@ -132,15 +133,15 @@ describe('an abandoned lock', () => {
 
 it('a follower must apply a one-phase commit before it serves a safe timestamp above it', async () => {
   const { node, prewrite } = await openNode()
-  const { timestamps } = node.resolvedTs
+  const { timestamps } = node.module(resolvedTs()).manager!
   await timestamps.advance()
   const [before] = timestamps.states()
   await prewrite([bytes('a')], { tryOnePhase: true })
   await timestamps.advance()
   const [after] = timestamps.states()
   const follower = new SafeTimestamps()
-  for (const { region, appliedIndex, resolvedTs } of [before!, after!]) {
-    follower.update(region, { appliedIndex, safeTs: resolvedTs })
+  for (const { region, appliedIndex, resolvedTs: safeTs } of [before!, after!]) {
+    follower.update(region, { appliedIndex, safeTs })
   }
   expect(after!.resolvedTs).toBeGreaterThan(before!.resolvedTs)
   expect(follower.getSafeTs(before!.region.id, before!.appliedIndex)).toBe(before!.resolvedTs)

@@ -1,5 +1,6 @@
 import { createServer } from 'node:net'
-import { StorageNode, silentLogger } from '@stratakv/server'
+import { silentLogger } from '@stratakv/core'
+import { StorageNode } from '@stratakv/server'
 import { expect, it } from 'vitest'
 
 const anyPort = '127.0.0.1:0'

@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { emptyBytes, type Peer, type Region, sleep, systemClock, type Timestamp } from '@stratakv/core'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
-import { type Config, StorageNode } from '@stratakv/server'
+import { type ConfigInput, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
 import { bytes } from '../support/test-node.ts'
 
-const fastConfig: Partial<Config> = {
+const fastConfig: ConfigInput = {
   'server.addr': '127.0.0.1:0',
   'server.status-addr': '',
   'embedded-pd.addr': '127.0.0.1:0',
@@ -38,7 +38,7 @@ interface Started {
   readonly store: string
 }
 
-async function startNode(name: string, config: Partial<Config> = {}): Promise<Started> {
+async function startNode(name: string, config: ConfigInput = {}): Promise<Started> {
   const node = await StorageNode.open({ dataDir: join(parent, name), config: { ...fastConfig, ...config } })
   nodes.push(node)
   const { pd, store } = await node.serve()

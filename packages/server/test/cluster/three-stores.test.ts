@@ -6,6 +6,7 @@ import { sleep, systemClock } from '@stratakv/core'
 import { encodeKey } from '@stratakv/mvcc'
 import { peerToMessage } from '@stratakv/proto'
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
+import { dataKey } from '@stratakv/raftstore'
 import { type Config, StorageNode } from '@stratakv/server'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RpcClient, tikvMethods } from '../support/rpc-client.ts'
@@ -67,6 +68,23 @@ describe('three stores', () => {
     }
     await second.raw.put('since', 'then')
     expect(new TextDecoder().decode(await third.raw.get('since'))).toBe('then')
+  })
+
+  it('keep in-memory locks through a leader transfer if they exceed raftstore.raft-entry-max-size', async () => {
+    const config = { 'raftstore.raft-entry-max-size': 2048, 'schedule.leader-schedule-limit': 0 }
+    const { node: first, pd } = await startNode('one', config)
+    const { node: second } = await startNode('two', { ...config, 'pd.endpoints': [pd] })
+    const { node: third } = await startNode('three', { ...config, 'pd.endpoints': [pd] })
+    await threeVoters(first)
+    const txn = await first.begin({ mode: 'pessimistic' })
+    for (let at = 0; at < 100; at++) await txn.getForUpdate(`key ${at}`)
+    expect(first.store.lockTable.locks()).toHaveLength(100)
+    await first.store.raftStore.evictLeaders(60_000)
+    expect(first.store.leaderRegions).toEqual([])
+    const lastKey = dataKey(encodeKey(bytes('key 99')))
+    for (const { store } of [second, third])
+      await until(async () => (await store.engine.get('lock', lastKey)) !== undefined)
+    await txn.rollback()
   })
 
   it('serve follower reads, and no async commit lands below such a read', async () => {

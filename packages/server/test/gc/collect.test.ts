@@ -2,11 +2,12 @@ import { keyspaceKey } from '@stratakv/api-v2'
 import { SnapshotTooOldError } from '@stratakv/client'
 import { type KvEngine, noTelemetry } from '@stratakv/core'
 import { createMemoryDisk, createMemoryEngine } from '@stratakv/memory'
-import { openPlacementDriver } from '@stratakv/pd-scheduler'
-import { type ComposedNode, type Config, completeConfig, composeNode } from '@stratakv/server'
+import { openPlacementDriver } from '@stratakv/pd-server'
+import type { ConfigInput, StorageNode } from '@stratakv/server'
 import { commitCommand, type PrewriteRequest, prewriteCommand } from '@stratakv/storage'
 import { seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { openSimulatedOnDisk } from '../support/simulated-node.ts'
 
 const bytes = (text: string) => new TextEncoder().encode(text)
 
@@ -19,7 +20,7 @@ async function countOf(engine: KvEngine, cf: 'write' | 'default'): Promise<numbe
   return count
 }
 
-async function openNode(config: Partial<Config> = {}) {
+async function openNode(config: ConfigInput = {}) {
   const clock = simulatedClock({ unixMs: 1_700_000_000_000 })
   const random = seededRandom(1)
   const placementDriver = await openPlacementDriver(
@@ -27,12 +28,12 @@ async function openNode(config: Partial<Config> = {}) {
     { directory: '/pd', clientUrls: ['http://127.0.0.1:2379'] },
   )
   const engine = createMemoryEngine()
-  const node = await composeNode({ engine, placementDriver, clock, random }, completeConfig(config))
+  const node = await openSimulatedOnDisk({ clock, random, config }, { engine, placementDriver })
   return { clock, placementDriver, engine, node }
 }
 
 async function write(
-  { storage, regions }: ComposedNode,
+  { store: { storage, regions } }: StorageNode,
   key: string,
   value: string,
   startTs: bigint,
@@ -63,7 +64,7 @@ describe('a node whose safe point advances', () => {
     expect(await countOf(engine, 'write')).toBe(2 * versionCount)
     await clock.advance(10_000)
     expect([await countOf(engine, 'write'), await countOf(engine, 'default')]).toEqual([2, 1])
-    const context = { kv: { regionId: node.regions[0]!.id } }
+    const context = { kv: { regionId: node.store.regions[0]!.id } }
     const got = await node.storage.get({ context, key: bytes('short'), version: 1_000_000n })
     expect(got).toEqual(bytes(`${versionCount}`))
     await node.close()
@@ -76,7 +77,7 @@ describe('a node with built-in GC', () => {
   it('resolves the locks of crashed clients by their transaction status before deleting anything', async () => {
     const { clock, placementDriver, engine, node } = await openNode()
     const { storage } = node
-    const context = { kv: { regionId: node.regions[0]!.id } }
+    const context = { kv: { regionId: node.store.regions[0]!.id } }
     const timestamp = () => placementDriver.timestamps(1)
     const prewrite = async (keys: string[], more: Partial<PrewriteRequest> = {}) => {
       const startTs = await timestamp()
@@ -125,7 +126,7 @@ describe('a node with built-in GC', () => {
       [ofDefault, 2],
       [bytes('t1'), 0],
     ] as const) {
-      const context = { kv: { regionId: node.regions[0]!.id }, apiVersion }
+      const context = { kv: { regionId: node.store.regions[0]!.id }, apiVersion }
       const mutations = [{ kind: 'put' as const, key, value: bytes('new') }]
       const startTs = await placementDriver.timestamps(1)
       await node.storage.execute(prewriteCommand({ context, mutations, primary: key, startTs, lockTtlMs: 3000 }))

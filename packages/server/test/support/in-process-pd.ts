@@ -1,6 +1,6 @@
-import type { EmbeddedPlacementDriver } from '@stratakv/pd-scheduler'
-import { pdHttp } from '@stratakv/pd-scheduler/service'
-import { PdHttpClient } from '@stratakv/server'
+import { PdHttpClient } from '@stratakv/client/pd-http'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
+import { pdHttp } from '@stratakv/pd-server/service'
 
 /** Calls an in-process PD's HTTP API without a socket. While `isDown` returns true, requests fail. */
 export function inProcessPd(pd: EmbeddedPlacementDriver, isDown = () => false): PdHttpClient {

@@ -1,13 +1,12 @@
 import * as kvrpcpb from '@stratakv/proto/kvrpcpb'
 import { GetAllStoresRequest, GetMembersRequest, GetRegionRequest, RequestHeader } from '@stratakv/proto/pdpb'
 import type { ConfigKeyName, Endpoints } from '@stratakv/server'
-import { type Config, StorageNode, type StorageNodeOptions } from '@stratakv/server'
+import { type ConfigInput, StorageNode, type StorageNodeOptions } from '@stratakv/server'
 import { pdMethods, RpcClient, tikvMethods } from './rpc-client.ts'
 
-/** Configuration that lets each socket take any free port. */
+/** Configuration that lets the store and PD take any free port. */
 export const anyPorts = {
   'server.addr': '127.0.0.1:0',
-  'server.status-addr': '127.0.0.1:0',
   'embedded-pd.addr': '127.0.0.1:0',
 } as const satisfies Partial<Record<ConfigKeyName, string>>
 
@@ -30,7 +29,7 @@ export interface ServedTestNode extends AsyncDisposable {
 
 /** Opens and serves a node. It keeps its data in memory unless `options` names a directory. */
 export async function serveTestNode(
-  config: Partial<Config> = {},
+  config: ConfigInput = {},
   options: Omit<StorageNodeOptions, 'config'> = {},
 ): Promise<ServedTestNode> {
   const engine = options.dataDir === undefined ? ({ 'storage.engine': 'memory' } as const) : {}

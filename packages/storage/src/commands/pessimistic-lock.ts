@@ -95,6 +95,7 @@ export function pessimisticLockCommand(
   return txnCommand<PessimisticLockResult>({
     name: 'acquire_pessimistic_lock',
     purpose: 'normal',
+    firstKey: request.keys[0]?.key,
     context: request.context,
     keys,
     extraWriteBytes: keys.length * request.primary.length,

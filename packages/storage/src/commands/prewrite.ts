@@ -170,6 +170,7 @@ export function prewriteCommand(request: PrewriteRequest): WriteCommand<Prewrite
   const command = txnCommand({
     name: 'prewrite',
     purpose: 'normal',
+    firstKey: request.mutations[0]?.key,
     context: request.context,
     keys: mutations.map(({ key }) => key),
     extraWriteBytes: mutations.reduce((sum, { value }) => sum + value.length + request.primary.length, 0),

@@ -10,6 +10,8 @@ export interface TxnCommandSpec<R> {
   readonly context: RequestContext
   /** Encoded keys. The command latches them and checks that they are in the region. */
   readonly keys: readonly Uint8Array[]
+  /** See {@link WriteCommand.firstKey}. */
+  readonly firstKey?: Uint8Array | undefined
   /**
    * Estimated size of what is written besides the keys, such as values and the primary key in each lock: see
    * {@link WriteCommand.writeBytes}.
@@ -31,6 +33,7 @@ export function txnCommand<R>(spec: TxnCommandSpec<R>): WriteCommand<R> {
     name: spec.name,
     kv: spec.context.kv,
     latchKeys: spec.keys,
+    firstKey: spec.firstKey,
     writeBytes: spec.keys.reduce((sum, key) => sum + key.length, spec.extraWriteBytes ?? 0),
     purpose: spec.purpose,
     isHighPriority: spec.isHighPriority ?? false,

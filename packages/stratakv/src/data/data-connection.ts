@@ -2,7 +2,7 @@ import type { TikvClient } from '@stratakv/client'
 import { connect } from '@stratakv/client/grpc'
 import type { Command } from 'commander'
 import { defaultPdAddress, parseEndpoints } from '../backup-flags.ts'
-import { type SecurityFlags, toSecurityOptions } from '../cluster-connection.ts'
+import { type SecurityFlags, toSecurityOptions } from '../security-flags.ts'
 
 export interface DataFlags extends SecurityFlags {
   readonly pd: string

@@ -1,4 +1,4 @@
-import type { PdRegion } from '@stratakv/server'
+import type { PdRegion } from '@stratakv/client/pd-http'
 
 /**
  * Returns the regions that would lose quorum if `storeId` stopped now, because too many of their other voters are down

@@ -1,4 +1,3 @@
-import { type Clock, StrataError, sleep } from '@stratakv/core'
 import {
   getStoreDrain,
   type PdHttpClient,
@@ -6,7 +5,8 @@ import {
   type PdStore,
   type PdStores,
   StoreDrainClient,
-} from '@stratakv/server'
+} from '@stratakv/client/pd-http'
+import { type Clock, StrataError, sleep } from '@stratakv/core'
 import { regionsAtRisk, regionsWithLaggingPeer } from './quorum-check.ts'
 
 /** The cluster has no such store. */

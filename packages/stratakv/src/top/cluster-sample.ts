@@ -1,6 +1,6 @@
+import { type PdHttpClient, type PdStores, sendHttpRequest } from '@stratakv/client/pd-http'
 import type { Clock, Instant } from '@stratakv/core'
 import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
-import { type PdHttpClient, type PdStores, sendHttpRequest } from '@stratakv/server'
 import { parseMetrics, type Sample } from './metrics-text.ts'
 
 /** One sample of the cluster's state and counters. Rates are computed from the difference between two samples. */

@@ -1,4 +1,5 @@
 import { fromHex, toEscapedText } from '@stratakv/core'
+import { formatTable } from '../table-format.ts'
 import type { RegionSample } from './cluster-sample.ts'
 import type { CommandRow, StoreRow, TopView } from './top-view.ts'
 
@@ -118,23 +119,21 @@ function renderTable<Row>(
 ): string[] {
   const { sortKey } = columns[sortColumn]!
   const sorted = [...rows].sort((left, right) => compare(sortKey(left), sortKey(right)))
-  const cells = columns.map(({ title, format }, index) => [
-    index === sortColumn ? `${title}↓` : title,
-    ...sorted.map(format),
-  ])
-  const widths = cells.map((column) => Math.max(...column.map((cell) => cell.length)))
-  let remainingWidth = width - widths[0]! - (sortColumn === 0 ? 0 : widths[sortColumn]! + columnGap.length)
+  const titles = columns.map(({ title }, index) => (index === sortColumn ? `${title}↓` : title))
+  const cells = sorted.map((row) => columns.map(({ format }) => format(row)))
+  const widths = titles.map((title, index) => Math.max(title.length, ...cells.map((row) => row[index]!.length)))
+  let remainingWidth = width - widths[0]! - (sortColumn === 0 ? 0 : widths[sortColumn]! + columnGap)
   const visibleColumns = columns.flatMap((_, index) => {
     if (index === 0 || index === sortColumn) return [index]
-    remainingWidth -= widths[index]! + columnGap.length
+    remainingWidth -= widths[index]! + columnGap
     return remainingWidth >= 0 ? [index] : []
   })
-  return cells[0]!.map((_, line) =>
-    visibleColumns.map((index) => cells[index]![line]!.padEnd(widths[index]!)).join(columnGap),
-  )
+  const visible = (row: readonly string[]) => visibleColumns.map((index) => row[index]!)
+  return formatTable(visible(titles), cells.map(visible))
 }
 
-const columnGap = '  '
+/** The number of spaces that `formatTable` puts between columns. */
+const columnGap = 2
 
 function compare(left: number | string, right: number | string): number {
   if (typeof left === 'number' && typeof right === 'number') return right - left

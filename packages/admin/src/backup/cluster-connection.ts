@@ -1,0 +1,93 @@
+import { createClient, findKeyspace, type TikvClient } from '@stratakv/client'
+import { type Check, type Clock, is, noTelemetry, type Random } from '@stratakv/core'
+import { type ChannelSecurityOptions, grpcRpc } from '@stratakv/grpc/channel'
+import { PdClient } from '@stratakv/grpc/pd-client'
+import type { Store } from '@stratakv/server'
+import { ClientCluster, maxRawBatchBytes } from './client-cluster.ts'
+import { readTtlSetting } from './ttl-setting.ts'
+
+/** A StrataKV or TiKV cluster that is reached over the network. */
+export interface RemoteCluster {
+  /** PD addresses, each as `host:port`. */
+  readonly endpoints: readonly string[]
+  /** TLS options. If omitted, connections are not encrypted. */
+  readonly security?: ChannelSecurityOptions | undefined
+}
+
+/** A remote cluster, or a `StorageNode` of this process. A node stands for its whole cluster, and is left open. */
+export type ClusterAccess = RemoteCluster | { readonly store: Store }
+
+/** Options that describe how the cluster stores its data. */
+export interface KeyspaceOptions {
+  /** Name of an API V2 keyspace, such as `DEFAULT`. If omitted, API V1 requests are sent. */
+  readonly keyspace?: string | undefined
+  /**
+   * Whether raw values can expire in this cluster. A backup with `false` is faster, but its values never expire once
+   * restored. Default: the setting of the node, or of a remote store that has a status port.
+   */
+  readonly ttl?: boolean | undefined
+}
+
+const nodeCheck = is.having({ store: is.implementing('Store', 'createClient') })
+const remoteCheck = is.object<RemoteCluster>({
+  endpoints: is.arrayOf(is.nonEmptyString),
+  security: is.optional(is.record),
+})
+export const clusterAccessCheck: Check = is.anyOf(remoteCheck, nodeCheck)
+
+export interface ClusterConnection extends AsyncDisposable {
+  readonly cluster: ClientCluster
+}
+
+/** @throws PdUnavailableError if no endpoint responds, KeyspaceNotFoundError, KeyspaceNotEnabledError */
+export async function connectCluster(
+  deps: { readonly clock: Clock; readonly random: Random },
+  access: ClusterAccess,
+  { keyspace: name, ttl }: KeyspaceOptions = {},
+): Promise<ClusterConnection> {
+  const link = 'store' in access ? linkToStore(access.store) : linkToRemote(deps, access)
+  const { placementDriver } = link
+  let client: TikvClient | undefined
+  const close = async () => {
+    await client?.close()
+    await link.close()
+  }
+  try {
+    const keyspace = name === undefined ? undefined : await findKeyspace(placementDriver, name)
+    client = link.createClient({ requestSource: 'stratakv-backup', raw: { maxBatchBytes: maxRawBatchBytes }, keyspace })
+    const hasTtl = async () => ttl ?? (name !== undefined || (await link.hasTtl()))
+    const cluster = await ClientCluster.open({ client, placementDriver, keyspace: name, hasTtl })
+    return { cluster, [Symbol.asyncDispose]: close }
+  } catch (error) {
+    await close()
+    throw error
+  }
+}
+
+interface Link extends Pick<Store, 'placementDriver' | 'createClient'> {
+  hasTtl(): Promise<boolean>
+  close(): Promise<void>
+}
+
+function linkToStore(store: Store): Link {
+  return {
+    placementDriver: store.placementDriver,
+    createClient: (options) => store.createClient(options),
+    hasTtl: async () => store.keyFormat.committed.hasTtl,
+    close: async () => {},
+  }
+}
+
+function linkToRemote(deps: { clock: Clock; random: Random }, { endpoints, security }: RemoteCluster): Link {
+  const rpc = grpcRpc(deps, security === undefined ? {} : { security })
+  const placementDriver = new PdClient({ ...deps, rpc }, { endpoints, failFast: true })
+  return {
+    placementDriver,
+    createClient: (options) => createClient({ ...deps, rpc, placementDriver, telemetry: noTelemetry() }, options),
+    hasTtl: () => readTtlSetting(placementDriver),
+    async close() {
+      placementDriver.close()
+      await rpc.close()
+    },
+  }
+}

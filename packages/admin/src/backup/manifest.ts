@@ -1,0 +1,218 @@
+import { type ClusterId, type FileSystem, fromHex, type KeyRange, type Timestamp, toHex } from '@stratakv/core'
+import { readChecksummedJson, writeChecksummedJson } from './checksummed-json.ts'
+import { BackupCorruptedError, BackupNotFoundError, BackupTooNewError } from './errors.ts'
+import { combineChecksums, type PairChecksum } from './pair-checksum.ts'
+
+/*
+ * <directory>/backup.json       the manifest of a complete backup; written last
+ * <directory>/progress.json     the manifest of a backup that is not complete yet
+ * <directory>/data-NNNNNN.skb   key-value pairs, in key order
+ * <directory>/LOCK              locked while a process writes to the directory
+ */
+export const manifestFileName = 'backup.json'
+export const progressFileName = 'progress.json'
+export const lockFileName = 'LOCK'
+const product = 'stratakv-backup'
+/**
+ * Latest manifest format version. Format 1 has no `apiVersion` field. API V1 backups are still written in format 1, so
+ * that older releases can read them.
+ */
+const manifestFormat = 2
+
+/**
+ * `txn`: a snapshot of transactional keys at one timestamp. `raw`: raw keys, each with its value at the time it was
+ * read.
+ */
+export type BackupMode = 'txn' | 'raw'
+
+/**
+ * The API version of the source cluster. `v1ttl`: raw values can expire. `v2`: raw values can expire, and all keys
+ * belong to one keyspace.
+ */
+export type BackupApiVersion = 'v1' | 'v1ttl' | 'v2'
+
+/** One data file of a backup. */
+export interface DataFileEntry {
+  readonly name: string
+  readonly sizeBytes: number
+  /** SHA-256 of the whole file, in hex. */
+  readonly sha256: string
+  readonly firstKey: Uint8Array
+  readonly lastKey: Uint8Array
+  readonly sum: PairChecksum
+}
+
+/** Describes a backup and lists its files. While the backup is in progress, only finished files are listed. */
+export interface Manifest {
+  /** Random backup ID, in hex. */
+  readonly id: string
+  readonly mode: BackupMode
+  readonly apiVersion: BackupApiVersion
+  /** Keyspace name for `v2`, otherwise empty. Keys are stored without the keyspace prefix. */
+  readonly keyspace: string
+  readonly clusterId: ClusterId
+  /** Timestamp of a transactional backup; 0 for a raw one. */
+  readonly ts: Timestamp
+  readonly range: KeyRange
+  /** Version of the software that took the backup. */
+  readonly createdBy: string
+  /** Milliseconds since the Unix epoch. */
+  readonly startedAtMs: number
+  /** Data files, in key order. */
+  readonly files: readonly DataFileEntry[]
+}
+
+/** Returns the format version of the manifest and the data files. */
+export function formatVersionFor(apiVersion: BackupApiVersion): number {
+  return apiVersion === 'v1' ? 1 : 2
+}
+
+export function dataFileName(fileNumber: number): string {
+  return `data-${String(fileNumber).padStart(6, '0')}.skb`
+}
+
+export function isDataFileName(name: string): boolean {
+  return /^data-\d{6,}\.skb$/.test(name)
+}
+
+export function totalChecksum(manifest: Manifest): PairChecksum {
+  return combineChecksums(manifest.files.map(({ sum }) => sum))
+}
+
+export function writeManifest(fs: FileSystem, directory: string, name: string, manifest: Manifest): Promise<void> {
+  return writeChecksummedJson(fs, directory, name, {
+    product,
+    format: formatVersionFor(manifest.apiVersion),
+    id: manifest.id,
+    mode: manifest.mode,
+    ...(manifest.apiVersion === 'v1' ? {} : { apiVersion: manifest.apiVersion, keyspace: manifest.keyspace }),
+    clusterId: manifest.clusterId.toString(),
+    ts: manifest.ts.toString(),
+    start: toHex(manifest.range.start),
+    end: toHex(manifest.range.end),
+    createdBy: manifest.createdBy,
+    startedAtMs: manifest.startedAtMs,
+    sum: checksumToJson(totalChecksum(manifest)),
+    files: manifest.files.map(({ name: fileName, sizeBytes, sha256, firstKey, lastKey, sum }) => ({
+      name: fileName,
+      sizeBytes,
+      sha256,
+      firstKey: toHex(firstKey),
+      lastKey: toHex(lastKey),
+      sum: checksumToJson(sum),
+    })),
+  })
+}
+
+/** Reads a manifest. Returns `undefined` if the file does not exist. @throws BackupCorruptedError, BackupTooNewError */
+export async function readManifest(fs: FileSystem, directory: string, name: string): Promise<Manifest | undefined> {
+  const path = `${directory}/${name}`
+  const fields = await readChecksummedJson(fs, path)
+  return fields === undefined ? undefined : decodeManifest(path, fields)
+}
+
+/** Reads the manifest of a complete backup. @throws BackupNotFoundError, BackupCorruptedError, BackupTooNewError */
+export async function readCompleteManifest(fs: FileSystem, directory: string): Promise<Manifest> {
+  const manifest = await readManifest(fs, directory, manifestFileName)
+  if (manifest !== undefined) return manifest
+  throw new BackupNotFoundError(directory, (await fs.stat(`${directory}/${progressFileName}`)) !== undefined)
+}
+
+/**
+ * Validates the fields returned by {@link readChecksummedJson}. `path` is used in error messages. @throws
+ * BackupCorruptedError, BackupTooNewError
+ */
+export function decodeManifest(path: string, fields: Record<string, unknown>): Manifest {
+  const reader = new FieldReader(path, fields)
+  if (fields.product !== product) throw new BackupCorruptedError(path, 0, 'not a backup manifest')
+  const format = reader.unsignedInteger('format')
+  if (format > manifestFormat) throw new BackupTooNewError(path, format, manifestFormat)
+  const mode = reader.string('mode')
+  if (mode !== 'txn' && mode !== 'raw') throw reader.invalidField('mode')
+  const apiVersion = format === 1 ? 'v1' : reader.string('apiVersion')
+  if (apiVersion !== 'v1' && apiVersion !== 'v1ttl' && apiVersion !== 'v2') throw reader.invalidField('apiVersion')
+  if (!Array.isArray(fields.files)) throw reader.invalidField('files')
+  return {
+    id: reader.string('id'),
+    mode,
+    apiVersion,
+    keyspace: format === 1 ? '' : reader.string('keyspace'),
+    clusterId: reader.bigint('clusterId'),
+    ts: reader.bigint('ts'),
+    range: { start: reader.hex('start'), end: reader.hex('end') },
+    createdBy: reader.string('createdBy'),
+    startedAtMs: reader.unsignedInteger('startedAtMs'),
+    files: fields.files.map((file: unknown, index) => decodeFile(path, file, index)),
+  }
+}
+
+function decodeFile(path: string, file: unknown, index: number): DataFileEntry {
+  const reader = new FieldReader(path, asObject(path, file))
+  const name = reader.string('name')
+  // The name becomes part of a file path, so accept only the name that is expected at this index.
+  if (name !== dataFileName(index + 1)) throw reader.invalidField('name')
+  const sumReader = new FieldReader(path, asObject(path, reader.fields.sum))
+  return {
+    name,
+    sizeBytes: reader.unsignedInteger('sizeBytes'),
+    sha256: reader.string('sha256'),
+    firstKey: reader.hex('firstKey'),
+    lastKey: reader.hex('lastKey'),
+    sum: {
+      count: sumReader.unsignedInteger('count'),
+      bytes: sumReader.unsignedInteger('bytes'),
+      crc64Xor: sumReader.bigint('crc64Xor'),
+    },
+  }
+}
+
+function checksumToJson({ count, bytes, crc64Xor }: PairChecksum): object {
+  return { count, bytes, crc64Xor: crc64Xor.toString() }
+}
+
+function asObject(path: string, value: unknown): Record<string, unknown> {
+  if (typeof value !== 'object' || value === null)
+    throw new BackupCorruptedError(path, 0, 'a file entry is not an object')
+  return value as Record<string, unknown>
+}
+
+/** Reads typed fields from a JSON object and throws `BackupCorruptedError` for a missing or invalid field. */
+export class FieldReader {
+  readonly #path: string
+  readonly fields: Record<string, unknown>
+
+  constructor(path: string, fields: Record<string, unknown>) {
+    this.#path = path
+    this.fields = fields
+  }
+
+  string(name: string): string {
+    const value = this.fields[name]
+    if (typeof value !== 'string') throw this.invalidField(name)
+    return value
+  }
+
+  unsignedInteger(name: string): number {
+    const value = this.fields[name]
+    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) throw this.invalidField(name)
+    return value
+  }
+
+  bigint(name: string): bigint {
+    const text = this.string(name)
+    if (!/^\d{1,20}$/.test(text)) throw this.invalidField(name)
+    return BigInt(text)
+  }
+
+  hex(name: string): Uint8Array {
+    try {
+      return fromHex(this.string(name))
+    } catch {
+      throw this.invalidField(name)
+    }
+  }
+
+  invalidField(name: string): BackupCorruptedError {
+    return new BackupCorruptedError(this.#path, 0, `invalid field ${name}`)
+  }
+}

@@ -1,0 +1,316 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  type Checksum,
+  type Clock,
+  type ClusterId,
+  FileIoError,
+  type FileSystem,
+  type KvEngine,
+  NoSpaceError,
+  StrataError,
+} from '@stratakv/core'
+import { inspectLevelFiles, openLevelCopy } from '@stratakv/level-engine'
+import { type PlacementDriverRecords, readPlacementDriverRecords } from '@stratakv/pd-server'
+import { MarkerCorruptionError, productVersion } from '@stratakv/server'
+import {
+  createMarker,
+  customEngineDirectory,
+  engineDirectory,
+  formatVersion,
+  isEmptyOrMissing,
+  type Marker,
+  markerFileName,
+  placementDriverDirectory,
+  readMarker,
+  validateMarker,
+} from '@stratakv/server/internal'
+import { type Finding, FindingList } from './finding.ts'
+import { checkLostLogs } from './lost-log-check.ts'
+import { MvccRecordChecker, type RecordCounts } from './mvcc-record-checker.ts'
+import { checkRaftLog } from './raft-log-check.ts'
+import { checkStoreRecords, compareStoreWithPd, type StoreRecords } from './store-check.ts'
+
+export interface DoctorDeps {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly checksum: Checksum
+  readonly onProgress: ((progress: DoctorProgress) => void) | undefined
+}
+
+/** `done` counts bytes in the phase `files`, and records in the phase `records`. */
+export interface DoctorProgress {
+  readonly phase: 'files' | 'records'
+  readonly done: number
+  /** Total size of all files in bytes. `undefined` for records, whose count is not known in advance. */
+  readonly total: number | undefined
+}
+
+/** The result of {@link inspectDataDirectory}. */
+export interface DoctorReport {
+  readonly directory: string
+  readonly findings: readonly Finding[]
+  /** One line for each repair that was applied. */
+  readonly repairs: readonly string[]
+  readonly facts: DirectoryInfo
+}
+
+/** Metadata and statistics of the directory. Fields that could not be read are `undefined`. */
+export interface DirectoryInfo {
+  readonly format: number | undefined
+  readonly createdBy: string | undefined
+  readonly lastOpenedBy: string | undefined
+  /** The cluster id according to the marker file, `pd/` and `kv/`. All three should agree. */
+  readonly clusterIds: Readonly<Record<'marker' | 'pd' | 'kv', ClusterId | undefined>>
+  readonly storeId: number | undefined
+  readonly regionCount: number | undefined
+  readonly records: RecordCounts | undefined
+}
+
+interface EngineContents {
+  readonly store?: StoreRecords
+  readonly records?: RecordCounts
+}
+
+/** One read-only inspection of a data directory. The caller must hold the directory lock. */
+export class DirectoryInspection {
+  readonly #deps: DoctorDeps
+  readonly #path: string
+  readonly #tempDirectory: string
+  readonly #findings = new FindingList()
+
+  constructor(deps: DoctorDeps, path: string, tempDirectory: string = tmpdir()) {
+    this.#deps = deps
+    this.#path = path
+    this.#tempDirectory = tempDirectory
+  }
+
+  async run(): Promise<DoctorReport> {
+    const looksCustom = await this.#looksCustom()
+    const marker = await this.#checkMarker(looksCustom)
+    // If the marker file does not list pd/ among its subdirectories, the store uses an external PD.
+    const isPdExpected = marker?.parts.includes(placementDriverDirectory) ?? true
+    const pd = await this.#checkPlacementDriver(isPdExpected)
+    const isCustom = marker === undefined ? looksCustom : marker.engine === 'custom'
+    const { store, records } = isCustom ? await this.#skipEngine(marker) : await this.#checkEngine()
+    await checkRaftLog(this.#deps, this.#path, marker, this.#findings)
+    const clusterIds = { marker: marker?.clusterId, pd: pd?.clusterId, kv: store?.identity?.clusterId }
+    this.#checkClusterIds(clusterIds)
+    if (store !== undefined && pd !== undefined) compareStoreWithPd(store, pd, this.#findings)
+    return {
+      directory: this.#path,
+      findings: this.#findings.all,
+      repairs: [],
+      facts: {
+        format: marker?.format,
+        createdBy: marker?.createdBy,
+        lastOpenedBy: marker?.lastOpenedBy,
+        clusterIds,
+        storeId: store?.identity?.storeId,
+        regionCount: store?.regions.length,
+        records,
+      },
+    }
+  }
+
+  /** Whether the subdirectories suggest a custom engine. A part that wraps the default engine also has `engine/`. */
+  async #looksCustom(): Promise<boolean> {
+    const { fs } = this.#deps
+    const hasCustom = (await fs.stat(`${this.#path}/${customEngineDirectory}`)) !== undefined
+    return hasCustom && (await isEmptyOrMissing(fs, `${this.#path}/${engineDirectory}`))
+  }
+
+  async #checkMarker(looksCustom: boolean): Promise<Marker | undefined> {
+    const location = `${this.#path}/${markerFileName}`
+    const readResult = await readMarker(this.#deps.fs, this.#path)
+    const findingFields = {
+      severity: 'error',
+      location,
+      ...(!looksCustom && { repair: 'rewrite-marker' as const }),
+    } as const
+    const advice = !looksCustom
+      ? 'restore the file from a backup, or rerun with --repair to rebuild it from kv/ and pd/'
+      : 'restore the file from a backup. --repair cannot rebuild it, because it cannot read a custom engine'
+    if (readResult === undefined) {
+      this.#findings.add({ ...findingFields, code: 'MARKER_MISSING', detail: 'the file is missing', advice })
+      return undefined
+    }
+    let marker: Marker
+    try {
+      marker = validateMarker(this.#path, readResult, createMarker('level', productVersion))
+    } catch (error) {
+      if (!(error instanceof MarkerCorruptionError)) throw error
+      this.#findings.add({ ...findingFields, code: 'MARKER_CORRUPTED', detail: error.reason, advice })
+      return undefined
+    }
+    if (marker.format < formatVersion) {
+      this.#findings.add({
+        severity: 'info',
+        code: 'FORMAT_OLD',
+        location,
+        detail: `the directory has format ${marker.format}, this version uses format ${formatVersion}`,
+        advice: 'no action needed: the next start upgrades it. Take a backup first if you may need to downgrade',
+      })
+    }
+    return marker
+  }
+
+  async #checkPlacementDriver(isExpected: boolean): Promise<PlacementDriverRecords | undefined> {
+    const location = `${this.#path}/${placementDriverDirectory}`
+    let records: PlacementDriverRecords | undefined
+    try {
+      records = await readPlacementDriverRecords(this.#deps.fs, location)
+    } catch (error) {
+      if (!(error instanceof StrataError) || isIoError(error)) throw error
+      this.#findings.add({
+        severity: 'error',
+        code: 'PD_CORRUPTED',
+        location,
+        detail: error.message,
+        advice: restorePdAdvice,
+      })
+      return undefined
+    }
+    if (records === undefined) {
+      if (!isExpected) return undefined
+      const detail = 'the PD metadata is missing'
+      this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restorePdAdvice })
+    } else if (records.tornBytes > 0) {
+      this.#findings.add({
+        severity: 'info',
+        code: 'PD_TORN_TAIL',
+        location,
+        detail: `the last record is truncated (${records.tornBytes} bytes), which is normal after a crash`,
+        advice: 'no action needed: it was never acknowledged, and the next start removes it',
+      })
+    }
+    return records
+  }
+
+  async #skipEngine(marker: Marker | undefined): Promise<EngineContents> {
+    const location = `${this.#path}/${customEngineDirectory}`
+    if (marker?.parts.includes(customEngineDirectory) && (await isEmptyOrMissing(this.#deps.fs, location)))
+      return this.#reportMissingEngine(location)
+    this.#findings.add({
+      severity: 'info',
+      code: 'NOT_CHECKED',
+      location,
+      detail: `the data ${marker === undefined ? 'appears to be' : 'is'} in a custom engine, so these were not checked: its files, the store and region records, the MVCC records, and whether the Raft log reaches the applied data`,
+      advice: "check the files with the engine's own tools",
+    })
+    return {}
+  }
+
+  #reportMissingEngine(location: string): EngineContents {
+    const detail = 'the KV engine files are missing'
+    this.#findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice: restoreKvAdvice })
+    return {}
+  }
+
+  async #checkEngine(): Promise<EngineContents> {
+    const location = `${this.#path}/${engineDirectory}`
+    const { fs, checksum, onProgress } = this.#deps
+    if (await isEmptyOrMissing(fs, location)) return this.#reportMissingEngine(location)
+    const corrupted = await inspectLevelFiles({ checksum }, location, (done, total) =>
+      onProgress?.({ phase: 'files', done, total }),
+    )
+    for (const { name, offset, detail, isTail } of corrupted) {
+      const findingFields = { location: `${location}/${name}`, detail: `at byte ${offset} ${detail}` }
+      if (isTail && name.endsWith('.log')) {
+        const advice =
+          'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
+        this.#findings.add({ severity: 'warning', code: 'ENGINE_LOG_TAIL', ...findingFields, advice })
+      } else {
+        this.#findings.add({
+          severity: 'error',
+          code: 'ENGINE_FILE_CORRUPTED',
+          ...findingFields,
+          advice: name.endsWith('.log') ? `${corruptedWalAdvice}, ${restoreKvAdvice}` : restoreKvAdvice,
+          repair: 'rebuild-engine',
+        })
+      }
+    }
+    return this.#withEngine(location, async (engine, tempPath) => {
+      const store = await checkStoreRecords(engine, this.#findings)
+      const onRecords = (done: number) => onProgress?.({ phase: 'records', done, total: undefined })
+      const records = await new MvccRecordChecker(engine, store.apiVersion, this.#findings, onRecords).run()
+      await checkLostLogs(this.#deps, this.#path, engine, join(tempPath, 'log'), this.#findings)
+      return { store, records }
+    })
+  }
+
+  /** Calls `inspect` with a copy of the engine. LevelDB errors from opening or reading the copy become findings. */
+  async #withEngine<T>(
+    location: string,
+    inspect: (engine: KvEngine, tempPath: string) => Promise<T>,
+  ): Promise<T | Record<string, never>> {
+    const tempPath = await mkdtemp(join(this.#tempDirectory, 'stratakv-doctor-'))
+    let engine: KvEngine | undefined
+    try {
+      engine = await openLevelCopy(location, join(tempPath, 'kv'))
+      return await inspect(engine, tempPath)
+    } catch (error) {
+      // The file check above already read these files successfully. So unless copying them failed, the error means
+      // that their contents are corrupted.
+      const isCopyError = error instanceof NoSpaceError || (error instanceof FileIoError && error.operation === 'copy')
+      if (!(error instanceof StrataError) || isCopyError) throw error
+      this.#findings.add({
+        severity: 'error',
+        code: 'ENGINE_CANNOT_OPEN',
+        location,
+        // Errors mention the temporary copy, but the operator needs the original path.
+        detail: error.message.replaceAll(join(tempPath, 'kv'), location),
+        advice: restoreKvAdvice,
+        repair: 'rebuild-engine',
+      })
+      return {}
+    } finally {
+      await engine?.close()
+      await rm(tempPath, { recursive: true })
+    }
+  }
+
+  #checkClusterIds(ids: DirectoryInfo['clusterIds']): void {
+    const { marker, pd, kv } = ids
+    const text = `${markerFileName} has ${marker ?? 'none'}, pd/ ${pd ?? 'none'}, kv/ ${kv ?? 'none'}`
+    const finding = {
+      severity: 'error',
+      code: 'CLUSTER_MISMATCH',
+      location: this.#path,
+      detail: `cluster ids: ${text}`,
+    } as const
+    if (pd !== undefined && kv !== undefined && pd !== kv) {
+      const mismatched = marker === pd ? 'kv/' : marker === kv ? 'pd/' : 'one of them'
+      this.#findings.add({
+        ...finding,
+        advice: `${mismatched} belongs to a different cluster: restore the correct directory`,
+      })
+    } else if (marker !== undefined && pd !== undefined && pd === kv && marker !== pd) {
+      const advice =
+        'if kv/ and pd/ were replaced on purpose, rerun with --repair to update the marker; otherwise restore the original directories'
+      this.#findings.add({ ...finding, advice, repair: 'rewrite-marker' })
+    } else if (kv === undefined && marker !== undefined && pd !== undefined && marker !== pd) {
+      this.#findings.add({ ...finding, advice: 'pd/ belongs to a different cluster: restore the correct directory' })
+    }
+  }
+}
+
+const restorePdAdvice =
+  'restore pd/ from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory: an empty pd/ would reissue timestamps and ids'
+/**
+ * Advice for a corrupted LevelDB write-ahead log. After a power failure, a later page of the log may have reached the
+ * disk while an earlier page did not. LevelDB still starts, skipping the corrupted part.
+ */
+const corruptedWalAdvice =
+  'right after a power failure this can be a write that was never acknowledged, and the next start skips it. Otherwise'
+const restoreKvAdvice =
+  'restore a backup into a new data directory. Without one, --repair saves a copy and has LevelDB rebuild the database from the readable parts. The rest is lost, so review the findings afterwards'
+
+/**
+ * True if the operating system failed to read a file. This aborts the inspection, because an I/O error does not show
+ * whether the contents are corrupted.
+ */
+function isIoError(error: StrataError): boolean {
+  return error.code === 'FS_IO' || error.code === 'FS_NO_SPACE' || error.code === 'FS_LOCKED'
+}

@@ -1,0 +1,86 @@
+import { checkArgument, type FileSystem, is, StrataError } from '@stratakv/core'
+import { ForeignDataDirectoryError } from '@stratakv/server'
+import {
+  createMarker,
+  customEngineDirectory,
+  engineDirectory,
+  lockDirectory,
+  markerFileName,
+  normalizeDirectoryPath,
+  placementDriverDirectory,
+  readMarker,
+  validateMarker,
+} from '@stratakv/server/internal'
+import { systemDeps } from '../system-deps.ts'
+import { DirectoryInspection, type DoctorProgress, type DoctorReport } from './directory-inspection.ts'
+import { repairDirectory } from './repair.ts'
+
+/** Options of {@link inspectDataDirectory}. */
+export interface DoctorOptions {
+  /** Backs up the affected files, applies the available repairs, and inspects the directory again. Default: false. */
+  readonly repair?: boolean | undefined
+  /** Directory for temporary copies of the engine's log and of the Raft log. Default: the system's. */
+  readonly tempDirectory?: string | undefined
+  /** Called after each file, and after every ten thousand records. */
+  readonly onProgress?: ((progress: DoctorProgress) => void) | undefined
+}
+
+const optionsCheck = is.options<DoctorOptions>({
+  repair: is.boolean,
+  tempDirectory: is.nonEmptyString,
+  onProgress: is.function,
+})
+
+/**
+ * Inspects the data directory of a stopped node, holding its lock so that no node can start. Without `repair`, it
+ * changes nothing except for creating the `LOCK` file. Corruption is reported as findings, not thrown. The files of a
+ * custom engine or Raft log are neither read nor changed, and each gets a `NOT_CHECKED` finding.
+ *
+ * @throws InvalidArgumentError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
+ * DataDirectoryNotFoundError, FileIoError
+ */
+export async function inspectDataDirectory(directory: string, options: DoctorOptions = {}): Promise<DoctorReport> {
+  checkArgument('directory', directory, is.nonEmptyString)
+  checkArgument('options', options, optionsCheck)
+  const deps = { ...systemDeps(), onProgress: options.onProgress }
+  const path = normalizeDirectoryPath(directory)
+  await checkIsDataDirectory(deps.fs, path)
+  const lock = await lockDirectory(deps.fs, path)
+  try {
+    const initialReport = await new DirectoryInspection(deps, path, options.tempDirectory).run()
+    if (!options.repair || !initialReport.findings.some(({ repair }) => repair !== undefined)) return initialReport
+    const repairs = await repairDirectory(deps, path, initialReport)
+    return { ...(await new DirectoryInspection(deps, path, options.tempDirectory).run()), repairs }
+  } finally {
+    await lock.release()
+  }
+}
+
+/** The data directory does not exist. */
+export class DataDirectoryNotFoundError extends StrataError {
+  readonly code = 'DOCTOR_DIRECTORY_NOT_FOUND'
+  readonly directory: string
+  constructor(directory: string) {
+    super(`${directory} does not exist: specify the data directory with --data-dir`)
+    this.directory = directory
+  }
+}
+
+/**
+ * Throws if `path` is not a data directory. This check runs before the lock is taken, because locking would leave a
+ * `LOCK` file in an unrelated directory. A directory with a corrupted or missing marker file may still be a data
+ * directory.
+ */
+async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void> {
+  const status = await fs.stat(path)
+  if (status === undefined) throw new DataDirectoryNotFoundError(path)
+  if (status.kind !== 'directory') throw new ForeignDataDirectoryError(path, 'it is a file')
+  const readResult = await readMarker(fs, path)
+  if (readResult?.kind === 'too-new' || readResult?.kind === 'foreign')
+    validateMarker(path, readResult, createMarker('level', ''))
+  if (readResult !== undefined) return
+  const names = (await fs.list(path)).map(({ name }) => name)
+  const hasEngine = names.includes(engineDirectory) || names.includes(customEngineDirectory)
+  if (hasEngine && names.includes(placementDriverDirectory)) return
+  throw new ForeignDataDirectoryError(path, `it contains neither a ${markerFileName} file nor kv/ and pd/`)
+}

@@ -1,0 +1,83 @@
+import type { Checksum, FileSystem } from '@stratakv/core'
+import { inspectLevelFiles } from '@stratakv/level-engine'
+import { checkLog } from '@stratakv/raft-engine/tools'
+import {
+  customLogDirectory,
+  isEmptyOrMissing,
+  type Marker,
+  raftDbDirectory,
+  raftEngineDirectory,
+} from '@stratakv/server/internal'
+import type { FindingList } from './finding.ts'
+
+export const restoreLogAdvice =
+  'restore it from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
+
+/** Checks the Raft log that the marker file lists. Reports corruption as findings. */
+export async function checkRaftLog(
+  deps: { readonly fs: FileSystem; readonly checksum: Checksum },
+  directory: string,
+  marker: Marker | undefined,
+  findings: FindingList,
+): Promise<void> {
+  const listed = [raftEngineDirectory, raftDbDirectory, customLogDirectory].filter((name) =>
+    marker?.parts.includes(name),
+  )
+  const customPath = `${directory}/${customLogDirectory}`
+  // The marker does not list the directory of a custom part that keeps its files elsewhere.
+  const isCustom =
+    marker === undefined
+      ? !(await isEmptyOrMissing(deps.fs, customPath))
+      : (await deps.fs.stat(customPath)) !== undefined
+  if (listed.length === 0 && isCustom) skipCustomLog(customPath, findings)
+  for (const logDirectory of listed) {
+    const location = `${directory}/${logDirectory}`
+    if (await isEmptyOrMissing(deps.fs, location)) {
+      const detail = 'the Raft log is missing, including the last acknowledged writes'
+      const advice =
+        logDirectory === customLogDirectory
+          ? restoreLogAdvice
+          : `no action needed if raft-engine.dir points to another directory. Otherwise ${restoreLogAdvice}`
+      findings.add({ severity: 'error', code: 'DIRECTORY_MISSING', location, detail, advice })
+    } else if (logDirectory === raftEngineDirectory) await checkRaftEngine(deps.fs, location, findings)
+    else if (logDirectory === raftDbDirectory) await checkRaftDb(deps.checksum, location, findings)
+    else skipCustomLog(location, findings)
+  }
+}
+
+function skipCustomLog(location: string, findings: FindingList): void {
+  const detail =
+    'the Raft log is a custom part, so these were not checked: its files, and whether it reaches the applied data'
+  findings.add({
+    severity: 'info',
+    code: 'NOT_CHECKED',
+    location,
+    detail,
+    advice: "check the files with the part's own tools",
+  })
+}
+
+async function checkRaftEngine(fileSystem: FileSystem, location: string, findings: FindingList): Promise<void> {
+  const report = await checkLog({ fileSystem }, { paths: [location] })
+  for (const { severity, path, offset, detail } of report.findings) {
+    const advice =
+      severity === 'info'
+        ? 'no action needed: this is normal after a crash or in a recycled file'
+        : severity === 'warning'
+          ? 'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
+          : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted parts`
+    findings.add({ severity, code: 'RAFT_LOG', location: path, detail: `at byte ${offset} ${detail}`, advice })
+  }
+}
+
+async function checkRaftDb(checksum: Checksum, location: string, findings: FindingList): Promise<void> {
+  for (const { name, offset, detail, isTail } of await inspectLevelFiles({ checksum }, location)) {
+    findings.add({
+      severity: isTail && name.endsWith('.log') ? 'warning' : 'error',
+      code: 'RAFT_LOG',
+      location: `${location}/${name}`,
+      detail: `at byte ${offset} ${detail}`,
+      advice: restoreLogAdvice,
+    })
+  }
+}

@@ -1,0 +1,39 @@
+/**
+ * Backup, restore and data directory checks for StrataKV, as a library.
+ *
+ * @packageDocumentation
+ * @example
+ * const { count } = await backUpCluster({ endpoints: ['127.0.0.1:2379'] }, '/backups/monday')
+ */
+export {
+  type BackupOptions,
+  type BackupSummary,
+  backUpCluster,
+  type RestoreOptions,
+  restoreCluster,
+  type VerifyOptions,
+  verifyBackup,
+} from './backup/backup-api.ts'
+export type { BackupPhase, BackupProgress } from './backup/backup-progress.ts'
+export type { ClusterAccess, KeyspaceOptions, RemoteCluster } from './backup/cluster-connection.ts'
+export {
+  BackupCorruptedError,
+  BackupDirectoryError,
+  BackupNotFoundError,
+  BackupResumeError,
+  BackupTooNewError,
+  FutureTimestampError,
+  RestoreApiVersionError,
+  RestoreMismatchError,
+  ScanOrderError,
+  SnapshotBelowSafePointError,
+  TargetNotEmptyError,
+  TtlDetectionError,
+} from './backup/errors.ts'
+export type { BackupApiVersion, BackupMode, DataFileEntry, Manifest } from './backup/manifest.ts'
+export type { PairChecksum } from './backup/pair-checksum.ts'
+export { fileBytesLimits } from './backup/take-backup.ts'
+export type { DirectoryInfo, DoctorProgress, DoctorReport } from './doctor/directory-inspection.ts'
+export { DataDirectoryNotFoundError, type DoctorOptions, inspectDataDirectory } from './doctor/doctor.ts'
+export type { Finding, FindingCode, RepairKind, Severity } from './doctor/finding.ts'
+export type { RecordCounts } from './doctor/mvcc-record-checker.ts'

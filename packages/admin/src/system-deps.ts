@@ -1,0 +1,13 @@
+import { type Checksum, type Clock, type FileSystem, type Random, systemClock, systemRandom } from '@stratakv/core'
+import { createNodeFileSystem } from '@stratakv/file-io'
+import { createChecksum, createKernels, findNativeChecksum } from '@stratakv/wasm'
+
+/** The real implementations with which the public functions run. */
+export function systemDeps(): { fs: FileSystem; clock: Clock; random: Random; checksum: Checksum } {
+  return {
+    fs: createNodeFileSystem(),
+    clock: systemClock(),
+    random: systemRandom(),
+    checksum: createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+  }
+}

@@ -1,0 +1,112 @@
+import { keyspacePrefix, keyspacePrefixBytes, keyspaceRange, v2 } from '@stratakv/api-v2'
+import { compareBytes, concatBytes, emptyBytes, type KeyRange } from '@stratakv/core'
+import { decodeBytes, encodeBytes } from '@stratakv/wasm'
+
+/**
+ * Classifies a key in API V1's `default` column family by its bytes:
+ * - `raw`: a raw key, which is migrated to API V2.
+ * - `tidb`: a versioned TiDB key, which is left unchanged.
+ * - `reserved`: a key in the range that API V2 uses for its own keys.
+ *
+ * The keys under which non-TiDB transactions store their values are also classified as `raw`. This is harmless, because
+ * a migration does not start while such data exists. The migration detects that data by its records in the `write`
+ * column family.
+ */
+export type V1KeyKind = 'raw' | 'tidb' | 'reserved'
+
+const groupBytes = 9
+const timestampBytes = 8
+
+export function v1KeyKindOf(key: Uint8Array): V1KeyKind {
+  if (isReservedKey(key)) return 'reserved'
+  if (!isVersionedKey(key)) return 'raw'
+  // A versioned key of a keyspace whose ID is 65536 or higher.
+  if (key[0] === 0x72 || key[0] === 0x78) return 'reserved'
+  return isTidbKey(decodeBytes(key).key) ? 'tidb' : 'raw'
+}
+
+/**
+ * True if an unencoded transactional key has one of TiDB's layouts: `t` followed by a table ID, or `m` followed by a
+ * memcomparable-encoded name and an 8-byte type. Checking only the first byte would also match application keys such as
+ * `task/1`.
+ */
+export function isTidbKey(key: Uint8Array): boolean {
+  if (key[0] === 0x74) return key.length >= 9 && (key[1] === 0x80 || key[1] === 0xff || key[1] === 0x7f)
+  if (key[0] !== 0x6d) return false
+  let markerOffset = groupBytes
+  while (key[markerOffset] === 0xff) markerOffset += groupBytes
+  const type = key.subarray(markerOffset + 1, markerOffset + 9)
+  return (
+    isVersionedKey(key.subarray(1, markerOffset + 9)) &&
+    type.length === 8 &&
+    type.subarray(0, 7).every((byte) => byte === 0)
+  )
+}
+
+/**
+ * True if the key starts with `r` or `x` followed by a zero byte, as do the keys of all keyspaces with an ID below
+ * 65536.
+ */
+export function isReservedKey(key: Uint8Array): boolean {
+  return key[1] === 0 && (key[0] === 0x72 || key[0] === 0x78)
+}
+
+/** True when the key looks like a memcomparable-encoded key followed by a timestamp. */
+export function isVersionedKey(key: Uint8Array): boolean {
+  const encodedBytes = key.length - timestampBytes
+  if (encodedBytes < groupBytes || encodedBytes % groupBytes !== 0) return false
+  for (let markerOffset = groupBytes - 1; markerOffset < encodedBytes - 1; markerOffset += groupBytes) {
+    if (key[markerOffset] !== 0xff) return false
+  }
+  const padding = 0xff - key[encodedBytes - 1]!
+  if (padding < 1 || padding >= groupBytes) return false
+  return key.subarray(encodedBytes - 1 - padding, encodedBytes - 1).every((byte) => byte === 0)
+}
+
+const defaultKeyspace = keyspaceRange('raw', 0)
+const prefix = keyspacePrefix('raw', 0)
+
+/** The encoded range that migrated raw keys are written to: keyspace 0, `DEFAULT`. */
+export const migrationTargetRange: KeyRange = {
+  start: encodeBytes(defaultKeyspace.start),
+  end: encodeBytes(defaultKeyspace.end),
+}
+
+/** Converts an API V1 raw key to its unencoded API V2 key. */
+export function toV2Key(v1Key: Uint8Array): Uint8Array {
+  return concatBytes(prefix, v1Key)
+}
+
+/** The inverse of {@link toV2Key}. Returns `undefined` if the key is in another keyspace. */
+export function v1KeyOf(key: Uint8Array): Uint8Array | undefined {
+  return prefix.every((byte, index) => key[index] === byte) ? key.subarray(keyspacePrefixBytes) : undefined
+}
+
+/** Converts a range of API V1 raw keys to the encoded range of their API V2 copies. */
+export function toV2Range(range: KeyRange): KeyRange {
+  const { start, end } = range
+  return {
+    start: encodeBytes(toV2Key(start)),
+    end: end.length === 0 ? migrationTargetRange.end : encodeBytes(toV2Key(end)),
+  }
+}
+
+/**
+ * Returns the range of API V1 raw keys whose API V2 copies are in a region, or `undefined` if there are none. The
+ * region's boundaries may be anywhere.
+ * @throws MalformedRawDataError if a boundary within the target range is not a valid API V2 key
+ */
+export function toV1Range(range: KeyRange): KeyRange | undefined {
+  const { start, end } = range
+  const from = toV1Boundary(start)
+  const to = end.length === 0 ? 'after' : toV1Boundary(end)
+  if (from === 'after' || to === 'before') return undefined
+  return { start: from === 'before' ? emptyBytes : from, end: to === 'after' ? emptyBytes : to }
+}
+
+/** Converts a region boundary to an API V1 raw key, or reports that it is before or after the target range. */
+function toV1Boundary(boundary: Uint8Array): Uint8Array | 'before' | 'after' {
+  if (compareBytes(boundary, migrationTargetRange.start) <= 0) return 'before'
+  if (compareBytes(boundary, migrationTargetRange.end) >= 0) return 'after'
+  return v1KeyOf(v2().decodeRawKey(boundary)) ?? 'after'
+}

@@ -1,0 +1,24 @@
+/**
+ * A client for PD's HTTP API: stores, regions, schedulers and the cluster status.
+ *
+ * @packageDocumentation
+ */
+
+export { fetchClusterStatus } from './cluster-status.ts'
+export type {
+  ClusterStatus,
+  OperatorCount,
+  RegionCounts,
+  SchedulerStatus,
+  StoreStatus,
+} from './cluster-status-report.ts'
+export { type HttpReply, type HttpRequestOptions, sendHttpRequest } from './http-request.ts'
+export {
+  type HttpTransport,
+  PdHttpClient,
+  type PdHttpOptions,
+  PdHttpStatusError,
+  PdHttpUnreachableError,
+} from './pd-http.ts'
+export type { PdPeer, PdRegion, PdRegions, PdStore, PdStores } from './pd-responses.ts'
+export { getStoreDrain, type StoreDrain, StoreDrainClient } from './store-drain-client.ts'

@@ -1,0 +1,24 @@
+/**
+ * A module that injects RPC and disk faults into a StrataKV node, for tests.
+ *
+ * @packageDocumentation
+ * @example
+ * const faults = faultInjection({ seed: 7 })
+ * await using node = await StorageNode.open({ modules: [faults, ...defaultModules()] })
+ * node.module(faults).add('RawPut: NotLeader times 2')
+ */
+export { FaultRuleError, FaultsExposedError } from './errors.ts'
+export { type FaultOptions, faultInjection } from './fault-injection.ts'
+export type {
+  CallFaultRule,
+  CallFilter,
+  DelayFault,
+  DelayRule,
+  DiskFault,
+  DiskFaultRule,
+  FaultRule,
+  FaultTrigger,
+  RegionFault,
+} from './fault-rule.ts'
+export type { ActiveFault } from './fault-table.ts'
+export type { Faults, FreezeTarget } from './node-faults.ts'

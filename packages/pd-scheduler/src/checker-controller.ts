@@ -1,0 +1,102 @@
+import { type Clock, checkArgument, type Instant, is } from '@stratakv/core'
+import type { ClusterView } from './cluster-view.ts'
+import { CheckerNotFoundError } from './errors.ts'
+import { checkMerge } from './merge-checker.ts'
+import type { OperatorPlan } from './operator-plan.ts'
+import { isJoint } from './operator-step.ts'
+import { isSchedulingDenied } from './placement/region-label.ts'
+import { placementOf } from './region-health.ts'
+import type { RegionState } from './regions/region-state.ts'
+import { checkRules } from './rule-checker.ts'
+import { leaderCandidates } from './store-filters.ts'
+
+/**
+ * PD's names of the checkers that can be paused. While placement rules are disabled, PD uses the `learner` and
+ * `replica` checkers instead of the `rule` checker.
+ */
+const checkerNames: readonly CheckerName[] = ['joint-state', 'split', 'rule', 'replica', 'learner', 'merge']
+
+export type CheckerName = 'joint-state' | 'split' | 'rule' | 'replica' | 'learner' | 'merge'
+
+/** The operators that a checker proposes. */
+export interface CheckResult {
+  readonly checker: CheckerName
+  /** A single plan or, for a merge, the plans for the source and the target. */
+  readonly plans: readonly OperatorPlan[]
+}
+
+/**
+ * Runs the checkers, which inspect individual regions and plan repairs, splits at rule boundaries, and merges. Each
+ * checker can be paused.
+ */
+export class CheckerController {
+  readonly #clock: Clock
+  readonly #pausedUntil = new Map<CheckerName, Instant>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Pauses a checker for `durationMs`; 0 resumes it. The pause is not persisted. @throws CheckerNotFoundError */
+  pause(name: string, durationMs: number): void {
+    checkArgument('name', name, is.string)
+    checkArgument('durationMs', durationMs, is.number(0))
+    this.#pausedUntil.set(findChecker(name), this.#clock.now() + durationMs)
+  }
+
+  /** @throws CheckerNotFoundError */
+  isPaused(name: string): boolean {
+    return this.#clock.now() < (this.#pausedUntil.get(findChecker(name)) ?? 0)
+  }
+
+  /**
+   * Runs the checkers on a region in PD's priority order (v6.1.0, server/schedule/checker/checker_controller.go) and
+   * returns the first result.
+   * @param mayMerge pass false to skip the merge checker when no merge operator can be started
+   */
+  check(state: RegionState, view: ClusterView, mayMerge: boolean): CheckResult | undefined {
+    if (state.leader === undefined) return undefined
+    const isActive = (name: CheckerName) => !this.isPaused(name)
+    if (isJoint(state.region)) {
+      return isActive('joint-state') ? { checker: 'joint-state', plans: [leaveJointState(state, view)] } : undefined
+    }
+    if (isSchedulingDenied(state.region, view.labels)) return undefined
+    const split = isActive('split') ? splitAtBoundaries(state, view) : undefined
+    if (split !== undefined) return { checker: 'split', plans: [split] }
+    const rules = view.rules.forRegion(state.region)
+    const repairChecker = view.config.enablePlacementRules ? 'rule' : 'replica'
+    const repair = rules !== undefined && isActive(repairChecker) ? checkRules(state, rules, view) : undefined
+    if (repair !== undefined) return { checker: repairChecker, plans: [repair] }
+    const merge = mayMerge && isActive('merge') ? checkMerge(state, view) : undefined
+    return merge && { checker: 'merge', plans: [merge.source, merge.target] }
+  }
+}
+
+function findChecker(name: string): CheckerName {
+  const found = checkerNames.find((each) => each === name)
+  if (found === undefined) throw new CheckerNotFoundError(name)
+  return found
+}
+
+/** Handles a region that an interrupted operator has left in a joint configuration. */
+function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
+  const placement = placementOf(state)
+  const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
+  return { reason: 'leave-joint-state', kind: 'replica', state, ...placement, leaderCandidateIds }
+}
+
+/** Rules and labels apply to whole regions, so a region that crosses one of their boundaries is split there. */
+function splitAtBoundaries(state: RegionState, view: ClusterView): OperatorPlan | undefined {
+  const { region } = state
+  const labelBoundaries = view.labels.boundaries(region)
+  const keys = labelBoundaries.length > 0 ? labelBoundaries : view.rules.boundaries(region)
+  if (keys.length === 0) return undefined
+  return {
+    reason: labelBoundaries.length > 0 ? 'labeler-split-region' : 'rule-split-region',
+    kind: 'split',
+    state,
+    ...placementOf(state),
+    leaderCandidateIds: [],
+    finalStep: { type: 'split-region', from: region, policy: 'use-keys', keys },
+  }
+}

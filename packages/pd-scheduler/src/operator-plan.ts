@@ -1,0 +1,117 @@
+import { assert, type PeerId, type Region, type StoreId } from '@stratakv/core'
+import { isJoint, isVoter, type OperatorStep, peerOn, type StepPeer } from './operator-step.ts'
+import type { RegionState } from './regions/region-state.ts'
+
+/** PD's operator kinds. Schedule limits are set per kind. */
+export type OperatorKind = 'admin' | 'merge' | 'range' | 'replica' | 'split' | 'hot-region' | 'region' | 'leader'
+
+/**
+ * The target placement of a region. Checkers and schedulers create plans, and `buildSteps` turns them into operator
+ * steps.
+ */
+export interface OperatorPlan {
+  /** PD's operator description, e.g. `add-rule-peer`. */
+  readonly reason: string
+  readonly kind: OperatorKind
+  readonly state: RegionState
+  /** Target stores of the voters. */
+  readonly voters: readonly StoreId[]
+  /** Target stores of the learners. Peers that are in neither list are removed. Default: none. */
+  readonly learners?: readonly StoreId[]
+  /**
+   * Target store of the leader. Default: the current leader if it stays, otherwise the first of `leaderCandidateIds`
+   * that is already a voter.
+   */
+  readonly leader?: StoreId
+  /** Candidate stores for a new leader if the current one is removed, best first. */
+  readonly leaderCandidateIds: readonly StoreId[]
+  /** A final step that runs once the peers are in place. */
+  readonly finalStep?: OperatorStep
+}
+
+/** Stores where the plan needs a new peer. Each new peer needs an id. */
+export function storesNeedingPeers({ state, voters, learners = [] }: OperatorPlan): StoreId[] {
+  return [...voters, ...learners].filter((storeId) => peerOn(state.region, storeId) === undefined)
+}
+
+/**
+ * Builds the steps from the region's current peers to the target placement. New voters catch up before old ones are
+ * removed.
+ *
+ * @param newIds one peer id for each store returned by {@link storesNeedingPeers}, in the same order
+ * @param useJointConsensus true if the stores support joint consensus (TiKV 5.0)
+ */
+export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJointConsensus: boolean): OperatorStep[] {
+  const { state, voters, learners = [] } = plan
+  const { region } = state
+  const leaderStore = state.leader?.storeId ?? 0
+  const steps: OperatorStep[] = []
+  let currentLeader = leaderStore
+  const transfer = (to: StoreId | undefined) => {
+    if (to === undefined || to === currentLeader) return
+    steps.push({ type: 'transfer-leader', from: currentLeader, to })
+    currentLeader = to
+  }
+
+  if (isJoint(region)) {
+    if (peerOn(region, currentLeader)?.role === 'demoting-voter') transfer(pickExistingVoter(plan))
+    steps.push(leaveJointStep(region))
+  }
+
+  // Without joint consensus a voter cannot become a learner. It is removed, and the next check of the region adds a learner.
+  const demoted = region.peers.filter((peer) => isVoter(peer) && learners.includes(peer.storeId)).map(toStepPeer)
+  const removedInsteadOfDemoted = useJointConsensus ? [] : demoted.map(({ storeId }) => storeId)
+  const keptStores = new Set([...voters, ...learners].filter((storeId) => !removedInsteadOfDemoted.includes(storeId)))
+  const isExistingVoter = (storeId: StoreId) => {
+    const peer = peerOn(region, storeId)
+    return peer !== undefined && isVoter(peer)
+  }
+  const removedPeers = region.peers.filter(({ storeId }) => !keptStores.has(storeId))
+  const removedVoters = removedPeers.filter(isVoter).map(toStepPeer)
+  for (const peer of removedPeers) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: toStepPeer(peer) })
+
+  const newPeerStores = storesNeedingPeers(plan)
+  assert(newPeerStores.length === newIds.length, 'every new peer has its id')
+  const added = newPeerStores.map((storeId, index): StepPeer => ({ id: newIds[index]!, storeId }))
+  for (const peer of added) steps.push({ type: 'add-learner', peer })
+  const promoted = [
+    ...region.peers.filter((peer) => !isVoter(peer) && voters.includes(peer.storeId)).map(toStepPeer),
+    ...added.filter(({ storeId }) => voters.includes(storeId)),
+  ]
+
+  const leader =
+    plan.leader ?? (voters.includes(currentLeader) ? currentLeader : (pickExistingVoter(plan) ?? promoted[0]?.storeId))
+  const demote = useJointConsensus ? [...demoted, ...removedVoters] : []
+  if (useJointConsensus && (promoted.length + demote.length > 1 || demoted.length > 0)) {
+    if (leader !== undefined && isExistingVoter(leader)) transfer(leader)
+    steps.push({ type: 'enter-joint', promote: promoted, demote })
+    transfer(leader)
+    steps.push({ type: 'leave-joint', promote: promoted, demote })
+  } else {
+    for (const peer of promoted) steps.push({ type: 'promote-learner', peer })
+    transfer(leader)
+  }
+  for (const peer of removedVoters) steps.push({ type: 'remove-peer', peer })
+  if (plan.finalStep !== undefined) steps.push(plan.finalStep)
+  return steps
+}
+
+/** Returns the best leader candidate that is already a voter and remains a voter. */
+function pickExistingVoter({ state, voters, leaderCandidateIds }: OperatorPlan): StoreId | undefined {
+  return leaderCandidateIds.find((storeId) => {
+    const peer = peerOn(state.region, storeId)
+    return voters.includes(storeId) && peer !== undefined && isVoter(peer)
+  })
+}
+
+function leaveJointStep(region: Region): OperatorStep {
+  return {
+    type: 'leave-joint',
+    promote: region.peers.filter(({ role }) => role === 'incoming-voter').map(toStepPeer),
+    demote: region.peers.filter(({ role }) => role === 'demoting-voter').map(toStepPeer),
+  }
+}
+
+function toStepPeer({ id, storeId }: StepPeer): StepPeer {
+  return { id, storeId }
+}

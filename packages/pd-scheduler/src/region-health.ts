@@ -1,0 +1,42 @@
+import type { Peer, StoreId } from '@stratakv/core'
+import type { ClusterView } from './cluster-view.ts'
+import { isJoint, isVoter } from './operator-step.ts'
+import { allowsStore, hasRole } from './placement/placement-rule.ts'
+import { fitRegion, isSatisfied } from './placement/region-fit.ts'
+import { isSchedulingDenied } from './placement/region-label.ts'
+import type { RegionState } from './regions/region-state.ts'
+
+/** True if the region has no down or pending peers. */
+function isRegionHealthy({ downPeers, pendingPeers }: RegionState): boolean {
+  return downPeers.length === 0 && pendingPeers.length === 0
+}
+
+/**
+ * True if the region has exactly the peers that its placement rules require, all healthy, and is not labeled
+ * `schedule=deny`. Only such regions are balanced or merged.
+ */
+export function isHealthyAndReplicated(state: RegionState, view: ClusterView): boolean {
+  const { region, leader } = state
+  if (leader === undefined || !isRegionHealthy(state) || isJoint(region)) return false
+  const rules = view.rules.forRegion(region)
+  if (rules === undefined || isSchedulingDenied(region, view.labels)) return false
+  const stores = region.peers.map(({ storeId }) => view.store(storeId))
+  if (stores.some((store) => store?.state !== 'Up')) return false
+  const [rule] = rules
+  if (rule === undefined || rules.length > 1) return isSatisfied(fitRegion(state, rules, view))
+  // Fast path: nearly all regions have a single rule, which needs no search for the best fit.
+  return (
+    region.peers.length === rule.count &&
+    region.peers.every((peer, index) => hasRole(rule, peer, leader.id) && allowsStore(rule, stores[index]!.labels))
+  )
+}
+
+export function storeIds(peers: readonly Peer[]): StoreId[] {
+  return peers.map(({ storeId }) => storeId)
+}
+
+/** The ids of the stores that currently hold a region's voters and learners, in the form used by `OperatorPlan`. */
+export function placementOf({ region }: RegionState): { readonly voters: StoreId[]; readonly learners: StoreId[] } {
+  const { peers } = region
+  return { voters: storeIds(peers.filter(isVoter)), learners: storeIds(peers.filter((peer) => !isVoter(peer))) }
+}

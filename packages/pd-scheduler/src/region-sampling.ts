@@ -1,0 +1,26 @@
+import { checkArgument, is, type Random, randomBelow } from '@stratakv/core'
+import type { ClusterView } from './cluster-view.ts'
+import type { RegionList } from './regions/region-list.ts'
+import type { RegionState } from './regions/region-state.ts'
+
+/**
+ * Yields each region of a list once, starting at a random position so that immovable regions cannot starve the others.
+ * @param maxCount maximum number of regions to visit
+ */
+export function* sampleRegions(
+  list: RegionList,
+  view: ClusterView,
+  random: Random,
+  maxCount = list.count,
+): Generator<RegionState> {
+  checkArgument('list', list, is.anyObject)
+  checkArgument('view', view, is.anyObject)
+  checkArgument('random', random, is.random)
+  checkArgument('maxCount', maxCount, is.nonNegative)
+  const { count } = list
+  const start = count === 0 ? 0 : randomBelow(random, count)
+  for (let offset = 0; offset < Math.min(count, maxCount); offset++) {
+    const state = view.regions.byId(list.at((start + offset) % count))
+    if (state !== undefined) yield state
+  }
+}

@@ -1,0 +1,246 @@
+import type { BootstrapOutcome, Clock, Region, StoreId, StoreLabel, StoreMeta } from '@stratakv/core'
+import { labelValue, type PdConfig, StoreNotFoundError } from '@stratakv/pd-scheduler'
+import { isLabelKey, isLabelValue, type RegionsInfo } from '@stratakv/pd-scheduler/internal'
+import { checkBootstrap } from './cluster.ts'
+import { compareVersions, isCompatibleVersion, parseVersion } from './cluster-version.ts'
+import {
+  InvalidStoreError,
+  InvalidVersionError,
+  NotBootstrappedError,
+  StoreDestroyedError,
+  StoreTombstoneError,
+} from './errors.ts'
+import type { Metadata, MetadataChange } from './metadata.ts'
+import {
+  decodeStore,
+  decodeStoreSettings,
+  encodeDecimal,
+  encodeJson,
+  encodeRegion,
+  encodeStore,
+  encodeText,
+  metadataKeys,
+  type PersistedValues,
+} from './persisted-values.ts'
+import { canHoldVoters, mergeLabels, type StoreRecord, type StoreSettings, StoresInfo } from './stores.ts'
+
+export interface ClusterRegistryDeps {
+  readonly metadata: Metadata
+  readonly values: PersistedValues
+  readonly clock: Clock
+  /** The region cache. Bootstrap adds the first region to it, and store removal reads peer counts from it. */
+  readonly regions: RegionsInfo
+  /** Returns the current placement config. */
+  readonly pdConfig: () => PdConfig
+}
+
+/**
+ * Holds the cluster's bootstrap time, version and stores. {@link StoresInfo} validates changes, and this class persists
+ * them before they take effect. The caller must not run the asynchronous methods concurrently.
+ */
+export class ClusterRegistry {
+  readonly stores = new StoresInfo()
+  readonly #deps: ClusterRegistryDeps
+  #bootstrapTimeMs: number | undefined
+  #version: string | undefined
+
+  constructor(deps: ClusterRegistryDeps) {
+    const { values } = deps
+    this.#deps = deps
+    this.#bootstrapTimeMs = values.safeInteger(metadataKeys.bootstrapTime)
+    this.#version = parseVersion(values.text(metadataKeys.clusterVersion) ?? 'none')
+    for (const meta of values.decodeAll(metadataKeys.storePrefix, decodeStore)) this.stores.put(meta)
+    for (const { id, settings } of values.decodeAll(metadataKeys.storeSettingsPrefix, decodeStoreSettings))
+      this.stores.configure(id, settings)
+  }
+
+  /** Unix ms; `undefined` until the cluster is bootstrapped. */
+  get bootstrapTimeMs(): number | undefined {
+    return this.#bootstrapTimeMs
+  }
+
+  get version(): string | undefined {
+    return this.#version
+  }
+
+  /** @throws NotBootstrappedError */
+  checkBootstrapped(): void {
+    if (this.#bootstrapTimeMs === undefined) throw new NotBootstrappedError()
+  }
+
+  /** Returns a store that exists and is not a tombstone. @throws StoreNotFoundError, StoreTombstoneError */
+  liveStore(id: StoreId): StoreRecord {
+    const record = this.stores.get(id)
+    if (record === undefined) throw new StoreNotFoundError(id)
+    if (record.meta.state === 'tombstone') throw new StoreTombstoneError(id)
+    return record
+  }
+
+  async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
+    if (this.#bootstrapTimeMs !== undefined) return 'already-bootstrapped'
+    checkBootstrap(store, region)
+    const meta = this.stores.validatePut(store, this.#version)
+    const now = this.#deps.clock.unixMs()
+    const version = this.stores.lowestVersion(meta)
+    await this.#deps.metadata.commit([
+      { key: metadataKeys.bootstrapTime, value: encodeDecimal(now) },
+      { key: metadataKeys.store(meta.id), value: encodeStore(meta) },
+      { key: metadataKeys.region(region.id), value: encodeRegion(region) },
+      ...toVersionChanges(version),
+    ])
+    this.#bootstrapTimeMs = now
+    this.#version = version
+    this.stores.put(meta)
+    this.#deps.regions.restore(region)
+    return 'bootstrapped'
+  }
+
+  /**
+   * Registers or updates a store, and raises the cluster version to the lowest store version. The version is never
+   * lowered here, because running stores rely on it.
+   */
+  async putStore(store: StoreMeta): Promise<void> {
+    this.checkBootstrapped()
+    const meta = this.stores.validatePut(store, this.#version)
+    this.#checkLabels(meta)
+    const lowest = this.stores.lowestVersion(meta)
+    const isVersionRaised =
+      lowest !== undefined && (this.#version === undefined || compareVersions(lowest, this.#version) > 0)
+    await this.#deps.metadata.commit([
+      { key: metadataKeys.store(meta.id), value: encodeStore(meta) },
+      ...toVersionChanges(isVersionRaised ? lowest : undefined),
+    ])
+    this.stores.put(meta)
+    if (isVersionRaised) this.#version = lowest
+  }
+
+  async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
+    this.checkBootstrapped()
+    const record = this.liveStore(id)
+    const { meta } = record
+    if (record.isDestroyed && !options.force) throw new StoreDestroyedError(id)
+    const upCount = this.stores
+      .all({ includeTombstones: false })
+      .filter((store) => store.meta.state === 'up' && canHoldVoters(store.meta)).length
+    const { maxReplicas } = this.#deps.pdConfig()
+    if (meta.state === 'up' && canHoldVoters(meta) && !options.force && upCount - 1 < maxReplicas) {
+      throw new InvalidStoreError(
+        id,
+        `only ${upCount - 1} stores would remain up, but max-replicas is ${maxReplicas}; add a store first`,
+      )
+    }
+    const offline: StoreMeta = { ...meta, state: 'offline' }
+    const settings = { ...getStoreSettings(record), isDestroyed: options.force }
+    await this.#deps.metadata.commit([
+      { key: metadataKeys.store(id), value: encodeStore(offline) },
+      { key: metadataKeys.storeSettings(id), value: encodeJson(settings) },
+    ])
+    this.stores.put(offline)
+    this.stores.configure(id, settings)
+    await this.tombstoneEmptyStores()
+  }
+
+  /** Changes the state of an offline store back to `up`. */
+  async cancelStoreRemoval(id: StoreId): Promise<void> {
+    this.checkBootstrapped()
+    const { meta, isDestroyed } = this.liveStore(id)
+    if (isDestroyed) throw new StoreDestroyedError(id)
+    if (meta.state === 'offline') await this.#saveStore({ ...meta, state: 'up' })
+  }
+
+  /**
+   * Changes the labels of a store. A label with an empty value is removed.
+   * @param options.replace removes all labels that are not in `labels`
+   */
+  async setStoreLabels(
+    id: StoreId,
+    labels: readonly StoreLabel[],
+    options: { readonly replace: boolean },
+  ): Promise<void> {
+    this.checkBootstrapped()
+    const { meta } = this.liveStore(id)
+    const invalid = labels.find(({ key, value }) => !isLabelKey(key) || !isLabelValue(value))
+    if (invalid !== undefined) {
+      const rule =
+        'labels may contain only letters, digits and - _ . /, and keys must start and end with a letter or digit'
+      throw new InvalidStoreError(id, `"${invalid.key}=${invalid.value}" is not a valid label: ${rule}`)
+    }
+    const changed = { ...meta, labels: mergeLabels(options.replace ? [] : meta.labels, labels) }
+    this.#checkLabels(changed)
+    await this.#saveStore(changed)
+  }
+
+  /** Sets the cluster version. Downgrades are allowed. */
+  async setVersion(version: string): Promise<void> {
+    const lowest = this.stores.lowestVersion()
+    if (lowest !== undefined && !isCompatibleVersion(version, lowest)) {
+      const reason = `would prevent stores of version ${lowest} from restarting: upgrade them first`
+      throw new InvalidVersionError(version, reason)
+    }
+    await this.#deps.metadata.commit(toVersionChanges(version))
+    this.#version = version
+  }
+
+  /** Atomically changes the settings of the given stores. */
+  async configureStores(ids: readonly StoreId[], change: (old: StoreSettings) => StoreSettings): Promise<void> {
+    this.checkBootstrapped()
+    const changed = ids.map((id) => ({ id, settings: change(getStoreSettings(this.liveStore(id))) }))
+    if (changed.length === 0) return
+    await this.#deps.metadata.commit(
+      changed.map(({ id, settings }) => ({ key: metadataKeys.storeSettings(id), value: encodeJson(settings) })),
+    )
+    for (const { id, settings } of changed) this.stores.configure(id, settings)
+  }
+
+  /** Offline stores that no longer hold any peer. */
+  emptyOfflineStores(): StoreMeta[] {
+    return this.stores
+      .all({ includeTombstones: false })
+      .map(({ meta }) => meta)
+      .filter((meta) => meta.state === 'offline' && this.#deps.regions.storeLoad(meta.id).regionCount === 0)
+  }
+
+  async tombstoneEmptyStores(): Promise<void> {
+    for (const meta of this.emptyOfflineStores()) await this.#saveStore({ ...meta, state: 'tombstone' })
+  }
+
+  /** Deletes the records of tombstone stores. */
+  async removeTombstones(): Promise<void> {
+    this.checkBootstrapped()
+    const tombstones = this.stores.all({ includeTombstones: true }).filter(({ meta }) => meta.state === 'tombstone')
+    if (tombstones.length === 0) return
+    await this.#deps.metadata.commit(
+      tombstones.flatMap(({ meta }) => [
+        { key: metadataKeys.store(meta.id), value: undefined },
+        { key: metadataKeys.storeSettings(meta.id), value: undefined },
+      ]),
+    )
+    for (const { meta } of tombstones) this.stores.remove(meta.id)
+  }
+
+  /** Rejects labels that do not match `location-labels`, if `strictly-match-label` is on. @throws InvalidStoreError */
+  #checkLabels({ id, labels }: StoreMeta): void {
+    const { strictlyMatchLabel, locationLabels } = this.#deps.pdConfig()
+    if (!strictlyMatchLabel) return
+    const missing = locationLabels.find((key) => labelValue(labels, key) === '')
+    if (missing !== undefined) {
+      throw new InvalidStoreError(id, `label configuration is incorrect, need to specify the key: ${missing}`)
+    }
+    const unknown = labels.find(({ key }) => ![...locationLabels, 'engine', 'engine_role'].includes(key))
+    if (unknown === undefined) return
+    throw new InvalidStoreError(id, `key matching the label was not found in the PD, store label key: ${unknown.key}`)
+  }
+
+  async #saveStore(meta: StoreMeta): Promise<void> {
+    await this.#deps.metadata.commit([{ key: metadataKeys.store(meta.id), value: encodeStore(meta) }])
+    this.stores.put(meta)
+  }
+}
+
+function getStoreSettings({ weights, limits, isDestroyed }: StoreRecord): StoreSettings {
+  return { weights, limits, isDestroyed }
+}
+
+function toVersionChanges(version: string | undefined): MetadataChange[] {
+  return version === undefined ? [] : [{ key: metadataKeys.clusterVersion, value: encodeText(version) }]
+}

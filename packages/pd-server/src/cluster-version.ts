@@ -1,0 +1,27 @@
+import compare from 'semver/functions/compare.js'
+import major from 'semver/functions/major.js'
+import minor from 'semver/functions/minor.js'
+import valid from 'semver/functions/valid.js'
+
+/**
+ * Normalizes a version to `major.minor.patch[-prerelease]`, or returns `undefined` if it is invalid. As in PD, a leading
+ * `v` and leading zeros are allowed, and an empty string means 1.0.0.
+ */
+export function parseVersion(text: string): string | undefined {
+  if (text === '') return '1.0.0'
+  // Loose mode, which is needed for leading zeros, would also accept white space and `6.1.0alpha`.
+  return /^v?\d+\.\d+\.\d+([-+]\S+)?$/.test(text) ? (valid(text, { loose: true }) ?? undefined) : undefined
+}
+
+/** Compares two normalized versions. The result is negative, zero or positive. */
+export const compareVersions: (left: string, right: string) => number = compare
+
+/** Returns `major.minor`. */
+export function releaseSeries(version: string): string {
+  return `${major(version)}.${minor(version)}`
+}
+
+/** True if a store of `version` may join the cluster. An older store must be of the cluster's release series. */
+export function isCompatibleVersion(cluster: string, version: string): boolean {
+  return compare(cluster, version) <= 0 || releaseSeries(cluster) === releaseSeries(version)
+}

@@ -1,0 +1,130 @@
+/**
+ * An embeddable Placement Driver (PD). It manages the cluster id, id allocation, timestamps, stores, regions and safe
+ * points, and persists them on a `FileSystem`. It runs `@stratakv/pd-scheduler` to repair and balance regions. It
+ * runs standalone ({@link openPlacementDriver}) or as one of several Raft-replicated members
+ * ({@link PlacementDriverMember}). Its gRPC services and HTTP API are in `@stratakv/pd-server/service`.
+ *
+ * @packageDocumentation
+ */
+
+export {
+  CheckerNotFoundError,
+  defaultPdConfig,
+  InvalidHexKeyError,
+  InvalidPdConfigError,
+  InvalidPlacementRuleError,
+  InvalidRegionError,
+  InvalidRegionLabelError,
+  InvalidSchedulerError,
+  type PdConfig,
+  type PdOption,
+  type PdOptionName,
+  type PlacementRule,
+  pdOptions,
+  type RegionLookup,
+  type RegionState,
+  RuleCoverageError,
+  type Scheduler,
+  SchedulerStoreNotFoundError,
+  StaleRegionError,
+  type StoreLimitType,
+  StoreNotFoundError,
+  type StoreStateName,
+  type StoreWeights,
+  schedulersCheck,
+} from '@stratakv/pd-scheduler'
+export {
+  DuplicateStoreAddressError,
+  InvalidBootstrapError,
+  InvalidCountError,
+  InvalidEtcdRequestError,
+  InvalidMetadataError,
+  InvalidSafePointError,
+  InvalidServiceError,
+  InvalidStoreError,
+  InvalidTimestampError,
+  InvalidVersionError,
+  MetadataCorruptionError,
+  MetadataPoisonedError,
+  MetadataValueError,
+  MetadataVersionError,
+  NotBootstrappedError,
+  PdBusyError,
+  PdLimitError,
+  RegionLabelNotFoundError,
+  SchedulerExistsError,
+  SchedulerNotFoundError,
+  StoreDestroyedError,
+  StoreTombstoneError,
+  UnknownRegionError,
+  UnknownSchedulerTypeError,
+} from './errors.ts'
+export type {
+  EtcdComparison,
+  EtcdKeyValue,
+  EtcdKv,
+  EtcdOperation,
+  EtcdRange,
+  EtcdRangeResponse,
+  EtcdResponse,
+  EtcdTransaction,
+} from './etcd-kv.ts'
+export { etcdRecords } from './etcd-records.ts'
+export {
+  type AdvanceTxnSafePointResult,
+  type GcBarrier,
+  type GcSafePoints,
+  type GcState,
+  gcWorkerServiceId,
+  neverExpires,
+  type ServiceSafePointRecord,
+  savedSafePointKey,
+} from './gc-safe-points.ts'
+export type { Heatmap, HeatmapQuery } from './key-visualizer/heatmap.ts'
+export type { HeatmapRange } from './key-visualizer/heatmap-rows.ts'
+export type { KeyVisualizer, KeyVisualizerOptions } from './key-visualizer/key-visualizer.ts'
+export type { Traffic } from './key-visualizer/traffic.ts'
+export {
+  DefaultKeyspaceError,
+  InvalidKeyspaceError,
+  KeyspaceConfigConflictError,
+  KeyspaceExistsError,
+  KeyspaceNotFoundError,
+  KeyspaceStateError,
+} from './keyspace-errors.ts'
+export type { Keyspace, KeyspaceConfig, KeyspaceState } from './keyspace-record.ts'
+export { type CreateKeyspaceRequest, type KeyspaceConfigChange, type Keyspaces, nullKeyspaceId } from './keyspaces.ts'
+export {
+  GroupDirectoryError,
+  JoinListError,
+  MemberChangeError,
+  MemberLogError,
+  MemberNotFoundError,
+  MemberRemovedError,
+  PdNotLeaderError,
+} from './member/member-errors.ts'
+export type { GroupMember, MemberId, MemberInfo } from './member/member-info.ts'
+export { PdMemberLogger, type PdMemberLoggerDeps } from './member/pd-member-logger.ts'
+export {
+  PlacementDriverMember,
+  type PlacementDriverMemberDeps,
+  type PlacementDriverMemberOptions,
+} from './member/placement-driver-member.ts'
+export { type PlacementDriverRecords, readPlacementDriverRecords } from './metadata-inspection.ts'
+export { openPlacementDriver } from './open-placement-driver.ts'
+export { logPdConfig } from './pd-config-log.ts'
+export type {
+  EmbeddedPlacementDriver,
+  PlacementDriverDeps,
+  PlacementDriverOptions,
+} from './placement-driver.ts'
+export { ReplicationReporter, type ReplicationReporterDeps } from './replication-log.ts'
+export type { Coordinator } from './schedule/coordinator.ts'
+export type { HeartbeatStream, HeartbeatStreams } from './schedule/heartbeat-streams.ts'
+export type { OverriddenOption, PersistOptions } from './schedule/persist-options.ts'
+export type { RegionLabeler } from './schedule/region-labeler.ts'
+export type { ReplicationProgress } from './schedule/replication.ts'
+export type { RuleManager } from './schedule/rule-manager.ts'
+export type { SchedulerActivity, SchedulerStatus } from './schedule/scheduler-controller.ts'
+export type { SchedulerSet } from './schedule/scheduler-set.ts'
+export type { StoreHeartbeatStats, StoreRecord, StoreSettings } from './stores.ts'

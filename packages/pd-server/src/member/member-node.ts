@@ -1,0 +1,446 @@
+import { assert, type Clock, type LogIndex, type Random, type Term } from '@stratakv/core'
+import {
+  AsyncReadyNode,
+  type ConfChangeSingle,
+  type Entry,
+  type Message,
+  type NumberedReady,
+  RaftMembershipError,
+  RaftPeerNotFoundError,
+  RaftProposalDroppedError,
+  type RaftStatus,
+  RestartVoteGuard,
+  type Snapshot,
+} from '@stratakv/raft'
+import { eraftConfChangeCodec } from '@stratakv/raft/wire'
+import { PdBusyError } from '../errors.ts'
+import { decodeRecord, encodeRecord, type MetadataChange } from '../metadata-format.ts'
+import type { MetadataStore } from '../metadata-store.ts'
+import { validateChanges } from '../metadata-validation.ts'
+import { encodeDecimal, metadataKeys } from '../persisted-values.ts'
+import { encodeApplyState, groupKeys, type MemberApplyState } from './group-records.ts'
+import { InflightWrites } from './inflight-writes.ts'
+import { LeaderLease } from './leader-lease.ts'
+import { PdNotLeaderError } from './member-errors.ts'
+import type { MemberId } from './member-info.ts'
+import type { MemberRaftLog } from './member-raft-log.ts'
+import { Proposals } from './proposals.ts'
+import type { MetadataEntries } from './snapshot-transfer.ts'
+
+export interface MemberNodeDeps {
+  readonly clock: Clock
+  readonly random: Random
+  /** The state machine. Its file stores the applied index atomically with the applied data. */
+  readonly store: MetadataStore
+  readonly log: MemberRaftLog
+  readonly applyState: MemberApplyState
+  readonly send: (message: Message) => void
+  /** Called at the end of each poll round, after all its messages were passed to `send`. */
+  readonly flush: () => void
+  /** Called when the role, the leader, the lease or the membership may have changed. */
+  readonly onChange: () => void
+  /** Called when a disk write has failed. The node has stopped permanently. */
+  readonly onFailed: (error: Error) => void
+}
+
+export interface MemberNodeOptions {
+  readonly id: MemberId
+  /** The election timeout is randomized between this many ticks and twice as many. */
+  readonly electionTicks: number
+  /** Leader lease duration. It must be shorter than `electionTicks - 1` ticks by more than the maximum clock drift. */
+  readonly leaseMs: number
+  /**
+   * - `new`: this member has never had a leader.
+   * - `creator`: this member has just created the group, so there can be no other leader yet.
+   * - `restored`: this member has restarted, and may have followed a leader before the restart.
+   */
+  readonly startup: 'new' | 'creator' | 'restored'
+}
+
+/** Maximum number of pending proposals. Further ones are rejected. */
+const maxProposalCount = 10_000
+/** Maximum total size of uncommitted entries. */
+const maxUncommittedBytes = 64 * 1024 * 1024
+/**
+ * Maximum total size of the entries being applied. An entry has at least 16 bytes, so this limit also bounds the number
+ * of entries, which keeps the metadata store's commit queue from overflowing.
+ */
+const maxApplyingBytes = 1024 * 1024
+const heartbeatTicks = 8
+
+interface PendingReady {
+  readonly ready: NumberedReady
+  isDurable: boolean
+}
+
+/**
+ * One member's Raft node, with the metadata as its state machine. Each log entry is one metadata commit.
+ *
+ * All I/O is asynchronous: messages, ticks and proposals schedule a poll round, which starts the writes to the log and
+ * the metadata. The node keeps running meanwhile, so a slow disk delays entries but not heartbeats.
+ */
+export class MemberNode {
+  readonly #deps: MemberNodeDeps
+  readonly #options: MemberNodeOptions
+  readonly #node: AsyncReadyNode
+  readonly #lease: LeaderLease
+  readonly #voteGuard: RestartVoteGuard
+  readonly #proposals = new Proposals()
+  /** Readies that are not yet durable, or that wait for an earlier Ready to become durable. Oldest first. */
+  readonly #unpersisted: PendingReady[] = []
+  /** Apply state as of the last durably applied entry. */
+  #applyState: MemberApplyState
+  /** Membership as of the last entry submitted to the metadata store. */
+  #confState: MemberApplyState['confState']
+  #applyingCount = 0
+  readonly #writes: InflightWrites
+  #receivedSnapshot: { readonly index: LogIndex; readonly entries: MetadataEntries } | undefined
+  #isRestoring = false
+  /** The last term in which this member sent MsgTimeoutNow. */
+  #transferTerm: Term = 0
+  #isPollScheduled = false
+  #isStopped = false
+
+  constructor(deps: MemberNodeDeps, options: MemberNodeOptions) {
+    const { log, clock, random, applyState } = deps
+    const { id, electionTicks, leaseMs, startup } = options
+    this.#deps = deps
+    this.#options = options
+    this.#applyState = applyState
+    this.#confState = applyState.confState
+    this.#lease = new LeaderLease(clock, leaseMs)
+    this.#writes = new InflightWrites(clock, (error) => this.#onWriteFailed(error))
+    const isSoleVoter = applyState.confState.voters.length === 1 && applyState.confState.voters[0] === id
+    this.#voteGuard = new RestartVoteGuard(startup === 'restored' && !isSoleVoter ? electionTicks : 0)
+    this.#node = new AsyncReadyNode(
+      { storage: log.storage, confChangeCodec: eraftConfChangeCodec, random },
+      {
+        id,
+        electionTicks,
+        heartbeatTicks,
+        ...(applyState.index > 0 && { applied: applyState.index }),
+        maxMessageBytes: maxApplyingBytes,
+        maxApplyingBytes,
+        maxUncommittedBytes,
+        maxInflightCount: 64,
+        checkQuorum: true,
+        preVote: true,
+      },
+    )
+    // Campaign immediately if there can be no other leader.
+    if (isSoleVoter || startup === 'creator') this.#node.campaign()
+    this.#schedulePoll()
+  }
+
+  get status(): RaftStatus {
+    return this.#node.status
+  }
+
+  /** Replication progress of the other members, while this one is the leader. */
+  get progress(): AsyncReadyNode['progress'] {
+    return this.#node.progress
+  }
+
+  get applyState(): MemberApplyState {
+    return this.#applyState
+  }
+
+  /** 0 when no leader is known. */
+  get leader(): MemberId {
+    return this.#isStopped ? 0 : this.#node.leader
+  }
+
+  /**
+   * The current term, if this member is the leader and has applied all entries committed in earlier terms; otherwise
+   * `undefined`. A newer leader may already exist: only {@link MemberNode.holdsLease} rules that out.
+   */
+  get activeLeaderTerm(): Term | undefined {
+    const { role, term } = this.#node
+    return !this.#isStopped && role === 'leader' && this.#applyState.term === term ? term : undefined
+  }
+
+  /** True if this member is the leader in `term` and no other member can have been elected. */
+  holdsLease(term: Term): boolean {
+    return this.activeLeaderTerm === term && this.#lease.isValid(term)
+  }
+
+  /** Age of the oldest write in flight. */
+  get oldestWriteAgeMs(): number {
+    return this.#writes.oldestAgeMs
+  }
+
+  tick(): void {
+    if (this.#isStopped) return
+    this.#voteGuard.tick()
+    this.#node.tick()
+    const { role, term } = this.#node
+    // The leader transfer was aborted, but its MsgTimeoutNow may still reach the target. This leader can therefore
+    // never hold a lease again in this term, so it steps down.
+    const hasTransferFailed = role === 'leader' && this.#transferTerm === term && this.#node.status.transferee === 0
+    if (hasTransferFailed) this.#node.stepDown()
+    this.#renewLease()
+    if (!this.#isRestoring) this.#writes.add(this.#deps.log.maybeCompact(this.#applyState.index))
+    this.#schedulePoll()
+    this.#deps.onChange()
+  }
+
+  /** Reclaims disk space used by the Raft log. */
+  async purge(): Promise<void> {
+    if (this.#isStopped) return
+    const needsCompaction = await this.#deps.log.purge()
+    if (needsCompaction && !this.#isStopped && !this.#isRestoring) await this.#deps.log.compact(this.#applyState.index)
+  }
+
+  /** @param entries the snapshot data, if the message is a snapshot */
+  step(message: Message, entries?: MetadataEntries): void {
+    // Forwarded proposals are dropped: they could overwrite what a later leader has written.
+    if (this.#isStopped || message.type === 'propose' || !this.#voteGuard.allows(message)) return
+    // The snapshot data is passed separately from the snapshot message. Drop a message that comes without its data.
+    if (message.type === 'snapshot' && entries === undefined) return
+    const wasSnapshotPending = this.#node.pendingSnapshot?.index === message.snapshot?.index
+    try {
+      this.#node.step(message)
+    } catch (error) {
+      // The sender is unknown because the two members have not yet applied the same membership changes.
+      if (!(error instanceof RaftPeerNotFoundError)) throw error
+    }
+    const pendingSnapshot = this.#node.pendingSnapshot
+    if (
+      entries !== undefined &&
+      !wasSnapshotPending &&
+      pendingSnapshot !== undefined &&
+      pendingSnapshot.index === message.snapshot?.index
+    ) {
+      this.#receivedSnapshot = { index: pendingSnapshot.index, entries }
+    }
+    this.#schedulePoll()
+  }
+
+  reportUnreachable(id: MemberId): void {
+    if (this.#isStopped) return
+    this.#node.reportUnreachable(id)
+    this.#schedulePoll()
+  }
+
+  reportSnapshot(id: MemberId, succeeded: boolean): void {
+    if (this.#isStopped) return
+    this.#node.reportSnapshot(id, succeeded)
+    this.#schedulePoll()
+  }
+
+  /**
+   * Proposes metadata changes. Resolves when they are committed and durably applied on this member.
+   * @throws PdNotLeaderError, PdBusyError, PdLimitError, InvalidMetadataError
+   */
+  propose(changes: readonly MetadataChange[]): Promise<void> {
+    return this.#propose('normal', changes, (record) => this.#node.propose(record))
+  }
+
+  /**
+   * Proposes a membership change, with metadata changes that are applied atomically with it.
+   * @throws PdNotLeaderError, PdBusyError, MemberChangeError
+   */
+  changeMembers(changes: readonly ConfChangeSingle[], metadataChanges: readonly MetadataChange[]): Promise<void> {
+    return this.#propose('conf-change-v2', metadataChanges, (context) => {
+      this.#node.proposeConfChange(
+        'conf-change-v2',
+        eraftConfChangeCodec.encode({ transition: 'auto', changes, context }),
+      )
+    })
+  }
+
+  /** Transfers leadership to a voter once its log has caught up. */
+  transferLeader(to: MemberId): void {
+    if (this.#isStopped) return
+    this.#node.transferLeader(to)
+    this.#schedulePoll()
+  }
+
+  /** True if this member has no group state and is not receiving a snapshot. */
+  get isUninitialized(): boolean {
+    return this.#applyState.index === 0 && !this.#isRestoring && this.#node.pendingSnapshot === undefined
+  }
+
+  /** Stops the node. Writes in flight may still complete. */
+  stop(): void {
+    this.#stopWithError(new PdNotLeaderError(undefined))
+  }
+
+  #stopWithError(error: Error): void {
+    this.#isStopped = true
+    this.#lease.expire()
+    this.#proposals.failAll(error)
+  }
+
+  #propose(
+    type: Entry['type'],
+    changes: readonly MetadataChange[],
+    submit: (record: Uint8Array) => void,
+  ): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#isStopped || this.#node.role !== 'leader') throw new PdNotLeaderError(undefined)
+      if (this.#proposals.count >= maxProposalCount) throw new PdBusyError('metadata changes', maxProposalCount)
+      validateChanges(changes)
+      try {
+        submit(encodeRecord(0n, changes))
+      } catch (error) {
+        if (!(error instanceof RaftProposalDroppedError)) throw error
+        const isSteppingDown = this.#node.status.transferee !== 0 || !this.#node.progress.has(this.#options.id)
+        if (isSteppingDown) throw new PdNotLeaderError(undefined, { cause: error })
+        throw new PdBusyError('bytes of metadata changes', maxUncommittedBytes)
+      }
+      this.#proposals.add(this.#node.lastIndex, { term: this.#node.term, type, resolve, reject })
+      this.#schedulePoll()
+    })
+  }
+
+  #renewLease(): void {
+    if (this.activeLeaderTerm !== undefined) this.#node.readIndex(this.#lease.beginRenewal())
+  }
+
+  #schedulePoll(): void {
+    if (this.#isPollScheduled || this.#isStopped) return
+    this.#isPollScheduled = true
+    // Batch everything that arrives before the microtask runs.
+    queueMicrotask(() => {
+      this.#isPollScheduled = false
+      this.#poll()
+    })
+  }
+
+  #poll(): void {
+    while (!this.#isStopped && !this.#isRestoring && this.#node.hasReady) {
+      // A snapshot replaces all state, so no other write may be in flight.
+      const isIdle = this.#unpersisted.length === 0 && this.#applyingCount === 0
+      if (this.#node.pendingSnapshot !== undefined && !isIdle) break
+      this.#handleReady(this.#node.ready())
+    }
+    if (!this.#isStopped) this.#deps.flush()
+  }
+
+  #handleReady(ready: NumberedReady): void {
+    const { softState, readStates, messages, committedEntries, snapshot } = ready
+    if (softState !== undefined) this.#onRoleChanged()
+    for (const { context } of readStates) this.#lease.confirmRenewal(context, this.#node.term)
+    if (readStates.length > 0) this.#deps.onChange()
+    this.#send(messages)
+    if (snapshot !== undefined) {
+      this.#isRestoring = true
+      this.#writes.add(this.#restore(ready, snapshot))
+      return
+    }
+    const pending: PendingReady = { ready, isDurable: false }
+    this.#unpersisted.push(pending)
+    const written = this.#deps.log.write(ready)
+    if (written === undefined) this.#onPersisted(pending)
+    else this.#writes.add(written.then(() => this.#onPersisted(pending)))
+    for (const entry of committedEntries) this.#writes.add(this.#apply(entry))
+  }
+
+  #onRoleChanged(): void {
+    if (this.#node.role !== 'leader') {
+      this.#lease.expire()
+      this.#proposals.failAll(new PdNotLeaderError(undefined))
+    }
+    this.#deps.onChange()
+  }
+
+  #send(messages: readonly Message[]): void {
+    for (const message of messages) {
+      if (message.type === 'timeout-now') {
+        // The receiver campaigns immediately, and the others may vote for it despite this leader's lease.
+        this.#lease.revoke(message.term)
+        this.#transferTerm = message.term
+        this.#deps.onChange()
+      }
+      this.#deps.send(message)
+    }
+  }
+
+  /**
+   * Marks a Ready as durable. The messages that had to wait for it are sent in order, once all earlier Readies are
+   * durable too.
+   */
+  #onPersisted(pending: PendingReady): void {
+    pending.isDurable = true
+    if (this.#isStopped) return
+    while (this.#unpersisted[0]?.isDurable) {
+      const { ready } = this.#unpersisted.shift()!
+      this.#send(ready.persistedMessages)
+      this.#node.persisted(ready.number)
+    }
+    this.#schedulePoll()
+  }
+
+  /**
+   * Applies a committed entry to the metadata. After a crash, entries that had not reached the metadata file are
+   * applied again.
+   */
+  async #apply(entry: Entry): Promise<void> {
+    const { index, term } = entry
+    const changes = this.#executeEntry(entry)
+    const applyState: MemberApplyState = { index, term, confState: this.#confState }
+    this.#applyingCount++
+    await this.#deps.store.commit([...changes, { key: groupKeys.applyState, value: encodeApplyState(applyState) }])
+    this.#applyingCount--
+    if (this.#isStopped) return
+    const wasActiveLeader = this.activeLeaderTerm !== undefined
+    this.#applyState = applyState
+    this.#node.appliedTo(index)
+    this.#proposals.onApplied(entry)
+    if (!wasActiveLeader) this.#renewLease()
+    if (entry.type !== 'normal') this.#deps.onChange()
+    this.#schedulePoll()
+  }
+
+  #executeEntry({ type, data }: Entry): readonly MetadataChange[] {
+    if (type === 'normal') return decodeChanges(data)
+    const change = eraftConfChangeCodec.decode(type, data)
+    try {
+      this.#confState = this.#node.applyConfChange(change)
+    } catch (error) {
+      // The membership change is invalid for the current configuration. Every member skips it, so their states stay
+      // identical.
+      if (error instanceof RaftMembershipError) return []
+      throw error
+    }
+    return decodeChanges(change.context)
+  }
+
+  async #restore(ready: NumberedReady, snapshot: Snapshot): Promise<void> {
+    const { index, term, confState } = snapshot
+    const { store, log } = this.#deps
+    assert(this.#receivedSnapshot?.index === index, 'snapshot data arrives before the snapshot is applied')
+    const state = new Map(this.#receivedSnapshot.entries)
+    this.#receivedSnapshot = undefined
+    const applyState: MemberApplyState = { index, term, confState }
+    state.set(metadataKeys.memberId, encodeDecimal(this.#options.id))
+    state.set(groupKeys.applyState, encodeApplyState(applyState))
+    await log.restore(snapshot, ready.hardState, () => store.replace(state))
+    // The Ready may also contain entries after the snapshot.
+    await log.write(ready)
+    if (this.#isStopped) return
+    this.#applyState = applyState
+    this.#confState = confState
+    this.#isRestoring = false
+    this.#send(ready.persistedMessages)
+    this.#node.persisted(ready.number)
+    this.#deps.onChange()
+    this.#schedulePoll()
+  }
+
+  /** Stops the node after a failed write. Otherwise the member could acknowledge data that it has not persisted. */
+  #onWriteFailed(error: Error): void {
+    if (this.#isStopped) return
+    this.#stopWithError(error)
+    this.#deps.onFailed(error)
+  }
+}
+
+/**
+ * Decodes the metadata changes of an entry. Values are copied so that they do not retain the whole request in memory.
+ */
+function decodeChanges(record: Uint8Array): readonly MetadataChange[] {
+  if (record.length === 0) return []
+  return decodeRecord('a Raft log entry', record).map(({ key, value }) => ({ key, value: value?.slice() }))
+}

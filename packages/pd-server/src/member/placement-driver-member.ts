@@ -1,0 +1,503 @@
+import {
+  type ClusterId,
+  checkArgument,
+  InvalidArgumentError,
+  is,
+  type MethodBinding,
+  NoSpaceError,
+  type RaftLogEngine,
+  type Rpc,
+  RpcStatusError,
+  rpcStatus,
+  StrataError,
+  type Term,
+  type Timer,
+  unary,
+} from '@stratakv/core'
+import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
+import { isId } from '../argument-checks.ts'
+import { placementDriverDepsShape, placementDriverOptionsShape } from '../open-arguments.ts'
+import { metadataKeys, PersistedValues } from '../persisted-values.ts'
+import {
+  defaultRewriteAfterBytes,
+  type EmbeddedPlacementDriver,
+  type PlacementDriverDeps,
+  type PlacementDriverOptions,
+} from '../placement-driver.ts'
+import { GroupDiscovery } from './group-discovery.ts'
+import { groupKeys } from './group-records.ts'
+import { createMemberInfo, sortedJoinList } from './join-list.ts'
+import { LeaderTerm, rethrowUnexpected } from './leader-term.ts'
+import { LeaderTransfer } from './leader-transfer.ts'
+import {
+  createGroup,
+  type MemberDirectory,
+  openMemberDirectory,
+  readApplyState,
+  readMembers,
+} from './member-directory.ts'
+import { JoinListError, MemberRemovedError } from './member-errors.ts'
+import {
+  type GroupMember,
+  isClientUrls,
+  isMemberName,
+  isSameMemberInfo,
+  type MemberId,
+  type MemberInfo,
+} from './member-info.ts'
+import { type DescribeResponse, memberMethods } from './member-methods.ts'
+import { MemberNode, type MemberNodeOptions } from './member-node.ts'
+import { MemberRaftLog } from './member-raft-log.ts'
+import { MemberTransport } from './member-transport.ts'
+import { MembershipChanges } from './membership-changes.ts'
+import { ReplicatedMetadata } from './replicated-metadata.ts'
+
+const isMemberDeps = is.having<PlacementDriverMemberDeps>({
+  ...placementDriverDepsShape,
+  rpc: is.rpc,
+  logEngine: is.implementing('RaftLogEngine', 'write', 'entries', 'purge'),
+})
+const isMemberOptions = is.object<PlacementDriverMemberOptions>({
+  ...placementDriverOptionsShape,
+  name: is.optional(isMemberName),
+  clientUrls: isClientUrls,
+  join: is.optional(is.arrayOf(is.nonEmptyString)),
+  tickMs: is.optional(is.number(1, 60_000)),
+})
+
+export interface PlacementDriverMemberDeps extends PlacementDriverDeps {
+  /** Transport to the other members. Owned by the caller. */
+  readonly rpc: Rpc
+  /** Stores the member's Raft log, and nothing else. Owned by the caller, who closes it after the member. */
+  readonly logEngine: RaftLogEngine
+}
+
+export interface PlacementDriverMemberOptions extends PlacementDriverOptions {
+  /**
+   * Addresses (`host:port`) of all members of a new cluster, including this one, in any order. All members must get the
+   * same list. Ignored once the member belongs to a cluster. Default: only this member's address.
+   */
+  readonly join?: readonly string[]
+  /** Raft tick interval. The election timeout is 40 to 80 ticks. Default: 25 ms. */
+  readonly tickMs?: number
+}
+
+const defaultTickMs = 25
+/**
+ * Election timeout in ticks. Two members that campaign in the same tick split the vote, which costs another election
+ * timeout. Dividing the timeout into many short ticks makes split votes rare; with 100 ms ticks, one election in eight
+ * took more than two seconds.
+ */
+const electionTicks = 40
+/**
+ * Leader lease duration in ticks. It is 8 ticks shorter than the election timeout: one tick allows for tick
+ * granularity, and the others tolerate a clock drift of up to 12.5%.
+ */
+const leaseTicks = 32
+const discoveryTicks = 12
+/**
+ * Disk stall duration, in ticks, after which the leader transfers leadership. A stalled disk on the leader blocks every
+ * PD write.
+ */
+const maxStalledTicks = 80
+/** Interval between log engine purges, in ticks. */
+const purgeTicks = 400
+
+/**
+ * One member of a Raft-replicated PD. Every change is durable on a majority before it is acknowledged, so any minority
+ * may fail. The leader exposes the PD instance as {@link PlacementDriverMember.current}; followers only know who the
+ * leader is.
+ *
+ * Region leaders, store stats and operators are not replicated. A new leader rebuilds its view from heartbeats, as a
+ * restarted PD does.
+ */
+export class PlacementDriverMember {
+  readonly self: MemberInfo
+  /**
+   * Resolves with the cause when this member has stopped permanently: its disk failed, it was removed from the group,
+   * or the join list includes a member of another cluster.
+   */
+  readonly failed: Promise<Error>
+  readonly #deps: PlacementDriverMemberDeps
+  readonly #options: PlacementDriverMemberOptions
+  readonly #directory: MemberDirectory
+  readonly #joinList: readonly string[]
+  readonly #tickMs: number
+  readonly #transport: MemberTransport
+  readonly #discovery: GroupDiscovery
+  readonly #listeners = new Set<() => void>()
+  #resolveFailed: (error: Error) => void = () => {}
+  #node!: MemberNode
+  #membershipChanges!: MembershipChanges
+  #leaderTransfer!: LeaderTransfer
+  #members: readonly GroupMember[] = []
+  #leaderTerm: LeaderTerm | undefined
+  #ticker: Timer | undefined
+  #tickCount = 0
+  #isRefreshScheduled = false
+  #lastNotifiedState = ''
+  #isStopped = false
+  #closing: Promise<void> | undefined
+
+  private constructor(
+    deps: PlacementDriverMemberDeps,
+    options: PlacementDriverMemberOptions,
+    directory: MemberDirectory,
+    join: readonly string[],
+  ) {
+    this.#deps = deps
+    this.#options = options
+    this.#directory = directory
+    this.#joinList = join
+    this.#tickMs = options.tickMs ?? defaultTickMs
+    this.self = createMemberInfo(directory.id, options)
+    this.failed = new Promise((resolve) => {
+      this.#resolveFailed = resolve
+    })
+    const timeoutMs = electionTicks * this.#tickMs
+    this.#transport = new MemberTransport(
+      {
+        rpc: deps.rpc,
+        self: this.self,
+        store: directory.store,
+        node: () => this.#node,
+        findMember: (id) => this.#findMember(id),
+        onRemoved: () => this.#fail(new MemberRemovedError(this.self.id)),
+      },
+      { timeoutMs },
+    )
+    this.#discovery = new GroupDiscovery(
+      {
+        rpc: deps.rpc,
+        clock: deps.clock,
+        self: this.self,
+        membership: () => this.#membership,
+        leader: () => this.leader,
+        createGroup: (members) => this.#createGroup(members),
+        clusterId: () => this.clusterId?.toString(),
+        onConflict: (reason) => this.#fail(new JoinListError(reason)),
+        onChange: () => this.#notify(),
+      },
+      { join, intervalMs: discoveryTicks * this.#tickMs, timeoutMs },
+    )
+  }
+
+  /**
+   * Opens the member in `options.directory`. Resolves before there is a leader: the other members must reach this one
+   * first, so serve {@link PlacementDriverMember.methods} immediately.
+   *
+   * - A new directory: see `options.join`.
+   * - A standalone PD's directory: once all other members have confirmed that they have no data, this member creates
+   *   the group from its existing data, and the others join. If any other member has data, `failed` resolves with a
+   *   JoinListError.
+   * - A member's directory: it resumes as that member, and `options.join` is ignored.
+   *
+   * @throws JoinListError, MemberLogError, FileLockedError
+   * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
+   * invalid or from a newer version
+   */
+  static async open(
+    deps: PlacementDriverMemberDeps,
+    options: PlacementDriverMemberOptions,
+  ): Promise<PlacementDriverMember> {
+    checkArgument('deps', deps, isMemberDeps)
+    checkArgument('options', options, isMemberOptions)
+    resolvePdConfig(options.placement)
+    const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
+    const join = sortedJoinList(options)
+    const memberDirectory = await openMemberDirectory(deps, { directory, rewriteAfterBytes })
+    try {
+      const member = new PlacementDriverMember(deps, options, memberDirectory, join)
+      await member.#start(memberDirectory.kind === 'new' ? 'new' : 'restored')
+      member.#scheduleTick()
+      void member.#discovery.run()
+      return member
+    } catch (error) {
+      await memberDirectory.store.close()
+      await memberDirectory.lock.release()
+      throw error
+    }
+  }
+
+  /**
+   * The PD instance, while this member is the leader and holds its lease. Do not cache it: each leader term has a new
+   * instance, and an old one no longer issues timestamps.
+   */
+  get current(): EmbeddedPlacementDriver | undefined {
+    const leaderTerm = this.#leaderTerm
+    return leaderTerm !== undefined && this.#node.holdsLease(leaderTerm.term) ? leaderTerm.driver : undefined
+  }
+
+  /** The cluster's id; `undefined` until this member belongs to one. */
+  get clusterId(): ClusterId | undefined {
+    return new PersistedValues(this.#directory.store).decimal(metadataKeys.clusterId)
+  }
+
+  /** The members of the group, as known to this member. Empty until it has joined a cluster. */
+  get members(): readonly GroupMember[] {
+    return this.#members
+  }
+
+  /** The last known leader. It may not be serving yet, or may already have stepped down. */
+  get leader(): GroupMember | undefined {
+    return this.#findMember(this.#node.leader)
+  }
+
+  /**
+   * Human-readable description of what this member is waiting for before it can join a cluster; `undefined` once it has
+   * joined.
+   */
+  get waitingFor(): string | undefined {
+    return this.#discovery.waitingFor
+  }
+
+  /** The internal member-to-member RPCs. Serve them at the first of `clientUrls`. */
+  get methods(): MethodBinding[] {
+    return [
+      ...this.#transport.methods,
+      unary(memberMethods.describe, (): DescribeResponse => {
+        const cluster = this.clusterId?.toString()
+        return { self: this.self, cluster, leader: this.leader, join: this.#joinList }
+      }),
+      unary(memberMethods.join, async (info) => {
+        try {
+          await this.addMember(info)
+          return {}
+        } catch (error) {
+          if (!(error instanceof StrataError)) throw error
+          const status = error instanceof InvalidArgumentError ? rpcStatus.invalidArgument : rpcStatus.unavailable
+          throw new RpcStatusError(status, error.message, { cause: error })
+        }
+      }),
+    ]
+  }
+
+  /**
+   * Calls `listener` after each change of the members, the leader, `current` or `waitingFor`.
+   * @returns an unsubscribe function
+   */
+  subscribe(listener: () => void): () => void {
+    checkArgument('listener', listener, is.function)
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /**
+   * Adds a member as a learner, which is promoted once it has caught up. If it has the same address as an existing
+   * member, the promotion also removes that member. For an existing member, updates its name and URLs. Resolves when
+   * the change is applied.
+   * @throws PdNotLeaderError, MemberChangeError, PdBusyError
+   */
+  addMember(info: MemberInfo): Promise<void> {
+    return this.#membershipChanges.add(info)
+  }
+
+  /**
+   * Removes a member. Resolves when the change is committed. The leader can remove itself, and another member then
+   * takes over.
+   * @throws MemberNotFoundError
+   * @throws MemberChangeError if the remaining members would have no active quorum
+   * @throws PdNotLeaderError, PdBusyError
+   */
+  async removeMember(id: MemberId): Promise<void> {
+    checkArgument('id', id, isId)
+    return this.#membershipChanges.remove(id)
+  }
+
+  /**
+   * Transfers leadership to another member. Resolves when that member is the leader.
+   * @throws MemberNotFoundError, PdNotLeaderError
+   * @throws MemberChangeError if the member is still a learner, or does not take over within two election timeouts
+   */
+  async transferLeader(id: MemberId): Promise<void> {
+    checkArgument('id', id, isId)
+    return this.#leaderTransfer.transferTo(id)
+  }
+
+  /**
+   * Transfers leadership to the member with the longest log. Call it before shutdown, so that clients need not wait for
+   * an election.
+   * @throws PdNotLeaderError, MemberChangeError if no other member can become the leader
+   */
+  resign(): Promise<void> {
+    return this.#leaderTransfer.resign()
+  }
+
+  /**
+   * Waits for calls in flight, persists pending changes if this member is the leader, and stops. Does not transfer
+   * leadership: see `resign`.
+   */
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    this.#discovery.close()
+    // Keep ticking while the PD instance closes. If there is no quorum, the ticks make the leader step down, which
+    // rejects pending commits that would otherwise hang forever.
+    await this.#endLeaderTerm()
+    this.#stop()
+    await this.#directory.store.close()
+    await this.#directory.lock.release()
+  }
+
+  #stop(): void {
+    this.#isStopped = true
+    this.#ticker?.cancel()
+    this.#discovery.close()
+    this.#node.stop()
+    this.#transport.close()
+  }
+
+  #fail(error: Error): void {
+    if (this.#isStopped) return
+    this.#stop()
+    void this.#endLeaderTerm()
+    this.#resolveFailed(error)
+    this.#notify()
+  }
+
+  async #start(startup: MemberNodeOptions['startup']): Promise<void> {
+    const { clock, random, logEngine } = this.#deps
+    const { store } = this.#directory
+    const applyState = readApplyState(store)
+    const log = await MemberRaftLog.open(logEngine, applyState, () => this.#transport.takeSnapshot())
+    this.#node = new MemberNode(
+      {
+        clock,
+        random,
+        store,
+        log,
+        applyState,
+        send: (message) => this.#transport.send(message),
+        flush: () => this.#transport.flush(),
+        onChange: () => this.#scheduleRefresh(),
+        onFailed: (error) => this.#fail(error),
+      },
+      { id: this.self.id, electionTicks, leaseMs: leaseTicks * this.#tickMs, startup },
+    )
+    this.#membershipChanges = new MembershipChanges({
+      node: this.#node,
+      self: this.self.id,
+      members: () => this.#members,
+      isRemoved: (id) => store.get(groupKeys.removed(id)) !== undefined,
+    })
+    this.#leaderTransfer = new LeaderTransfer(
+      {
+        clock,
+        node: this.#node,
+        self: this.self.id,
+        findMember: (id) => this.#findMember(id),
+        pickTransferee: () => this.#membershipChanges.pickTransferee(),
+        subscribe: (listener) => this.subscribe(listener),
+      },
+      { timeoutMs: 2 * electionTicks * this.#tickMs },
+    )
+    this.#refresh()
+  }
+
+  /** Creates a new group, if this member still belongs to none. */
+  async #createGroup(members: readonly MemberInfo[]): Promise<void> {
+    const { clock, random, logEngine } = this.#deps
+    if (!this.#node.isUninitialized || this.#isStopped) return
+    this.#node.stop()
+    try {
+      await createGroup({ store: this.#directory.store, logEngine, random }, members, clock.unixMs())
+      if (!this.#isStopped) await this.#start('creator')
+    } catch (error) {
+      this.#fail(error as Error)
+    }
+  }
+
+  get #membership(): 'none' | 'outdated' | 'known' {
+    if (this.#node.isUninitialized) return 'none'
+    const known = this.#findMember(this.self.id)
+    return known !== undefined && isSameMemberInfo(known, this.self) ? 'known' : 'outdated'
+  }
+
+  get #isRemoved(): boolean {
+    return this.#directory.store.get(groupKeys.removed(this.self.id)) !== undefined
+  }
+
+  #findMember(id: MemberId): GroupMember | undefined {
+    return this.#members.find((member) => member.id === id)
+  }
+
+  #scheduleTick(): void {
+    this.#ticker = this.#deps.clock.after(this.#tickMs, () => {
+      if (this.#isStopped) return
+      this.#scheduleTick()
+      this.#node.tick()
+      // A leader that has removed itself transfers leadership on a tick rather than immediately: the other members
+      // cannot take over until they have applied the removal.
+      if (this.#isRemoved || this.#node.oldestWriteAgeMs > maxStalledTicks * this.#tickMs)
+        this.#leaderTransfer.tryStart()
+      // Failures are retried on the next tick.
+      this.#membershipChanges.promote().catch(rethrowUnexpected)
+      if (++this.#tickCount % purgeTicks === 0) this.#node.purge().catch((error: Error) => this.#onPurgeFailed(error))
+    })
+  }
+
+  #onPurgeFailed(error: Error): void {
+    // A purge needs some free space itself, so it can fail on a full disk. It is retried later.
+    if (!(error instanceof NoSpaceError)) this.#fail(error)
+  }
+
+  /**
+   * Schedules `#refresh` in a microtask. It cannot run immediately, because the node may be in the middle of a poll
+   * round.
+   */
+  #scheduleRefresh(): void {
+    if (this.#isRefreshScheduled) return
+    this.#isRefreshScheduled = true
+    queueMicrotask(() => {
+      this.#isRefreshScheduled = false
+      if (!this.#isStopped) this.#refresh()
+    })
+  }
+
+  #refresh(): void {
+    const { store } = this.#directory
+    const node = this.#node
+    this.#members = readMembers(store, node.applyState.confState)
+    const term = node.activeLeaderTerm
+    if (this.#leaderTerm !== undefined && this.#leaderTerm.term !== term) void this.#endLeaderTerm()
+    if (this.#leaderTerm === undefined && this.#closing === undefined && term !== undefined && node.holdsLease(term)) {
+      this.#beginLeaderTerm(term)
+    }
+    if (this.#isRemoved && node.status.role !== 'leader') this.#fail(new MemberRemovedError(this.self.id))
+    this.#notify()
+  }
+
+  #beginLeaderTerm(term: Term): void {
+    const deps = { store: this.#directory.store, node: this.#node, leader: () => this.leader }
+    const options = { ...this.#options, name: this.self.name }
+    try {
+      this.#leaderTerm = new LeaderTerm(this.#deps, options, new ReplicatedMetadata(deps, term), term)
+    } catch (error) {
+      this.#fail(error as Error)
+    }
+  }
+
+  async #endLeaderTerm(): Promise<void> {
+    const leaderTerm = this.#leaderTerm
+    this.#leaderTerm = undefined
+    await leaderTerm?.close()
+  }
+
+  #notify(): void {
+    const { leader, current, members, waitingFor } = this
+    const state = JSON.stringify([
+      leader?.id,
+      this.#leaderTerm?.term,
+      current !== undefined,
+      members,
+      waitingFor,
+      this.#isStopped,
+    ])
+    if (state === this.#lastNotifiedState) return
+    this.#lastNotifiedState = state
+    for (const listener of [...this.#listeners]) listener()
+  }
+}

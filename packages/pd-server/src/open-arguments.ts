@@ -1,0 +1,22 @@
+import { is, type Shape } from '@stratakv/core'
+import { schedulersCheck } from '@stratakv/pd-scheduler'
+import { hasOnlyKnownOptions } from '@stratakv/pd-scheduler/internal'
+import { isExactObject, isFileSystem, isStrings } from './argument-checks.ts'
+import type { PlacementDriverDeps, PlacementDriverOptions } from './placement-driver.ts'
+
+export const placementDriverDepsShape: Shape<PlacementDriverDeps> = {
+  fs: isFileSystem,
+  clock: is.clock,
+  random: is.random,
+  telemetry: is.telemetry,
+}
+
+export const placementDriverOptionsShape: Shape<PlacementDriverOptions> = {
+  directory: is.nonEmptyString,
+  clientUrls: isStrings,
+  name: is.optional(is.nonEmptyString),
+  rewriteAfterBytes: is.optional(is.number(0)),
+  placement: is.optional(hasOnlyKnownOptions),
+  schedulers: is.optional(schedulersCheck),
+  keyVisualizer: is.optional(isExactObject({ columnMs: is.integer(1) })),
+}

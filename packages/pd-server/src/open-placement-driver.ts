@@ -1,0 +1,64 @@
+import { checkArgument, is } from '@stratakv/core'
+import { resolvePdConfig } from '@stratakv/pd-scheduler/internal'
+import { isExactObject } from './argument-checks.ts'
+import { createClusterId, createMemberId } from './cluster.ts'
+import { createDurableDirectory } from './durable-directory.ts'
+import { groupKeys } from './member/group-records.ts'
+import { GroupDirectoryError } from './member/member-errors.ts'
+import { MetadataStore } from './metadata-store.ts'
+import { withValidation } from './metadata-validation.ts'
+import { placementDriverDepsShape, placementDriverOptionsShape } from './open-arguments.ts'
+import { encodeDecimal, metadataKeys } from './persisted-values.ts'
+import {
+  defaultRewriteAfterBytes,
+  EmbeddedPlacementDriver,
+  type PlacementDriverDeps,
+  type PlacementDriverOptions,
+} from './placement-driver.ts'
+
+/**
+ * Opens a standalone PD in `directory`, creating a new cluster if it is empty. Resolves when PD is ready to serve and
+ * the first TSO window is persisted.
+ * @throws FileLockedError when another process has it open
+ * @throws GroupDirectoryError when the directory belongs to a member of a multi-member PD
+ * @throws InvalidArgumentError, InvalidPdConfigError before anything is written
+ * @throws MetadataCorruptionError, MetadataValueError, MetadataVersionError when the metadata file is corrupted,
+ * invalid or from a newer version
+ */
+export async function openPlacementDriver(
+  deps: PlacementDriverDeps,
+  options: PlacementDriverOptions,
+): Promise<EmbeddedPlacementDriver> {
+  checkArgument('deps', deps, is.having(placementDriverDepsShape))
+  checkArgument('options', options, isExactObject(placementDriverOptionsShape))
+  resolvePdConfig(options.placement)
+  const { fs, clock, random } = deps
+  const { directory, rewriteAfterBytes = defaultRewriteAfterBytes } = options
+  await createDurableDirectory(fs, directory)
+  const lock = await fs.lock(`${directory}/LOCK`)
+  let metadata: MetadataStore | undefined
+  try {
+    metadata = await MetadataStore.open(fs, { directory, rewriteAfterBytes })
+    if (metadata.get(groupKeys.applyState) !== undefined) throw new GroupDirectoryError(directory)
+    if (metadata.get(metadataKeys.clusterId) === undefined && metadata.entries('').length === 0) {
+      // Write these in one commit, so that a file that has only some of them is known to be corrupted.
+      await metadata.commit([
+        { key: metadataKeys.clusterId, value: encodeDecimal(createClusterId(clock.unixMs(), random)) },
+        { key: metadataKeys.memberId, value: encodeDecimal(createMemberId(random)) },
+        { key: metadataKeys.idWindowEnd, value: encodeDecimal(0) },
+        { key: metadataKeys.tsoWindowEnd, value: encodeDecimal(0) },
+      ])
+    }
+    const store = metadata
+    const driver = new EmbeddedPlacementDriver(deps, options, withValidation(store), async () => {
+      await store.close()
+      await lock.release()
+    })
+    await driver.timestamps(1)
+    return driver
+  } catch (error) {
+    await metadata?.close()
+    await lock.release()
+    throw error
+  }
+}

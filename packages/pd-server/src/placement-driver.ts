@@ -1,0 +1,728 @@
+import {
+  type BootstrapOutcome,
+  type Clock,
+  ClosedError,
+  type ClusterId,
+  type ClusterRecords,
+  type Counter,
+  checkArgument,
+  type FileSystem,
+  is,
+  type KeyspaceInfo,
+  type PlacementDriver,
+  physicalMs,
+  type Random,
+  type Region,
+  type RegionHeartbeat,
+  type RegionHeartbeats,
+  type RegionId,
+  type RegionOperator,
+  type RegionWithLeader,
+  type ServiceSafePoint,
+  type SplitIds,
+  type StoreId,
+  type StoreLabel,
+  type StoreMeta,
+  type StoreStats,
+  type Telemetry,
+  type Timestamp,
+} from '@stratakv/core'
+import type { Scheduler } from '@stratakv/pd-scheduler'
+import {
+  type PdConfig,
+  type RegionBuckets,
+  type RegionLookup,
+  type RegionState,
+  StaleRegionError,
+  type StoreLimitType,
+  StoreNotFoundError,
+  type StoreStateName,
+  type StoreWeights,
+} from '@stratakv/pd-scheduler'
+import {
+  type RegionHeartbeatResult,
+  type RegionRoutes,
+  RegionsInfo,
+  validateRegionHeartbeat,
+} from '@stratakv/pd-scheduler/internal'
+import {
+  isExactObject,
+  isFiniteNumber,
+  isId,
+  isIds,
+  isLabels,
+  isNonNegative,
+  isRegion,
+  isRegionHeartbeat,
+  isStoreLimitType,
+  isStoreMeta,
+  isStoreStats,
+  isStrings,
+} from './argument-checks.ts'
+import { ClusterRegistry } from './cluster-registry.ts'
+import { ClusterResolvedTs } from './cluster-resolved-ts.ts'
+import { compareVersions, parseVersion } from './cluster-version.ts'
+import { InvalidCountError, InvalidTimestampError, InvalidVersionError, UnknownRegionError } from './errors.ts'
+import { EtcdKv } from './etcd-kv.ts'
+import { etcdRecords } from './etcd-records.ts'
+import { GcSafePoints, neverExpires } from './gc-safe-points.ts'
+import { IdAllocator } from './id-allocator.ts'
+import {
+  defaultKeyVisualizerOptions,
+  KeyVisualizer,
+  type KeyVisualizerOptions,
+} from './key-visualizer/key-visualizer.ts'
+import { Keyspaces } from './keyspaces.ts'
+import type { Metadata } from './metadata.ts'
+import { decodeRegion, encodeDecimal, metadataKeys, PersistedValues } from './persisted-values.ts'
+import { RegionSaver } from './region-saver.ts'
+import { Coordinator } from './schedule/coordinator.ts'
+import { openLocalHeartbeats } from './schedule/heartbeat-streams.ts'
+import { PersistOptions } from './schedule/persist-options.ts'
+import { RegionLabeler } from './schedule/region-labeler.ts'
+import { type ReplicationProgress, replicationProgress } from './schedule/replication.ts'
+import { RuleManager } from './schedule/rule-manager.ts'
+import { SerialQueue } from './serial-queue.ts'
+import { type StoreHeartbeatStats, type StoreRecord, storeLimit, storeStateName } from './stores.ts'
+import { defaultTsoOptions, TsoAllocator } from './tso.ts'
+import { TsoService } from './tso-service.ts'
+
+const isStoreFilter = isExactObject({ includeTombstones: is.boolean })
+
+export interface PlacementDriverDeps {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly random: Random
+  readonly telemetry: Telemetry
+}
+
+export interface PlacementDriverOptions {
+  /** PD's data directory, created if missing. Only one process can use it at a time. */
+  readonly directory: string
+  /**
+   * The advertised client URLs, with scheme: `http://127.0.0.1:2379`. Clients and stores read them from the member list
+   * and use them for further connections.
+   */
+  readonly clientUrls: readonly string[]
+  /** Name in the member list. Default `pd`. */
+  readonly name?: string
+  /**
+   * Log size that triggers a rewrite of the metadata file, provided that the log is also more than twice the size of
+   * the snapshot. Default: 4 MiB.
+   */
+  readonly rewriteAfterBytes?: number
+  /** Scheduling and replication options. Omitted options have PD's defaults. */
+  readonly placement?: Partial<PdConfig>
+  /**
+   * Custom schedulers, which run next to the built-in ones unless a user has removed them. Pass the same list to every
+   * member, because only the leader's schedulers run.
+   */
+  readonly schedulers?: readonly Scheduler[]
+  /** Key Visualizer options. */
+  readonly keyVisualizer?: KeyVisualizerOptions
+}
+
+/** Maximum number of new regions in one AskBatchSplit request. */
+const maxSplitCount = 10_000
+/** Maximum number of queued metadata changes (bootstrap, stores, safe points, etcd writes). */
+const maxPendingChanges = 10_000
+/** The first version that supports joint consensus. */
+const minJointConsensusVersion = '5.0.0'
+export const defaultRewriteAfterBytes = 4 * 1024 * 1024
+
+/**
+ * An in-process PD. Stores and clients in the same process use it as a {@link PlacementDriver}; its other properties
+ * and methods are for the gRPC and HTTP services.
+ *
+ * Every change is durable before it is acknowledged, except region and store heartbeats, which are resent periodically.
+ */
+export class EmbeddedPlacementDriver implements PlacementDriver {
+  readonly name: string
+  /** The id that {@link PlacementDriver.clusterId} resolves to. */
+  readonly id: ClusterId
+  /** Never 0. */
+  readonly memberId: bigint
+  readonly clock: Clock
+  /** Unix ms. */
+  readonly startedAtMs: number
+  /** Scheduling options, which can change at run time. */
+  readonly settings: PersistOptions
+  readonly regions: RegionLookup
+  /** Placement rules. */
+  readonly rules: RuleManager
+  readonly regionLabels: RegionLabeler
+  /** Runs the checkers and schedulers, and dispatches operators to the stores. */
+  readonly coordinator: Coordinator
+  readonly etcd: EtcdKv
+  /** The records in {@link EmbeddedPlacementDriver.etcd}, which remote stores reach through `PdClient.records`. */
+  readonly records: ClusterRecords
+  readonly gc: GcSafePoints
+  readonly keyspaces: Keyspaces
+  /** Traffic history by key range. */
+  readonly keyVisualizer: KeyVisualizer
+  readonly #releaseStorage: () => Promise<void>
+  readonly #tso: TsoService
+  readonly #ids: IdAllocator
+  readonly #cluster: ClusterRegistry
+  readonly #regions = new RegionsInfo()
+  readonly #resolvedTs = new ClusterResolvedTs()
+  readonly #regionSaver: RegionSaver
+  readonly #queue = new SerialQueue('PD metadata changes', maxPendingChanges)
+  readonly #heartbeatCounter: Counter
+  #clientUrls: readonly string[]
+  #closing: Promise<void> | undefined
+
+  /**
+   * Use {@link openPlacementDriver} instead of calling this constructor.
+   * @param releaseStorage closes the storage behind `metadata`; called once, at the end of `close`
+   */
+  constructor(
+    deps: PlacementDriverDeps,
+    options: PlacementDriverOptions,
+    metadata: Metadata,
+    releaseStorage: () => Promise<void>,
+  ) {
+    const { clock, telemetry } = deps
+    this.clock = clock
+    this.#releaseStorage = releaseStorage
+    this.#clientUrls = [...options.clientUrls]
+    this.name = options.name ?? 'pd'
+    this.regions = this.#regions
+    this.startedAtMs = clock.unixMs()
+    const values = new PersistedValues(metadata)
+    this.settings = new PersistOptions({ metadata, values, queue: this.#queue, clock }, options.placement ?? {})
+    this.id = values.required(metadataKeys.clusterId, values.decimal(metadataKeys.clusterId))
+    this.memberId = values.required(metadataKeys.memberId, values.decimal(metadataKeys.memberId))
+    const savedIdEnd = values.required(metadataKeys.idWindowEnd, values.safeInteger(metadataKeys.idWindowEnd))
+    const savedTsoEnd = values.required(metadataKeys.tsoWindowEnd, values.safeInteger(metadataKeys.tsoWindowEnd))
+    this.#ids = new IdAllocator(savedIdEnd, (end) =>
+      metadata.commit([{ key: metadataKeys.idWindowEnd, value: encodeDecimal(end) }]),
+    )
+    this.#tso = new TsoService(new TsoAllocator(defaultTsoOptions, savedTsoEnd, clock.unixMs(), clock.now()), {
+      clock,
+      telemetry,
+      saveWindow: (endMs) => metadata.commit([{ key: metadataKeys.tsoWindowEnd, value: encodeDecimal(endMs) }]),
+      checkLeadership: () => metadata.checkLeadership(),
+    })
+    this.#regionSaver = new RegionSaver(metadata, clock)
+    this.etcd = new EtcdKv(metadata, values, this.#queue)
+    this.records = etcdRecords(this.etcd)
+    this.gc = new GcSafePoints({
+      metadata,
+      values,
+      etcd: this.etcd,
+      queue: this.#queue,
+      unixMs: () => this.#tso.unixMs(),
+    })
+    this.#cluster = new ClusterRegistry({
+      metadata,
+      values,
+      clock,
+      regions: this.#regions,
+      pdConfig: () => this.placement,
+    })
+    this.rules = new RuleManager({
+      clock,
+      metadata,
+      values,
+      queue: this.#queue,
+      settings: this.settings,
+      stores: () => this.storeRecords({ includeTombstones: false }),
+      onChange: (startKey) => this.coordinator.patrol.seek(startKey),
+    })
+    this.regionLabels = new RegionLabeler({ clock, metadata, values, queue: this.#queue })
+    this.coordinator = new Coordinator(
+      {
+        ...deps,
+        regions: this.#regions,
+        stores: {
+          all: () => this.storeRecords({ includeTombstones: false }),
+          get: (id) => this.storeRecord(id),
+          stateName: (record) => this.storeStateName(record),
+        },
+        customSchedulers: options.schedulers ?? [],
+        rules: this.rules,
+        labels: this.regionLabels,
+        ids: this.#ids,
+        metadata,
+        values,
+        queue: this.#queue,
+        supportsJointConsensus: () => compareVersions(this.clusterVersion, minJointConsensusVersion) >= 0,
+      },
+      this.settings,
+    )
+    this.keyspaces = new Keyspaces({
+      clock,
+      values,
+      queue: this.#queue,
+      labeler: this.regionLabels,
+      clusterCreatedAtMs: () => this.bootstrapTimeMs ?? this.startedAtMs,
+      onBoundariesAdded: (startKey) => this.coordinator.patrol.seek(startKey),
+    })
+    this.keyVisualizer = new KeyVisualizer({ clock, metadata }, options.keyVisualizer ?? defaultKeyVisualizerOptions)
+    for (const region of values.decodeAll(metadataKeys.regionPrefix, decodeRegion)) this.#regions.restore(region)
+    this.#heartbeatCounter = telemetry.counter({
+      name: 'pd_scheduler_region_heartbeat',
+      help: 'Region heartbeats by leader store and outcome.',
+      labels: ['store', 'type', 'status'],
+    })
+  }
+
+  /** Counts the fully replicated regions. Scans every region. */
+  replication(): ReplicationProgress {
+    return replicationProgress(
+      this.regions,
+      this.storeRecords({ includeTombstones: false }),
+      this.rules.index,
+      this.placement.maxReplicas,
+    )
+  }
+
+  /** The current scheduling options. */
+  get placement(): PdConfig {
+    return this.settings.current
+  }
+
+  get clientUrls(): readonly string[] {
+    return this.#clientUrls
+  }
+
+  /**
+   * Replaces the URLs in the member list. Needed by a server that learns its port only after it has started listening.
+   */
+  setClientUrls(clientUrls: readonly string[]): void {
+    checkArgument('clientUrls', clientUrls, isStrings)
+    this.#clientUrls = [...clientUrls]
+  }
+
+  /**
+   * The cluster version. It tracks the lowest store version, and decreases only through `setClusterVersion`. `0.0.0`
+   * before the first store has joined.
+   */
+  get clusterVersion(): string {
+    return this.#cluster.version ?? '0.0.0'
+  }
+
+  /**
+   * Sets the cluster version, which gates store features. The new version may be lower than the current one, but the
+   * next store that registers can raise it again. Resolves when the change is durable.
+   * @throws InvalidVersionError
+   */
+  async setClusterVersion(text: string): Promise<void> {
+    checkArgument('text', text, is.string)
+    const version = parseVersion(text)
+    if (version === undefined) throw new InvalidVersionError(text)
+    await this.#runSerialized(() => this.#cluster.setVersion(version))
+  }
+
+  /** Unix ms; `undefined` until the cluster is bootstrapped. */
+  get bootstrapTimeMs(): number | undefined {
+    return this.#cluster.bootstrapTimeMs
+  }
+
+  get bootstrapped(): boolean {
+    return this.#cluster.bootstrapTimeMs !== undefined
+  }
+
+  async clusterId(): Promise<ClusterId> {
+    this.#checkOpen()
+    return this.id
+  }
+
+  async isBootstrapped(): Promise<boolean> {
+    this.#checkOpen()
+    return this.bootstrapped
+  }
+
+  /** @throws InvalidBootstrapError, InvalidStoreError */
+  async bootstrap(store: StoreMeta, region: Region): Promise<BootstrapOutcome> {
+    checkArgument('store', store, isStoreMeta)
+    checkArgument('region', region, isRegion)
+    return this.#runSerialized(() => this.#cluster.bootstrap(store, region))
+  }
+
+  /** @throws InvalidCountError */
+  async allocateIds(count: number): Promise<number> {
+    checkArgument('count', count, is.numeric)
+    this.#checkOpen()
+    return this.#ids.allocate(count)
+  }
+
+  /** @throws NotBootstrappedError, InvalidStoreError, DuplicateStoreAddressError, StoreTombstoneError */
+  async putStore(store: StoreMeta): Promise<void> {
+    checkArgument('store', store, isStoreMeta)
+    return this.#runSerialized(() => this.#cluster.putStore(store))
+  }
+
+  /**
+   * Sets a store offline. It becomes a tombstone once it has no peers left. Resolves when the change is durable.
+   * Idempotent for an offline store.
+   * @param options.force marks the store as physically destroyed: it is removed even if fewer than `max-replicas`
+   * stores remain, it cannot return to the `up` state, and a new store may reuse its address.
+   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError, InvalidStoreError
+   */
+  async removeStore(id: StoreId, options: { readonly force: boolean }): Promise<void> {
+    checkArgument('id', id, isId)
+    checkArgument('options', options, isExactObject({ force: is.boolean }))
+    return this.#runSerialized(() => this.#cluster.removeStore(id, options))
+  }
+
+  /**
+   * Changes the state of an offline store back to `up`. It keeps the replicas that have not been moved yet. Resolves
+   * when the change is durable. No-op for a store that is up.
+   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, StoreDestroyedError
+   */
+  async cancelStoreRemoval(id: StoreId): Promise<void> {
+    checkArgument('id', id, isId)
+    return this.#runSerialized(() => this.#cluster.cancelStoreRemoval(id))
+  }
+
+  /**
+   * Changes the labels of a store. A label with an empty value is removed. Resolves when the change is durable.
+   * @param options.replace also removes all labels that are not in `labels`
+   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidStoreError
+   */
+  async setStoreLabels(
+    id: StoreId,
+    labels: readonly StoreLabel[],
+    options: { readonly replace: boolean },
+  ): Promise<void> {
+    checkArgument('id', id, isId)
+    checkArgument('labels', labels, isLabels)
+    checkArgument('options', options, isExactObject({ replace: is.boolean }))
+    return this.#runSerialized(() => this.#cluster.setStoreLabels(id, labels, options))
+  }
+
+  /** Sets a store's leader and region weights. @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  async setStoreWeights(id: StoreId, weights: StoreWeights): Promise<void> {
+    checkArgument('id', id, isId)
+    checkArgument('weights', weights, isExactObject({ leader: isNonNegative, region: isNonNegative }))
+    return this.#runSerialized(() => this.#cluster.configureStores([id], (old) => ({ ...old, weights })))
+  }
+
+  /**
+   * Sets the store limit: how many replicas may be added to or removed from a store per minute. Small regions count as
+   * a fraction of a replica.
+   * @param stores the store ids, or `all`, which also sets the limit for stores that join later
+   * @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError, InvalidPdConfigError
+   */
+  async setStoreLimit(stores: readonly StoreId[] | 'all', limitType: StoreLimitType, perMinute: number): Promise<void> {
+    if (stores !== 'all') checkArgument('stores', stores, isIds)
+    checkArgument('limitType', limitType, isStoreLimitType)
+    checkArgument('perMinute', perMinute, isNonNegative)
+    if (stores === 'all')
+      await this.settings.change(
+        limitType === 'add-peer' ? { addPeerPerMinute: perMinute } : { removePeerPerMinute: perMinute },
+      )
+    await this.#runSerialized(() => {
+      const ids = stores === 'all' ? this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id) : stores
+      return this.#cluster.configureStores(ids, (old) => ({
+        ...old,
+        limits: { ...old.limits, [limitType]: perMinute },
+      }))
+    })
+  }
+
+  /** Returns the store limit, in replicas per minute. @throws StoreNotFoundError */
+  storeLimit(id: StoreId, limitType: StoreLimitType): number {
+    checkArgument('limitType', limitType, isStoreLimitType)
+    const record = this.storeRecord(id)
+    if (record === undefined) throw new StoreNotFoundError(id)
+    return storeLimit(record, limitType, this.placement)
+  }
+
+  /** Deletes the records of tombstone stores. Resolves when the change is durable. @throws NotBootstrappedError */
+  removeTombstones(): Promise<void> {
+    return this.#runSerialized(() => this.#cluster.removeTombstones())
+  }
+
+  async store(id: StoreId): Promise<StoreMeta | undefined> {
+    checkArgument('id', id, isId)
+    this.#checkOpen()
+    return this.#cluster.stores.get(id)?.meta
+  }
+
+  async stores(options: { readonly includeTombstones: boolean }): Promise<readonly StoreMeta[]> {
+    this.#checkOpen()
+    return this.storeRecords(options).map(({ meta }) => meta)
+  }
+
+  storeRecord(id: StoreId): StoreRecord | undefined {
+    checkArgument('id', id, isId)
+    return this.#cluster.stores.get(id)
+  }
+
+  /** Returns the store records, sorted by id. */
+  storeRecords(options: { readonly includeTombstones: boolean }): readonly StoreRecord[] {
+    checkArgument('options', options, isStoreFilter)
+    return this.#cluster.stores.all(options)
+  }
+
+  storeStateName(record: StoreRecord): StoreStateName {
+    return storeStateName(record, this.clock.unixMs(), this.startedAtMs, this.placement.maxStoreDownTimeMs)
+  }
+
+  storeHeartbeat(stats: StoreStats): Promise<void> {
+    return this.reportStore(stats)
+  }
+
+  /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  async reportStore(report: StoreHeartbeatStats): Promise<void> {
+    checkArgument('report', report, isStoreStats)
+    this.#checkOpen()
+    this.checkBootstrapped()
+    this.#cluster.liveStore(report.storeId)
+    this.#cluster.stores.report(report, this.clock.unixMs())
+    // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
+    if (this.#cluster.emptyOfflineStores().length > 0)
+      await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())
+  }
+
+  /** @throws NotBootstrappedError, StoreNotFoundError, StoreTombstoneError */
+  async reportResolvedTs(storeId: StoreId, timestamp: Timestamp): Promise<void> {
+    checkArgument('storeId', storeId, isId)
+    checkArgument('timestamp', timestamp, is.uint64)
+    this.#checkOpen()
+    this.checkBootstrapped()
+    this.#cluster.liveStore(storeId)
+    this.#resolvedTs.report(storeId, timestamp)
+  }
+
+  /** The cluster's minimum resolved timestamp; 0 if unknown. */
+  get resolvedTs(): Timestamp {
+    const ids = this.storeRecords({ includeTombstones: false }).map(({ meta }) => meta.id)
+    return this.#resolvedTs.minResolvedTs(ids.filter((id) => this.regions.storeLoad(id).leaderCount > 0))
+  }
+
+  async regionHeartbeat(heartbeat: RegionHeartbeat): Promise<void> {
+    this.reportRegion(heartbeat)
+  }
+
+  openRegionHeartbeats(storeId: StoreId, onOperator: (operator: RegionOperator) => void): RegionHeartbeats {
+    checkArgument('storeId', storeId, isId)
+    checkArgument('onOperator', onOperator, is.function)
+    this.#checkOpen()
+    return openLocalHeartbeats(this.coordinator.streams, storeId, onOperator, (heartbeat) =>
+      this.regionHeartbeat(heartbeat),
+    )
+  }
+
+  /**
+   * Handles a region heartbeat. The region is persisted asynchronously, within a few seconds.
+   * @throws NotBootstrappedError, InvalidRegionError, StoreNotFoundError, StoreTombstoneError, StaleRegionError
+   */
+  reportRegion(report: RegionHeartbeat): RegionHeartbeatResult {
+    checkArgument('report', report, isRegionHeartbeat)
+    this.#checkOpen()
+    this.checkBootstrapped()
+    const storeId = report.leader.storeId.toString()
+    try {
+      validateRegionHeartbeat(report)
+      this.#cluster.liveStore(report.leader.storeId)
+      const result = this.#regions.report(report)
+      if (result.needsPersist) this.#regionSaver.save(report.region)
+      for (const { region } of result.removed) this.#regionSaver.remove(region.id)
+      this.coordinator.onRegionHeartbeat(result)
+      this.keyVisualizer.record(report.region, result.state, result.state.flowSeconds)
+      this.#heartbeatCounter.add(1, storeId, 'report', 'ok')
+      return result
+    } catch (error) {
+      this.#heartbeatCounter.add(1, storeId, 'report', error instanceof StaleRegionError ? 'stale' : 'err')
+      throw error
+    }
+  }
+
+  /**
+   * Drops a region from the cache until its next heartbeat, to recover from a bad entry.
+   * @returns false if the region is unknown
+   */
+  dropCachedRegion(id: RegionId): boolean {
+    checkArgument('id', id, isId)
+    return this.#regions.remove(id)
+  }
+
+  /** @returns false when the region is unknown or has newer buckets */
+  reportBuckets(regionId: RegionId, buckets: RegionBuckets): boolean {
+    checkArgument('regionId', regionId, isId)
+    checkArgument('buckets', buckets, isExactObject({ version: isId, keys: is.arrayOf(is.bytes) }))
+    return this.#regions.reportBuckets(regionId, buckets)
+  }
+
+  /**
+   * The region lookup used for client routing. Unlike {@link EmbeddedPlacementDriver.regions}, it maps a key in a
+   * region hole (a range without a reported region) to the region that last covered that key.
+   */
+  get routes(): RegionRoutes {
+    return this.#regions.routes
+  }
+
+  async regionByKey(key: Uint8Array): Promise<RegionWithLeader | undefined> {
+    checkArgument('key', key, is.bytes)
+    this.#checkOpen()
+    return withLeader(this.routes.byKey(key))
+  }
+
+  async regionBefore(key: Uint8Array): Promise<RegionWithLeader | undefined> {
+    checkArgument('key', key, is.bytes)
+    this.#checkOpen()
+    return withLeader(this.routes.previousByKey(key))
+  }
+
+  async regionById(id: RegionId): Promise<RegionWithLeader | undefined> {
+    checkArgument('id', id, isId)
+    this.#checkOpen()
+    return withLeader(this.routes.byId(id))
+  }
+
+  async regionsInRange(start: Uint8Array, end: Uint8Array, limit: number): Promise<readonly RegionWithLeader[]> {
+    checkArgument('start', start, is.bytes)
+    checkArgument('end', end, is.bytes)
+    checkArgument('limit', limit, isId)
+    this.#checkOpen()
+    return this.routes.scan(start, end, limit).map(({ region, leader }) => ({ region, leader }))
+  }
+
+  /**
+   * Allocates ids for `count` new regions split from `region`, each with as many peers as `region`.
+   * @throws NotBootstrappedError, InvalidCountError
+   * @throws UnknownRegionError, StaleRegionError if the region is unknown or the caller's epoch is stale
+   */
+  async askSplit(region: Region, count: number): Promise<SplitIds[]> {
+    checkArgument('region', region, isRegion)
+    checkArgument('count', count, is.numeric)
+    this.#checkOpen()
+    this.checkBootstrapped()
+    if (!Number.isInteger(count) || count < 1 || count > maxSplitCount) {
+      throw new InvalidCountError('split', count, maxSplitCount)
+    }
+    const cached = this.regions.byKey(region.startKey)?.region
+    if (cached === undefined) throw new UnknownRegionError(region.id)
+    if (region.epoch.version < cached.epoch.version || region.epoch.confVer < cached.epoch.confVer) {
+      throw new StaleRegionError(
+        region.id,
+        region.epoch,
+        cached.id,
+        cached.epoch,
+        'the split request has an older epoch',
+      )
+    }
+    const idsPerRegion = 1 + region.peers.length
+    const firstId = await this.#ids.allocate(count * idsPerRegion)
+    const splitIds = Array.from({ length: count }, (_, index): SplitIds => {
+      const regionId = firstId + index * idsPerRegion
+      return { regionId, peerIds: region.peers.map((_, peerIndex) => regionId + 1 + peerIndex) }
+    })
+    this.coordinator.onSplitRequested([region.id, ...splitIds.map(({ regionId }) => regionId)])
+    return splitIds
+  }
+
+  timestamps(count: number): Promise<Timestamp> {
+    return this.#tso.allocate(count)
+  }
+
+  /**
+   * Synchronous fast path that allocates `count` timestamps and returns the last. It nearly always succeeds. Returns
+   * `undefined` if it would have to wait for the disk or the clock; call {@link EmbeddedPlacementDriver.timestamps}
+   * then.
+   * @throws InvalidCountError, ClosedError
+   */
+  tryTimestamps(count: number): Timestamp | undefined {
+    return this.#tso.tryAllocate(count)
+  }
+
+  /**
+   * Advances the TSO past `timestamp` (PD's reset-ts). Tools call it after restoring data from another cluster, whose
+   * timestamps may be ahead. Resolves when the change is durable.
+   * @throws InvalidTimestampError if the TSO is already past `timestamp`, or if `timestamp` is more than
+   * `pd-server.max-gap-reset-ts` ahead
+   */
+  async advanceTimestamps(timestamp: Timestamp): Promise<void> {
+    checkArgument('timestamp', timestamp, is.uint64)
+    this.#checkOpen()
+    const aheadMs = physicalMs(timestamp) - this.#tso.unixMs()
+    if (aheadMs < 0) throw new InvalidTimestampError(timestamp, 'the current TSO is already greater')
+    if (aheadMs >= this.placement.maxResetTsGapMs) {
+      throw new InvalidTimestampError(timestamp, 'it is further ahead than pd-server.max-gap-reset-ts allows')
+    }
+    await this.#tso.skipTo(physicalMs(timestamp) + 1)
+  }
+
+  async advanceTxnSafePoint(target: Timestamp): Promise<Timestamp> {
+    checkArgument('target', target, is.uint64)
+    this.#checkOpen()
+    if (target > this.gc.txnSafePoint) await this.gc.advanceTxnSafePoint(target)
+    return this.gc.txnSafePoint
+  }
+
+  async gcSafePoint(): Promise<Timestamp> {
+    this.#checkOpen()
+    return this.gc.gcSafePoint
+  }
+
+  async updateGcSafePoint(safePoint: Timestamp, caller?: string): Promise<Timestamp> {
+    this.#checkOpen()
+    return this.gc.updateGcSafePoint(safePoint, caller)
+  }
+
+  /** @throws InvalidServiceError, PdLimitError */
+  async updateServiceSafePoint(serviceId: string, safePoint: Timestamp, ttlSeconds: number): Promise<ServiceSafePoint> {
+    checkArgument('ttlSeconds', ttlSeconds, isFiniteNumber)
+    this.#checkOpen()
+    const { lowest, ttlSeconds: remainingTtl } = await this.gc.updateServiceSafePoint(
+      serviceId,
+      safePoint,
+      ttlSeconds === Number.POSITIVE_INFINITY ? neverExpires : BigInt(Math.ceil(ttlSeconds)),
+    )
+    const remainingSeconds = remainingTtl === neverExpires ? Number.POSITIVE_INFINITY : Number(remainingTtl)
+    return { serviceId: lowest.serviceId, safePoint: lowest.safePoint, ttlSeconds: remainingSeconds }
+  }
+
+  async keyspace(name: string): Promise<KeyspaceInfo | undefined> {
+    this.#checkOpen()
+    const found = await this.keyspaces.open(name)
+    return found && { id: found.id, name: found.name, state: found.state }
+  }
+
+  /** @throws NotBootstrappedError */
+  checkBootstrapped(): void {
+    this.#cluster.checkBootstrapped()
+  }
+
+  /**
+   * Saves pending changes, closes the file and releases the directory. Calls in flight complete first. Later calls
+   * throw ClosedError.
+   */
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    this.coordinator.close()
+    await this.#tso.close()
+    await this.#queue.idle()
+    try {
+      await this.#regionSaver.flush()
+      await this.keyVisualizer.close()
+    } finally {
+      await this.#releaseStorage()
+    }
+  }
+
+  #checkOpen(): void {
+    if (this.#closing !== undefined) throw new ClosedError('PD')
+  }
+
+  /**
+   * Runs a metadata change on the serial queue, so that no other change can run between its validation and its durable
+   * commit.
+   */
+  async #runSerialized<T>(job: () => Promise<T>): Promise<T> {
+    this.#checkOpen()
+    return this.#queue.run(job)
+  }
+}
+
+function withLeader(state: RegionState | undefined): RegionWithLeader | undefined {
+  return state && { region: state.region, leader: state.leader }
+}

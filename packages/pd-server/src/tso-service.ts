@@ -1,0 +1,178 @@
+import {
+  type Clock,
+  ClosedError,
+  type Counter,
+  checkArgument,
+  type Gauge,
+  is,
+  logicalCount,
+  sleep,
+  type Telemetry,
+  type Timestamp,
+} from '@stratakv/core'
+import { InvalidCountError, PdBusyError } from './errors.ts'
+import type { TsoAllocator, TsoResult } from './tso.ts'
+
+export interface TsoServiceDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  /** Persists the upper bound of a TSO window, in Unix ms. */
+  saveWindow(endMs: number): Promise<void>
+  /**
+   * Called right before timestamps are allocated. @throws PdNotLeaderError if another member may be issuing timestamps
+   */
+  checkLeadership(): void
+}
+
+/** Maximum number of callers waiting for a window or for the next millisecond. Further ones get {@link PdBusyError}. */
+const maxWaiters = 65_536
+
+interface Waiter {
+  readonly count: number
+  resolve(timestamp: Timestamp): void
+  reject(error: unknown): void
+}
+
+/** Drives a {@link TsoAllocator}: reads the clock, persists TSO windows, and queues callers while they have to wait. */
+export class TsoService {
+  readonly #allocator: TsoAllocator
+  readonly #deps: TsoServiceDeps
+  readonly #events: Counter
+  readonly #windowEndGauge: Gauge
+  readonly #gapGauge: Gauge
+  readonly #waiters: Waiter[] = []
+  #serving = false
+  #saving: Promise<void> | undefined
+  #closed = false
+
+  constructor(allocator: TsoAllocator, deps: TsoServiceDeps) {
+    this.#allocator = allocator
+    this.#deps = deps
+    const { telemetry } = deps
+    this.#events = telemetry.counter({ name: 'pd_tso_events', help: 'Timestamp allocator events.', labels: ['type'] })
+    this.#windowEndGauge = telemetry.gauge({
+      name: 'pd_cluster_tso',
+      help: 'End of the last persisted TSO window, in Unix ms.',
+    })
+    this.#gapGauge = telemetry.gauge({
+      name: 'pd_cluster_tso_gap_millionseconds',
+      help: 'Gap between the TSO physical time and the wall clock when a window was last persisted, in ms.',
+    })
+  }
+
+  /** The current time in Unix ms. Never behind an issued timestamp, even if the clock has stepped backward. */
+  unixMs(): number {
+    return Math.max(this.#deps.clock.unixMs(), this.#allocator.physicalMs)
+  }
+
+  /**
+   * Synchronous fast path: returns the last of `count` timestamps, or `undefined` if the caller must use
+   * {@link TsoService.allocate}.
+   * @throws InvalidCountError, ClosedError, PdNotLeaderError
+   */
+  tryAllocate(count: number): Timestamp | undefined {
+    checkCount(count)
+    if (this.#closed) throw new ClosedError('PD')
+    // Do not overtake queued callers.
+    if (this.#waiters.length > 0) return undefined
+    const result = this.#allocateNow(count)
+    if (result.kind !== 'granted') return undefined
+    this.#renewWindowIfDue()
+    return result.timestamp
+  }
+
+  /** The last of `count` timestamps. @throws InvalidCountError, PdBusyError, ClosedError, PdNotLeaderError, MetadataPoisonedError */
+  async allocate(count: number): Promise<Timestamp> {
+    const timestamp = this.tryAllocate(count)
+    if (timestamp !== undefined) return timestamp
+    if (this.#waiters.length >= maxWaiters) throw new PdBusyError('timestamp requests', maxWaiters)
+    return new Promise((resolve, reject) => {
+      this.#waiters.push({ count, resolve, reject })
+      if (!this.#serving) this.#serveWaiters()
+    })
+  }
+
+  /**
+   * Advances the physical time to at least `physicalMs`, so that no lower timestamp is issued. Resolves when the change
+   * is durable. @throws the same errors as {@link TsoService.allocate}
+   */
+  async skipTo(physicalMs: number): Promise<void> {
+    this.#allocator.skipTo(physicalMs, this.#deps.clock.now())
+    // The allocation waits until a persisted window covers the new physical time. After a restart, timestamps resume
+    // past the end of that window.
+    await this.allocate(1)
+  }
+
+  /** Rejects the queued callers. Resolves when no window write is in flight. */
+  async close(): Promise<void> {
+    this.#closed = true
+    for (const waiter of this.#waiters.splice(0)) waiter.reject(new ClosedError('PD'))
+    await Promise.allSettled([this.#saving])
+  }
+
+  /** Synchronous, so that nothing can happen between the lease check and the allocation. */
+  #allocateNow(count: number): TsoResult {
+    const { clock, checkLeadership } = this.#deps
+    checkLeadership()
+    return this.#allocator.allocate(clock.unixMs(), clock.now(), count)
+  }
+
+  async #serveWaiters(): Promise<void> {
+    this.#serving = true
+    const { clock } = this.#deps
+    while (this.#waiters.length > 0) {
+      const waiter = this.#waiters[0]!
+      try {
+        const result = this.#allocateNow(waiter.count)
+        if (result.kind === 'granted') {
+          this.#waiters.shift()
+          waiter.resolve(result.timestamp)
+        } else if (result.kind === 'window') {
+          this.#events.add(1, 'wait_window')
+          await (this.#saving ?? this.#save(result.endMs))
+        } else {
+          // The logical part is exhausted. The wait is at most `forcedStepMs`, even if the clock has stopped.
+          this.#events.add(1, 'logical_overflow')
+          await sleep(clock, result.delayMs)
+        }
+      } catch (error) {
+        this.#waiters.shift()
+        waiter.reject(error)
+      }
+    }
+    this.#serving = false
+  }
+
+  #renewWindowIfDue(): void {
+    if (this.#saving !== undefined) return
+    const endMs = this.#allocator.nextWindowEndIfDue()
+    if (endMs === undefined) return
+    // Only count the error here. A failed write poisons the metadata store, so callers that later need the window
+    // still get an error.
+    this.#save(endMs).catch(() => this.#events.add(1, 'err_save'))
+  }
+
+  #save(endMs: number): Promise<void> {
+    const saving = this.#deps.saveWindow(endMs).then(
+      () => {
+        this.#saving = undefined
+        this.#allocator.onWindowSaved(endMs)
+        this.#events.add(1, 'save')
+        this.#windowEndGauge.set(endMs)
+        this.#gapGauge.set(this.#allocator.physicalMs - this.#deps.clock.unixMs())
+      },
+      (error) => {
+        this.#saving = undefined
+        throw error
+      },
+    )
+    this.#saving = saving
+    return saving
+  }
+}
+
+function checkCount(count: number): void {
+  checkArgument('count', count, is.numeric)
+  if (!Number.isInteger(count) || count < 1 || count > logicalCount)
+    throw new InvalidCountError('tso', count, logicalCount)
+}

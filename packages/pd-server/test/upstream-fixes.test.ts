@@ -1,0 +1,152 @@
+import { inProcessRpc, MiB, noTelemetry, StrataError } from '@stratakv/core'
+import { DuplicateStoreAddressError, InvalidStoreError, PdNotLeaderError } from '@stratakv/pd-server'
+import { pdServices } from '@stratakv/pd-server/service'
+import { pdMethods } from '@stratakv/proto'
+import { Buckets } from '@stratakv/proto/metapb'
+import { BatchScanRegionsRequest, ErrorType, GetMembersRequest, RequestHeader } from '@stratakv/proto/pdpb'
+import { describe, expect, it } from 'vitest'
+import { call, openStream } from './loopback.ts'
+import { MemberGroup } from './member-group.ts'
+import { bootstrap, key, region, report, sampleDriver, stats, storeMeta, wholeRange } from './sample-driver.ts'
+
+async function bootstrapped() {
+  const sample = await sampleDriver()
+  const { pd, clock } = sample
+  await bootstrap(pd)
+  return {
+    sample,
+    pd,
+    services: pdServices(pd, { clock, telemetry: noTelemetry() }),
+    header: RequestHeader.create({ clusterId: pd.id }),
+  }
+}
+
+const tiFlash = { key: 'engine', value: 'tiflash' }
+
+describe('store metadata', () => {
+  it('rejects a peer address that another store uses', async () => {
+    const { pd } = await bootstrapped()
+    await pd.putStore(storeMeta(2, { peerAddress: 'peer:1' }))
+    for (const fields of [{ peerAddress: 'peer:1' }, { address: 'peer:1' }, { peerAddress: storeMeta(1).address }]) {
+      await expect(pd.putStore(storeMeta(3, fields))).rejects.toThrow(DuplicateStoreAddressError)
+    }
+  })
+
+  it('leaves TiFlash nodes out of the replica check when a store is removed', async () => {
+    const { pd } = await bootstrapped()
+    for (const id of [2, 3]) await pd.putStore(storeMeta(id))
+    await pd.putStore(storeMeta(4, { labels: [tiFlash] }))
+    await expect(pd.removeStore(3, { force: false })).rejects.toThrow(InvalidStoreError)
+    await pd.removeStore(3, { force: true })
+    await pd.removeStore(4, { force: false })
+    expect((await pd.store(4))?.state).toBe('tombstone')
+  })
+
+  it('accepts engine labels under strictly-match-label', async () => {
+    const { pd } = await bootstrapped()
+    await pd.settings.change({ strictlyMatchLabel: true })
+    await pd.putStore(storeMeta(2, { labels: [tiFlash, { key: 'engine_role', value: 'write' }] }))
+    expect((await pd.store(2))?.labels).toHaveLength(2)
+  })
+
+  it('keeps state and labels when heartbeats and a store restart race with changes to them', async () => {
+    const { sample, pd } = await bootstrapped()
+    const labels = [{ key: 'zone', value: 'a' }]
+    await Promise.all([
+      pd.removeStore(1, { force: true }),
+      pd.storeHeartbeat(stats(1)),
+      pd.setStoreLabels(1, labels, { replace: false }),
+      pd.putStore(storeMeta(1)),
+      pd.storeHeartbeat(stats(1)),
+    ])
+    expect(pd.storeRecord(1)).toMatchObject({ meta: { state: 'offline', labels }, stats: stats(1) })
+    await sample.reopen()
+    expect(await sample.pd.store(1)).toMatchObject({ state: 'offline', labels })
+  })
+
+  it('applies the limit for all stores to one that joins after a restart', async () => {
+    const { sample, pd } = await bootstrapped()
+    await pd.setStoreLimit('all', 'add-peer', 77)
+    await sample.reopen()
+    await sample.pd.putStore(storeMeta(2))
+    expect(sample.pd.storeLimit(2, 'add-peer')).toBe(77)
+  })
+})
+
+describe('region metadata', () => {
+  it('keeps the key count when a new leader reports no statistics', async () => {
+    const { pd } = await bootstrapped()
+    pd.reportRegion(report(region(2, wholeRange), { approximateSizeBytes: MiB(50), approximateKeyCount: 900 }))
+    const { state } = pd.reportRegion(report(region(2, wholeRange), { term: 6 }))
+    expect(state).toMatchObject({ approximateSizeMiB: 50, approximateKeyCount: 900 })
+  })
+
+  it('applies the limit of a batch scan to its last range', async () => {
+    const { pd, services, header } = await bootstrapped()
+    for (let at = 0; at < 4; at++) pd.reportRegion(report(region(10 + at, [`${at}`, `${at + 1}`], { version: 2 })))
+    const ranges = [
+      { startKey: key('0'), endKey: key('1') },
+      { startKey: key('2'), endKey: key('4') },
+    ]
+    const { regions } = await call(
+      services,
+      pdMethods.batchScanRegions,
+      BatchScanRegionsRequest.create({ header, ranges, limit: 2 }),
+    )
+    expect(regions.map((each) => each.region?.id)).toEqual([10, 12])
+  })
+
+  it('keeps the bucket stream open for a region that has sent no heartbeat', async () => {
+    const { services, header } = await bootstrapped()
+    const stream = openStream(services, pdMethods.reportBuckets)
+    stream.send({ header, regionEpoch: undefined, buckets: Buckets.create({ regionId: 99, version: 1 }) })
+    expect(stream.outcome()).toBeUndefined()
+  })
+})
+
+it('keeps the higher of two concurrent GC safe points', async () => {
+  const { sample, pd } = await bootstrapped()
+  await Promise.all([pd.updateGcSafePoint(9n), pd.updateGcSafePoint(5n)])
+  await sample.reopen()
+  expect(await sample.pd.gcSafePoint()).toBe(9n)
+})
+
+describe('members', () => {
+  it('report an error instead of a cluster id of zero', async () => {
+    const { machines, clock, servers, join } = new MemberGroup(1)
+    await machines[0]!.start()
+    const { header } = await inProcessRpc({ clock }, servers).unary(
+      join[0]!,
+      pdMethods.getMembers,
+      GetMembersRequest.create(),
+    )
+    expect(header?.error?.type).toBe(ErrorType.NOT_BOOTSTRAPPED)
+  })
+
+  it('discard the windows of a deposed leader, and serve again when it is re-elected', async () => {
+    const group = new MemberGroup(1)
+    const settle = <T>(work: Promise<T>) => group.clock.settle(work, 10_000)
+    await group.start()
+    const first = await group.leader()
+    const deposed = first.member!.current!
+    const start = await settle(deposed.timestamps(1))
+    const secondsLater = (seconds: bigint) => start + ((seconds * 1000n) << 18n)
+    group.isolate(first)
+    const saves = await settle(
+      Promise.allSettled([deposed.advanceTimestamps(secondsLater(60n)), deposed.allocateIds(1)]),
+    )
+    expect(saves).toMatchObject([{ reason: expect.any(StrataError) }, { reason: expect.any(PdNotLeaderError) }])
+    const second = (await group.leader()).member!
+    await settle(second.current!.advanceTimestamps(secondsLater(600n)))
+    const id = await settle(second.current!.allocateIds(5000))
+    group.heal()
+    await group.clock.advance(1500)
+    await settle(second.transferLeader(first.member!.self.id))
+    await group.until(() => first.member!.current !== undefined)
+    await expect(deposed.timestamps(1)).rejects.toThrow(StrataError)
+    await expect(deposed.advanceTimestamps(secondsLater(70n))).rejects.toThrow(StrataError)
+    expect(await settle(first.member!.current!.timestamps(1))).toBeGreaterThan(secondsLater(600n))
+    expect(await settle(first.member!.current!.allocateIds(1))).toBeGreaterThanOrEqual(id + 5000)
+    await group.stop()
+  })
+})

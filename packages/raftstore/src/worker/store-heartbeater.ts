@@ -1,0 +1,243 @@
+import {
+  type Clock,
+  checkArgument,
+  type DiskSpace,
+  is,
+  type KvEngine,
+  type Logger,
+  type LoopDelayMonitor,
+  type PlacementDriver,
+  type StoreStats,
+  type Telemetry,
+  type Timer,
+  validLogger,
+} from '@stratakv/core'
+import type { DiskSpaceGuard } from '../disk-space-guard.ts'
+import type { KvFlow, RaftKv } from '../raft-kv.ts'
+import type { RaftStore } from '../store/raft-store.ts'
+import { StoreHealth } from './store-health.ts'
+import { createStoreMetrics, type StoreMetrics } from './store-metrics.ts'
+
+/** What a {@link StoreHeartbeater} uses. The caller owns all of it. */
+export interface StoreHeartbeaterDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly placementDriver: PlacementDriver
+  readonly store: RaftStore
+  readonly kv: RaftKv
+  readonly engine: KvEngine
+  readonly diskSpaceGuard: DiskSpaceGuard
+  /** If `undefined`, heartbeats report a disk size of 0. */
+  readonly diskSpace: (() => Promise<DiskSpace>) | undefined
+  /** Returns the free space of the Raft log's disk, if that may differ from the engine's. */
+  readonly logAvailableBytes?: (() => Promise<number>) | undefined
+  /** If `undefined`, event loop delay is not measured. */
+  readonly openLoopDelay: (() => LoopDelayMonitor) | undefined
+  readonly logger: Logger
+  /** Receives the outcome of each heartbeat. */
+  readonly pdLog: { recordFailure(message: string, error: unknown): void; recordSuccess(): void }
+}
+
+/** The timing of a {@link StoreHeartbeater}. */
+export interface StoreHeartbeaterOptions {
+  /** Time between two heartbeats. */
+  readonly storeIntervalMs: number
+  /** The store reports itself as busy if its event loop or its log stalls for this long. */
+  readonly electionTimeoutMs: number
+  /** The store's start time in Unix seconds. */
+  readonly startTimestamp: number
+}
+
+const depsCheck = is.having<StoreHeartbeaterDeps>({
+  clock: is.clock,
+  telemetry: is.telemetry,
+  placementDriver: is.placementDriver,
+  store: is.anyObject,
+  kv: is.anyObject,
+  engine: is.kvEngine,
+  diskSpaceGuard: is.anyObject,
+  diskSpace: is.optional(is.function),
+  logAvailableBytes: is.optional(is.function),
+  openLoopDelay: is.optional(is.function),
+  logger: validLogger,
+  pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
+})
+const optionsCheck = is.object<StoreHeartbeaterOptions>({
+  storeIntervalMs: is.number(1),
+  electionTimeoutMs: is.number(1),
+  startTimestamp: is.unsigned,
+})
+
+/** Interval between disk space checks. */
+const diskCheckIntervalMs = 1000
+
+/**
+ * Sends store heartbeats to PD and reports free disk space to the `DiskSpaceGuard`, which rejects writes on a nearly
+ * full disk. A failed store stops sending heartbeats.
+ */
+export class StoreHeartbeater {
+  readonly #deps: StoreHeartbeaterDeps
+  readonly #options: StoreHeartbeaterOptions
+  readonly #metrics: StoreMetrics
+  #health: StoreHealth | undefined
+  readonly #timers = new Set<Timer>()
+  /** In-flight disk and engine operations, which `close` waits for. */
+  readonly #running = new Set<Promise<unknown>>()
+  #space: DiskSpace = { capacityBytes: 0, availableBytes: 0 }
+  #reportedFlow: KvFlow = { bytesWritten: 0, keysWritten: 0, bytesRead: 0, keysRead: 0 }
+  #intervalStart: number
+  #isReclaiming = false
+  #isShuttingDown = false
+  #isClosed = false
+
+  constructor(deps: StoreHeartbeaterDeps, options: StoreHeartbeaterOptions) {
+    checkArgument('deps', deps, depsCheck)
+    checkArgument('options', options, optionsCheck)
+    this.#deps = deps
+    this.#options = options
+    this.#metrics = createStoreMetrics(deps.telemetry)
+    this.#intervalStart = this.#unixSeconds()
+  }
+
+  /** Disk space at the last check. Zero if unknown. */
+  get diskSpace(): DiskSpace {
+    return this.#space
+  }
+
+  /** Resolves after the first disk check and the first heartbeat, then repeats both periodically. */
+  async start(): Promise<void> {
+    this.#health = new StoreHealth({ ...this.#deps, loopDelay: this.#deps.openLoopDelay?.() }, this.#options)
+    await this.#checkDisk()
+    await this.#sendHeartbeat()
+    this.#runPeriodically('disk space check', diskCheckIntervalMs, () => this.#checkDisk())
+    this.#runPeriodically('store heartbeat', this.#options.storeIntervalMs, () => this.#sendHeartbeat())
+  }
+
+  /**
+   * Reports the store as busy, so that PD schedules no leaders to it while it transfers its leaders away during
+   * shutdown. Does not wait for the response, because PD may be unreachable.
+   */
+  reportShutdown(): void {
+    this.#isShuttingDown = true
+    this.#sendHeartbeat().catch(() => {})
+  }
+
+  /**
+   * Stops the timers and waits for in-flight disk and engine operations. Does not wait for PD, which may be
+   * unreachable.
+   */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    for (const timer of this.#timers) timer.cancel()
+    this.#health?.close()
+    await Promise.allSettled(this.#running)
+  }
+
+  #runPeriodically(taskName: string, intervalMs: number, work: () => Promise<void>): void {
+    if (this.#isClosed) return
+    const timer = this.#deps.clock.after(intervalMs, () => {
+      this.#timers.delete(timer)
+      // Failures are only logged, because PD tolerates an occasional missed heartbeat.
+      void work()
+        .catch((error) => this.#isClosed || this.#deps.pdLog.recordFailure(`${taskName} failed`, error))
+        .then(() => this.#runPeriodically(taskName, intervalMs, work))
+    })
+    this.#timers.add(timer)
+  }
+
+  async #track<T>(work: Promise<T>): Promise<T> {
+    this.#running.add(work)
+    try {
+      return await work
+    } finally {
+      this.#running.delete(work)
+    }
+  }
+
+  async #checkDisk(): Promise<void> {
+    const { diskSpace, diskSpaceGuard, logAvailableBytes, logger, store } = this.#deps
+    if (diskSpace === undefined) return
+    const wasLow = diskSpaceGuard.isLow
+    this.#space = await this.#track(diskSpace())
+    let { availableBytes } = this.#space
+    if (logAvailableBytes !== undefined && !this.#isClosed)
+      availableBytes = Math.min(availableBytes, await this.#track(logAvailableBytes()))
+    if (this.#isClosed) return
+    diskSpaceGuard.report(availableBytes)
+    if (diskSpaceGuard.isLow && store.failure === undefined) this.#reclaimSpace()
+    if (diskSpaceGuard.isLow === wasLow) return
+    const fields = { availableBytes }
+    if (wasLow) logger.info('disk space is back above storage.reserve-space: accepting new data again', fields)
+    else logger.warn('disk space is below storage.reserve-space: rejecting new data', fields)
+  }
+
+  /**
+   * Reclaims space in the background without blocking disk checks. Does nothing if reclamation is already in progress.
+   */
+  #reclaimSpace(): void {
+    if (this.#isReclaiming) return
+    this.#isReclaiming = true
+    this.#track(this.#deps.store.reclaimDiskSpace())
+      .catch((error) => this.#deps.logger.warn('failed to reclaim disk space', { error: String(error) }))
+      .then(() => {
+        this.#isReclaiming = false
+      })
+  }
+
+  async #sendHeartbeat(): Promise<void> {
+    const { kv, store, placementDriver, pdLog } = this.#deps
+    if (store.failure !== undefined) return
+    const { flow } = kv
+    const reported = this.#reportedFlow
+    const { sending, receiving, applying } = store.snapshotCounts
+    const intervalEnd = this.#unixSeconds()
+    const usedBytes = await this.#track(this.#usedBytes())
+    if (this.#isClosed) return
+    const health = this.#health?.takeStats()
+    const views = store.views()
+    const stats: StoreStats = {
+      storeId: store.storeId,
+      capacityBytes: this.#space.capacityBytes,
+      // A store that rejects new data reports no free space, so that PD moves its leaders elsewhere.
+      availableBytes: this.#deps.diskSpaceGuard.isLow ? 0 : this.#space.availableBytes,
+      usedBytes,
+      regionCount: views.length,
+      bytesWritten: flow.bytesWritten - reported.bytesWritten,
+      keysWritten: flow.keysWritten - reported.keysWritten,
+      bytesRead: flow.bytesRead - reported.bytesRead,
+      keysRead: flow.keysRead - reported.keysRead,
+      intervalStart: this.#intervalStart,
+      intervalEnd,
+      sendingSnapshotCount: sending,
+      receivingSnapshotCount: receiving,
+      applyingSnapshotCount: applying,
+      startTimestamp: this.#options.startTimestamp,
+      hotReads: store.takeHotReads(),
+      ...health,
+      isBusy: this.#isShuttingDown || (health?.isBusy ?? false),
+    }
+    this.#metrics.recordStats(stats, views.filter(({ isLeader }) => isLeader).length)
+    this.#metrics.recordFlow(flow)
+    this.#metrics.recordBacklog(this.#deps.engine.flowSignals)
+    await placementDriver.storeHeartbeat(stats)
+    pdLog.recordSuccess()
+    this.#reportedFlow = flow
+    this.#intervalStart = intervalEnd
+  }
+
+  async #usedBytes(): Promise<number> {
+    const { engine } = this.#deps
+    const unbounded = new Uint8Array(0)
+    const sizes = await Promise.all(
+      (['default', 'lock', 'write', 'raft'] as const).map(
+        async (cf) => [cf, await engine.approximateSizeBytes(cf, unbounded, unbounded)] as const,
+      ),
+    )
+    this.#metrics.recordSizes(sizes)
+    return sizes.reduce((sum, [, size]) => sum + size, 0)
+  }
+
+  #unixSeconds(): number {
+    return Math.floor(this.#deps.clock.unixMs() / 1000)
+  }
+}

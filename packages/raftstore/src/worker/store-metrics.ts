@@ -1,0 +1,66 @@
+import type { ColumnFamily, FlowSignals, StoreStats, Telemetry } from '@stratakv/core'
+import type { KvFlow } from '../raft-kv.ts'
+
+export interface StoreMetrics {
+  /** Records the size of each column family, in bytes. */
+  recordSizes(cfSizes: Iterable<readonly [ColumnFamily, number]>): void
+  /** Records the stats that the store reports to PD. */
+  recordStats(stats: StoreStats, leaderCount: number): void
+  /** Records the total bytes written and read since the store was opened. */
+  recordFlow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
+  /** Records the engine's compaction backlog. */
+  recordBacklog(signals: FlowSignals | undefined): void
+}
+
+/**
+ * The `db` label. TiKV keeps region data and the Raft log in two databases, and its dashboards filter by this label.
+ */
+const database = 'kv'
+
+/**
+ * Store-level gauges. They are updated at each heartbeat, so they add no cost to reads and writes. Metrics that also
+ * exist in TiKV use TiKV's names.
+ */
+export function createStoreMetrics(telemetry: Telemetry): StoreMetrics {
+  const gauge = (name: string, help: string, ...labels: string[]) => telemetry.gauge({ name, help, labels })
+  const space = gauge('tikv_store_size_bytes', 'Disk capacity, available space and space used by the store', 'type')
+  const engineSize = gauge('tikv_engine_size_bytes', 'Size of a column family', 'db', 'type')
+  const regions = gauge('tikv_raftstore_region_count', 'Number of regions and of leaders on this store', 'type')
+  const slowScore = gauge('tikv_raftstore_slow_score', 'Slow score of the store, from 1 (healthy) to 100')
+  const loopDelay = gauge('stratakv_event_loop_delay_seconds', 'p99 event loop delay since the last heartbeat')
+  const pendingBytes = gauge('tikv_engine_pending_compaction_bytes', 'Pending compaction bytes', 'db', 'cf')
+  const files = gauge('tikv_engine_num_files_at_level', 'Number of files at a level', 'db', 'cf', 'level')
+  // TiKV's dashboards read write throughput from RocksDB's WAL byte count, so the same label is used.
+  const flow = telemetry.counter({
+    name: 'tikv_engine_flow_bytes',
+    help: 'Bytes written to regions and read from them',
+    labels: ['db', 'type'],
+  })
+  let lastTotals = { bytesWritten: 0, bytesRead: 0 }
+  return {
+    recordFlow({ bytesWritten, bytesRead }) {
+      flow.add(bytesWritten - lastTotals.bytesWritten, database, 'wal_file_bytes')
+      flow.add(bytesRead - lastTotals.bytesRead, database, 'bytes_read')
+      lastTotals = { bytesWritten, bytesRead }
+    },
+    recordSizes(cfSizes) {
+      for (const [cf, bytes] of cfSizes) engineSize.set(bytes, database, cf)
+    },
+    recordStats(stats, leaderCount) {
+      space.set(stats.capacityBytes, 'capacity')
+      space.set(stats.availableBytes, 'available')
+      space.set(stats.usedBytes, 'used')
+      regions.set(stats.regionCount, 'region')
+      regions.set(leaderCount, 'leader')
+      if (stats.slowScore !== undefined) slowScore.set(stats.slowScore)
+      if (stats.loopDelayMs !== undefined) loopDelay.set(stats.loopDelayMs / 1000)
+    },
+    recordBacklog(signals) {
+      for (const backlog of signals?.backlogs() ?? []) {
+        const cf = backlog.columnFamilies[0]!
+        pendingBytes.set(backlog.pendingCompactionBytes, database, cf)
+        files.set(backlog.level0Files, database, cf, '0')
+      }
+    },
+  }
+}

@@ -1,0 +1,78 @@
+import { totalmem } from 'node:os'
+import { MiB } from '@stratakv/core'
+import { ConfigValueError } from './errors.ts'
+import type { Config } from './keys.ts'
+import { formatSize } from './quantities.ts'
+
+/** The split of `memory-usage-limit` into budgets. Requests that would exceed a budget are rejected. */
+export interface MemoryBudgets {
+  readonly limitBytes: number
+  /**
+   * Budget for responses that are being built or that clients have not read yet. When it is exhausted, large reads fail
+   * with ServerIsBusy. Connections that do not read their responses have new calls rejected and are eventually closed.
+   */
+  readonly maxResponseBytes: number
+  /**
+   * Budget for the memory engine's keys and values. When it is nearly exhausted, new data is rejected as on a full
+   * disk.
+   */
+  readonly maxMemoryEngineBytes: number
+  /**
+   * Budget for caching recently used lock and write records. It is 0 with the memory engine, because reading from that
+   * engine is as fast as reading from the cache.
+   */
+  readonly maxRecordCacheBytes: number
+}
+
+/** Baseline memory usage of an empty node: runtime, code and tables. Measured at 75 MiB and rounded up. */
+const baseBytes = MiB(128)
+/** Minimum response budget: enough to build a maximum-size (64 MiB) response while another is being sent. */
+const minResponseBudgetBytes = MiB(128)
+/** Maximum response budget. More would not help, because a single thread builds all responses. */
+const maxResponseBudgetBytes = MiB(256)
+/** Maximum record cache budget, enough for about half a million keys. */
+const maxRecordCacheBudgetBytes = MiB(64)
+const defaultFraction = 0.75
+
+/**
+ * Splits `memory-usage-limit` into budgets. The remainder is headroom for incoming requests and uncollected
+ * garbage.
+ *
+ * @param machineBytes memory of the machine or container
+ * @throws ConfigValueError if the configured limit is too small for the fixed overhead and the response budget
+ */
+export function memoryBudgets(config: Config, machineBytes = machineMemoryBytes()): MemoryBudgets {
+  const configuredBytes = config['memory-usage-limit']
+  const isMemoryEngine = config['storage.engine'] === 'memory'
+  const cacheBytes = isMemoryEngine ? 0 : config['storage.block-cache.capacity']
+  const fixedBytes = baseBytes + cacheBytes + config['storage.scheduler-pending-write-threshold']
+  const minLimitBytes = fixedBytes + 2 * minResponseBudgetBytes
+  if (configuredBytes !== 0 && configuredBytes < minLimitBytes) {
+    throw new ConfigValueError(
+      'memory-usage-limit',
+      formatSize(configuredBytes),
+      `at least ${formatSize(minLimitBytes)} with this storage.block-cache.capacity and storage.scheduler-pending-write-threshold (or reduce those)`,
+    )
+  }
+  // On a small machine the default is raised to the minimum, because a slow node is better than one that does not
+  // start.
+  const limitBytes =
+    configuredBytes === 0 ? Math.max(minLimitBytes, Math.floor(machineBytes * defaultFraction)) : configuredBytes
+  const remainingBytes = limitBytes - fixedBytes
+  return {
+    limitBytes,
+    maxResponseBytes: Math.min(
+      Math.max(Math.floor(remainingBytes / 4), minResponseBudgetBytes),
+      maxResponseBudgetBytes,
+    ),
+    maxMemoryEngineBytes: isMemoryEngine ? Math.floor(remainingBytes / 2) : 0,
+    maxRecordCacheBytes: isMemoryEngine ? 0 : Math.min(Math.floor(remainingBytes / 8), maxRecordCacheBudgetBytes),
+  }
+}
+
+/** The container's memory limit if it has one, otherwise the memory of the machine. */
+function machineMemoryBytes(): number {
+  const constrained = process.constrainedMemory()
+  // Without a limit, Node.js returns 0 or a number larger than the machine's memory.
+  return constrained > 0 && constrained < totalmem() ? constrained : totalmem()
+}

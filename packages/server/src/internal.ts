@@ -1,0 +1,30 @@
+/**
+ * Access to the data directory of a stopped node, for `@stratakv/admin`. These functions do not check their
+ * arguments, and may change in any release.
+ *
+ * @packageDocumentation
+ */
+
+export {
+  createMarker,
+  customEngineDirectory,
+  customLogDirectory,
+  engineDirectory,
+  isEmptyOrMissing,
+  lockDirectory,
+  normalizeDirectoryPath,
+  placementDriverDirectory,
+  type RaftLogDirectory,
+  raftDbDirectory,
+  raftEngineDirectory,
+  validateMarker,
+} from './data-directory/data-directory.ts'
+export {
+  formatVersion,
+  type Marker,
+  type MarkerReadResult,
+  markerFileName,
+  readMarker,
+  writeMarker,
+} from './data-directory/marker.ts'
+export { openRaftLogAt, type RaftLogDeps } from './parts/open-raft-log.ts'

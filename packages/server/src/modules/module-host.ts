@@ -1,0 +1,269 @@
+import {
+  checkArgument,
+  checkNoExtraArguments,
+  type HttpRoute,
+  is,
+  type MethodBinding,
+  type Timer,
+  withComponent,
+} from '@stratakv/core'
+import { HttpRouter } from '@stratakv/grpc/http-router'
+import type { ConfigKey } from '../config/key-types.ts'
+import type { HttpPort } from '../http/port-access.ts'
+import { CompositionError, runComponent } from '../node/errors.ts'
+import type { Store } from '../store/store.ts'
+import type { Interceptors, Module, ModuleContext, ModuleRoute, NodeContext, PortUrls } from './module.ts'
+
+const keyCheck = is.having<Pick<ConfigKey, 'doc' | 'parse' | 'format'>>({
+  doc: is.string,
+  parse: is.function,
+  format: is.function,
+})
+const moduleCheck = is.object<Module>({
+  name: is.nonEmptyString,
+  requires: is.optional(is.arrayOf(is.nonEmptyString)),
+  config: is.optional(is.record),
+  setup: is.function,
+})
+const routeCheck = is.object<ModuleRoute>({
+  method: is.oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'ALL'),
+  path: is.satisfying('a path that starts with /', (path) => typeof path === 'string' && path.startsWith('/')),
+  access: is.optional(is.oneOf('anyone', 'scrapers', 'pd-clients', 'operators')),
+  port: is.optional(is.oneOf('status', 'pd', 'all')),
+  handle: is.function,
+})
+const methodsCheck = is.arrayOf(
+  is.having({
+    style: is.oneOf('unary', 'stream'),
+    method: is.having({ path: is.nonEmptyString }),
+    handle: is.function,
+  }),
+)
+const interceptorsCheck = is.options<Interceptors>({
+  command: is.function,
+  storeMethod: is.function,
+  pdMethod: is.function,
+  pdHttp: is.function,
+  raw: is.function,
+  kv: is.function,
+  keyFormat: is.function,
+  safeTs: is.function,
+  destroyRange: is.function,
+})
+
+/** Validates a list of modules and their dependencies. @throws InvalidArgumentError, CompositionError */
+export function checkModules(modules: readonly Module[]): void {
+  checkArgument('modules', modules, is.arrayOf(moduleCheck))
+  const names = modules.map(({ name }) => name)
+  for (const [index, { name, requires = [], config = {} }] of modules.entries()) {
+    const component = `module ${name}`
+    if (names.indexOf(name) !== index) throw new CompositionError(component, 'it is listed twice')
+    for (const [key, definition] of Object.entries(config)) {
+      checkArgument(`${component}: config key ${key}`, definition, keyCheck)
+      try {
+        definition.parse(key, definition.format(definition.default))
+      } catch (cause) {
+        throw new CompositionError(component, `its config key ${key} rejects its own default`, { cause })
+      }
+    }
+    for (const required of requires) {
+      if (names.slice(0, index).includes(required)) continue
+      const problem = names.includes(required) ? 'must come before it in `modules`' : 'the node does not have'
+      throw new CompositionError(component, `it requires the module ${required}, which ${problem}`)
+    }
+  }
+}
+
+interface HookArguments {
+  readonly beforeStart: Store
+  readonly onStart: Store
+  readonly onServe: PortUrls
+}
+type HookName = keyof HookArguments
+type Contributions = 'module' | 'route' | 'service' | 'intercept' | HookName
+type Intercepted<Name extends keyof Interceptors> = Parameters<NonNullable<Interceptors[Name]>>
+type HostDeps = Pick<NodeContext, 'clock' | 'config'> & { readonly startupSignal: AbortSignal }
+
+/** Runs the modules of a node, and collects what they contribute. */
+export class ModuleHost {
+  readonly #modules: readonly Module[]
+  readonly #deps: HostDeps
+  readonly #apis = new Map<string, unknown>()
+  readonly #interceptors: { readonly owner: string; readonly interceptors: Interceptors }[] = []
+  /** The hooks that have not run yet. An entry is deleted when its hooks have run. */
+  readonly #hooks = new Map<HookName, { readonly owner: string; readonly hook: (argument: never) => unknown }[]>([
+    ['beforeStart', []],
+    ['onStart', []],
+    ['onServe', []],
+  ])
+  /** The owner of each HTTP route and gRPC method. */
+  readonly #owners = new Map<string, string>()
+  readonly #routes: Record<HttpPort, HttpRoute[]> = { status: [], pd: [] }
+  readonly #routers = new Map<HttpPort, HttpRouter>()
+  readonly #methods: MethodBinding[] = []
+  #isSetUp = false
+
+  constructor(modules: readonly Module[], deps: HostDeps) {
+    this.#modules = [...modules]
+    this.#deps = deps
+  }
+
+  /** The gRPC methods of the modules. */
+  get methods(): readonly MethodBinding[] {
+    return this.#methods
+  }
+
+  has(name: string): boolean {
+    return this.#modules.some((module) => module.name === name)
+  }
+
+  /** @throws CompositionError if the node does not have the module */
+  api<Api>(module: Module<Api> | string): Api {
+    checkArgument('module', module, is.anyOf(is.string, moduleCheck))
+    const name = typeof module === 'string' ? module : module.name
+    if (!this.has(name)) throw new CompositionError(`module ${name}`, 'the node was opened without it')
+    return this.#apis.get(name) as Api
+  }
+
+  async setUp(shared: Omit<ModuleContext, Contributions>): Promise<void> {
+    for (const module of this.#modules) {
+      const owner = `module ${module.name}`
+      const context = { ...shared, logger: withComponent(shared.logger, module.name), ...this.#contributions(owner) }
+      this.#apis.set(module.name, await this.#runHook(owner, 'setup', () => module.setup(context)))
+    }
+    this.#isSetUp = true
+  }
+
+  async run<Name extends HookName>(name: Name, argument: HookArguments[Name]): Promise<void> {
+    for (const { owner, hook } of this.#hooks.get(name) ?? [])
+      await this.#runHook(owner, name, () => hook(argument as never))
+    this.#hooks.delete(name)
+  }
+
+  /** Gives up on a hook some time after startup is aborted, so that it cannot keep the node from closing. */
+  #runHook<T>(owner: string, name: string, hook: () => T | Promise<T>): Promise<T> {
+    const { clock, config, startupSignal } = this.#deps
+    let timer: Timer | undefined
+    let startTimer = () => {}
+    const timeout = new Promise<never>((_, reject) => {
+      const reason = `its ${name} hook did not finish within server.graceful-shutdown-timeout after startup was aborted`
+      startTimer = () => {
+        timer = clock.after(config.current['server.graceful-shutdown-timeout'], () =>
+          reject(new CompositionError(owner, reason)),
+        )
+      }
+    })
+    if (startupSignal.aborted) startTimer()
+    else startupSignal.addEventListener('abort', startTimer)
+    return Promise.race([runComponent(owner, hook), timeout]).finally(() => {
+      timer?.cancel()
+      startupSignal.removeEventListener('abort', startTimer)
+    })
+  }
+
+  /** Wraps `base` in all interceptors of one kind. @throws CompositionError */
+  intercept<Name extends keyof Interceptors, Base extends Intercepted<Name>[0]>(
+    name: Name,
+    base: Base,
+    detail?: Intercepted<Name>[1],
+  ): Base {
+    return this.#interceptors.reduceRight((next, { owner, interceptors }) => {
+      const wrap = interceptors[name] as ((next: Base, detail: unknown) => Base) | undefined
+      let wrapped: Base
+      try {
+        wrapped = wrap === undefined ? next : wrap(next, detail)
+      } catch (cause) {
+        throw new CompositionError(owner, `its ${name} interceptor failed: ${String(cause)}`, { cause })
+      }
+      if (typeof wrapped === typeof next && wrapped !== null && !(wrapped instanceof Promise)) return wrapped
+      throw new CompositionError(owner, `its ${name} interceptor must return \`next\` or a replacement for it`)
+    }, base)
+  }
+
+  /** Records the owner of gRPC methods. @throws CompositionError if one of them already has an owner */
+  claimMethods(owner: string, methods: readonly MethodBinding[]): void {
+    for (const { method } of methods) this.#claim(owner, `gRPC method ${method.path}`)
+  }
+
+  addRoute(owner: string, route: ModuleRoute): void {
+    checkArgument(`${owner}: route`, route, routeCheck)
+    const { port = 'status', method, path } = route
+    for (const each of port === 'all' ? (['status', 'pd'] as const) : [port]) {
+      // Routes that differ only in the names of their parameters match the same requests.
+      for (const claimed of method === 'ALL' ? ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] : [method])
+        this.#claim(owner, `route ${claimed} ${path.replace(/:\w+/g, ':name')} on the ${each} port`)
+      this.#routes[each].push({ ...route, handle: route.handle.bind(route) })
+      this.#routers.delete(each)
+    }
+  }
+
+  hasRoutes(port: HttpPort): boolean {
+    return this.#routes[port].length > 0
+  }
+
+  /** Returns a port's router, in which a more specific route takes precedence regardless of the order of modules. */
+  router(port: HttpPort): HttpRouter {
+    let router = this.#routers.get(port)
+    if (router === undefined) {
+      const fixedLength = ({ path }: HttpRoute) => (/[:*]/.test(path) ? path.search(/[:*]/) : Number.MAX_SAFE_INTEGER)
+      // After the same fixed prefix, a literal segment precedes a parameter, and a parameter precedes a wildcard.
+      const rank = ({ path }: HttpRoute) =>
+        path.replace(/[^/]+/g, (name) => (name.includes('*') ? '2' : name[0] === ':' ? '1' : '0'))
+      const compare = (left: HttpRoute, right: HttpRoute) =>
+        fixedLength(right) - fixedLength(left) || rank(left).localeCompare(rank(right), 'en')
+      router = new HttpRouter(this.#routes[port].toSorted(compare))
+      this.#routers.set(port, router)
+    }
+    return router
+  }
+
+  #claim(owner: string, resource: string): void {
+    const previous = this.#owners.get(resource)
+    if (previous !== undefined) {
+      // The kernel claims its routes and methods after the modules, but a conflict with it is the module's fault.
+      const [atFault, other] = /^(module|part) /.test(owner) ? [owner, previous] : [previous, owner]
+      throw new CompositionError(atFault, `the ${resource} is also defined by ${other}`)
+    }
+    this.#owners.set(resource, owner)
+  }
+
+  #contributions(owner: string): Pick<ModuleContext, Contributions> {
+    const addHook =
+      (name: HookName) =>
+      (hook: (argument: never) => unknown, ...extraArgs: []) => {
+        checkNoExtraArguments(1, extraArgs)
+        checkArgument(`${owner}: ${name} hook`, hook, is.function)
+        const hooks = this.#hooks.get(name)
+        if (hooks === undefined) throw new CompositionError(owner, `it called ${name} after these hooks had run`)
+        hooks.push({ owner, hook })
+      }
+    return {
+      module: <Api>(name: string, ...extraArgs: []) => {
+        checkArgument(`${owner}: name`, name, is.string)
+        checkNoExtraArguments(1, extraArgs)
+        return this.#apis.get(name) as Api | undefined
+      },
+      route: (...routes) => {
+        for (const route of routes) this.addRoute(owner, route)
+      },
+      service: (methods, ...extraArgs: []) => {
+        checkNoExtraArguments(1, extraArgs)
+        checkArgument(`${owner}: methods`, methods, methodsCheck)
+        if (!this.#hooks.has('beforeStart'))
+          throw new CompositionError(owner, 'it must call service in setup or in a beforeStart hook')
+        this.claimMethods(owner, methods)
+        this.#methods.push(...methods)
+      },
+      intercept: (interceptors, ...extraArgs: []) => {
+        checkNoExtraArguments(1, extraArgs)
+        checkArgument(`${owner}: interceptors`, interceptors, is.record)
+        checkArgument(`${owner}: interceptors`, interceptors, interceptorsCheck)
+        if (this.#isSetUp) throw new CompositionError(owner, 'it must call intercept in setup')
+        this.#interceptors.push({ owner, interceptors })
+      },
+      beforeStart: addHook('beforeStart'),
+      onStart: addHook('onStart'),
+      onServe: addHook('onServe'),
+    }
+  }
+}

@@ -1,0 +1,161 @@
+import type { PdHttpClient } from '@stratakv/client/pd-http'
+import type {
+  Clock,
+  ColumnFamily,
+  FileSystem,
+  HttpHandler,
+  HttpRoute,
+  Kv,
+  Logger,
+  LogIndex,
+  MaybePromise,
+  MethodBinding,
+  Random,
+  RegionId,
+  StoreId,
+  Timestamp,
+} from '@stratakv/core'
+import { checkArgument, is } from '@stratakv/core'
+import type { ChannelSecurityOptions } from '@stratakv/grpc/channel'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
+import type { RawRequestHandler } from '@stratakv/storage'
+import type { PrometheusTelemetry } from '@stratakv/telemetry'
+import type { CommandInterceptor } from '@stratakv/tikv-service'
+import type { ConfigKeys, ConfigValues } from '../config/key-types.ts'
+import type { Config } from '../config/keys.ts'
+import type { LiveConfig } from '../config/live-config.ts'
+import type { HttpPort } from '../http/port-access.ts'
+import type { KeyFormat, Store } from '../store/store.ts'
+
+/**
+ * An optional feature of a node. A module keeps its state inside `setup`, so one module object can be used by several
+ * nodes.
+ *
+ * @typeParam Api what `setup` returns, and `node.module(name)` gives to the application and to other modules
+ */
+export interface Module<Api = unknown, Keys extends ConfigKeys = ConfigKeys> {
+  /** Unique within a node. It is also the `component` of the module's log messages. */
+  readonly name: string
+  /** Names of the modules that must come before this one in the list. */
+  readonly requires?: readonly string[]
+  /** The module's config keys, built with `keyTypes`. They appear in the config file and in `/config`. */
+  readonly config?: Keys
+  /** Registers the module's routes, interceptors and hooks. Runs before PD and the store open. */
+  setup(context: ModuleContext<Keys>): MaybePromise<Api>
+}
+
+/** Returns its argument. In TypeScript, it infers the types of the module's config values and API. */
+export function defineModule<Api, Keys extends ConfigKeys = Record<never, never>>(
+  module: Module<Api, Keys>,
+): Module<Api, Keys> {
+  checkArgument('module', module, is.having({ name: is.nonEmptyString, setup: is.function }))
+  return module
+}
+
+/** An HTTP route of a module. */
+export interface ModuleRoute extends HttpRoute {
+  /**
+   * The port that serves the route. Default: `status`, which is `server.status-addr`. A node with an external PD has
+   * no PD port, and a standalone PD has no status port.
+   */
+  readonly port?: HttpPort | 'all'
+}
+
+/**
+ * Wrappers around the steps of a request. Each receives the next handler and returns the handler to use. It is
+ * called when handlers are created and not for each request, but possibly more than once. The interceptor of the first
+ * module in the list is the outermost.
+ */
+export interface Interceptors {
+  /** Wraps each TiKV command, whether it arrives as a unary call, in BatchCommands or from the embedded client. */
+  readonly command?: CommandInterceptor
+  /** Wraps each gRPC method that clients call on the store, including streams. */
+  readonly storeMethod?: (next: MethodBinding) => MethodBinding
+  /** Wraps each gRPC method of the embedded PD. */
+  readonly pdMethod?: (next: MethodBinding) => MethodBinding
+  /** Wraps the HTTP API of the embedded PD. */
+  readonly pdHttp?: (next: HttpHandler) => HttpHandler
+  /** Wraps the execution of decoded raw requests. Called after the `beforeStart` hooks. */
+  readonly raw?: (next: RawRequestHandler) => RawRequestHandler
+  /** Wraps the snapshots and replicated writes beneath all commands. */
+  readonly kv?: (next: Kv, storeId: StoreId) => Kv
+  readonly keyFormat?: (next: KeyFormat) => KeyFormat
+  /** Wraps the lookup of the highest timestamp at which a replica can serve stale reads. By default it returns 0. */
+  readonly safeTs?: (next: SafeTsLookup) => SafeTsLookup
+  /** Wraps UnsafeDestroyRange, which deletes local data without Raft, so that region observers do not see it. */
+  readonly destroyRange?: (next: DestroyRange) => DestroyRange
+}
+
+/** Returns the safe timestamp of a replica that has applied its log up to `appliedIndex`. */
+export type SafeTsLookup = (regionId: RegionId, appliedIndex: LogIndex) => Timestamp
+/** Deletes the encoded keys in `[start, end)` from one column family of this store. */
+export type DestroyRange = (cf: ColumnFamily, start: Uint8Array, end: Uint8Array) => Promise<void>
+
+/** What a node gives to both part factories and modules. */
+export interface NodeContext<Values extends Config = Config> {
+  readonly config: LiveConfig<Values>
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  /** Creates metrics, which the status server exports at `/metrics`. */
+  readonly telemetry: PrometheusTelemetry
+  /** An in-memory file system with `storage.engine = "memory"`. */
+  readonly fileSystem: FileSystem
+  /**
+   * Registers a function that releases a resource when the node closes or fails to open. The functions of the kernel,
+   * the parts and the modules run one at a time, newest first, and `close` waits for each. If the node has already
+   * closed, the function runs at once.
+   */
+  defer(dispose: () => unknown): void
+}
+
+/** Authentication between the nodes of a cluster and its operators. */
+export interface ClusterAuth {
+  /** Returns the cluster token, for the header `Authorization: Bearer TOKEN`. @throws if PD is unreachable */
+  token(): Promise<string>
+  /**
+   * Returns a `set-cookie` value that authenticates a browser, or `undefined` if `token` is wrong.
+   * @throws if PD is unreachable
+   */
+  createSession(token: string): Promise<string | undefined>
+  /** True if the `operators` routes of this port require a token or a client certificate. */
+  isRequired(port: HttpPort): boolean
+  /** TLS options for requests to other nodes. `undefined` without TLS. */
+  readonly tls: ChannelSecurityOptions | undefined
+}
+
+/**
+ * A module's view of its node. The node runs `setup` and then each kind of hook for all modules in list order. If one
+ * throws, `open` or `serve` fails. A standalone PD has no store, and so runs only `setup` and `onServe`.
+ * Once the node closes or `NodeOptions.signal` aborts, a running hook has `server.graceful-shutdown-timeout` to finish.
+ */
+export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends NodeContext<Config & ConfigValues<Keys>> {
+  /** The node's data directory on `fileSystem`, where a module may keep files. `undefined` for an in-memory node. */
+  readonly dataDir: string | undefined
+  /** False for a standalone PD. */
+  readonly hasStore: boolean
+  /** Aborted as soon as the node starts to close, before any deferred function runs. */
+  readonly closing: AbortSignal
+  /** PD's HTTP API, whether PD is embedded or external. Usable after `setup`. */
+  readonly pdHttp: PdHttpClient
+  /** Returns the embedded PD, or `undefined` if PD is external or another member is the leader. */
+  pdLeader(): EmbeddedPlacementDriver | undefined
+  readonly auth: ClusterAuth
+  /** Returns the API of another module. `undefined` if the node lacks it, or its `setup` has not run yet. */
+  module<Api>(name: string): Api | undefined
+  /** Adds HTTP routes. @throws CompositionError if the port already has a route with the same method and path */
+  route(...routes: readonly ModuleRoute[]): void
+  /** Adds gRPC methods to the store's port, in `setup` or `beforeStart`. @throws CompositionError */
+  service(methods: readonly MethodBinding[]): void
+  /** Adds interceptors, in `setup`. @throws CompositionError */
+  intercept(interceptors: Interceptors): void
+  /** Runs when the store is open, before it serves any request. Register region observers and services here. */
+  beforeStart(hook: (store: Store) => unknown): void
+  /** Runs when the store serves in-process requests. Start background work here. */
+  onStart(hook: (store: Store) => unknown): void
+  /** Runs when the ports are open. It receives the base URL of each HTTP port, such as `http://127.0.0.1:20180`. */
+  onServe(hook: (urls: PortUrls) => unknown): void
+}
+
+/** The base URLs of a node's HTTP ports, as clients reach them. */
+export type PortUrls = Readonly<Partial<Record<HttpPort, string>>>

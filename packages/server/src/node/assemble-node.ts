@@ -1,0 +1,184 @@
+import { MemberRemovedError } from '@stratakv/pd-server'
+import { configKeys } from '../config/keys.ts'
+import { type DataDirectory, openDataDirectory, placementDriverDirectory } from '../data-directory/data-directory.ts'
+import { reachableAddress } from '../http/port-access.ts'
+import { openEngines } from '../parts/engines.ts'
+import { createPart } from '../parts/parts.ts'
+import { type NodePd, openEmbeddedPd, remotePd, transferPdLeadership } from '../pd/node-pd.ts'
+import { watchDisks } from '../store/disk-watchdog.ts'
+import { type OpenStore, openStore } from '../store/open-store.ts'
+import type { Store } from '../store/store.ts'
+import { DisposalStack } from './disposal-stack.ts'
+import { CompositionError } from './errors.ts'
+import { type Kernel, setUpModules } from './kernel.ts'
+import { Ports } from './ports.ts'
+import { productVersion } from './version.ts'
+
+/** The node's listen addresses, each as `host:port` with the bound port. */
+export interface Endpoints {
+  readonly store: string
+  /** With an external PD, the first of `pd.endpoints`. Empty if a part has replaced PD. */
+  readonly pd: string
+  /** `undefined` if `server.status-addr` is empty, or no module has a route on the status port. */
+  readonly status: string | undefined
+}
+
+export interface AssembledNode {
+  readonly store: Store
+  readonly failed: Promise<Error>
+  /** Idempotent. */
+  serve(): Promise<Endpoints>
+}
+
+/**
+ * Wires a storage node. Everything is registered on the kernel's disposal stack, so the node closes in the reverse
+ * order of these steps.
+ */
+export async function assembleNode(kernel: Kernel): Promise<AssembledNode> {
+  const { context, modules, stack, drainStack } = kernel
+  const directory = await openDirectory(kernel)
+  // The watchdog closes last, so that it also detects a disk that hangs during shutdown.
+  const watchdogStack = new DisposalStack(context.logger)
+  stack.defer(() => watchdogStack.dispose())
+  await setUpModules(kernel, { dataDir: directory?.path, hasStore: true })
+
+  const ports = new Ports(kernel)
+  const { pd, ...cluster } = await openPd(kernel, ports, directory)
+  const withRetries: NodePd['withStartupRetries'] = (phase) => pd?.withStartupRetries(phase) ?? phase()
+  const engines = await openEngines(kernel, directory)
+
+  // The ports open last but must not close first: other stores have to reach this one while it transfers its leaders.
+  const portStack = new DisposalStack(context.logger)
+  const closePorts = () => portStack.dispose()
+  const opened = await withRetries(async () => {
+    const opened = await openStore(kernel, { ...engines, ...cluster, directory, closePorts })
+    const pdDirectories = pd?.serve === undefined ? [] : [placementDriverDirectory]
+    await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories))
+    await modules.run('onStart', opened.store)
+    return opened
+  })
+  checkStatusPort(kernel)
+  const hung = directory && watchDirectory(kernel, directory, watchdogStack)
+  let served: Promise<Endpoints> | undefined
+  // A `serve` in progress ends before the modules stop, because it runs their `onServe` hooks.
+  drainStack.defer(() => served?.catch(() => {}))
+  drainStack.defer(opened.transferLeaders)
+  drainStack.defer(() => transferPdLeadership(pd?.member, context.logger))
+
+  // A member that was removed from PD is not a failure of the node, because the store uses the remaining members.
+  const memberFailed = pd?.member?.failed.then((error) => {
+    if (!(error instanceof MemberRemovedError)) return error
+    context.logger.warn(error.message)
+    return new Promise<never>(() => {})
+  })
+  return {
+    store: opened.store,
+    failed: Promise.race([opened.failed, memberFailed, hung].filter((cause) => cause !== undefined)),
+    serve() {
+      served ??= withRetries(() => serve(kernel, { ports, portStack, pd, opened })).catch(async (error) => {
+        await portStack.disposeAndLog()
+        throw error
+      })
+      return served
+    },
+  }
+}
+
+/** Opens and locks the data directory. Returns `undefined` for an in-memory node. */
+async function openDirectory({ parts, context, stack }: Kernel): Promise<DataDirectory | undefined> {
+  const config = context.config.current
+  if (config['storage.engine'] === 'memory') return undefined
+  const directory = await openDataDirectory(
+    { fs: context.fileSystem, logger: context.logger },
+    {
+      path: config['storage.data-dir'],
+      engine: config['storage.engine'],
+      hasCustomEngine: parts.engine !== undefined,
+      version: productVersion,
+      raftEnginePath: config['raft-engine.dir'],
+      usesExternalPd: config['pd.endpoints'].length > 0,
+      isMultiMemberPd: config['embedded-pd.join'].length > 0,
+    },
+  )
+  stack.defer(() => directory.release())
+  return directory
+}
+
+/** Creates the `placementDriver` part. `pd` is `undefined` if its factory has not created the default. */
+async function openPd(kernel: Kernel, ports: Ports, directory: DataDirectory | undefined) {
+  const { parts, context, options } = kernel
+  const { 'pd.endpoints': endpoints, 'embedded-pd.join': join } = context.config.current
+  const checkNoSchedulers = () => {
+    if (!options.schedulers?.length) return
+    const reason = 'schedulers run inside PD, but this node has no embedded PD: pass them to the PD nodes instead'
+    throw new CompositionError(`scheduler ${options.schedulers[0]!.name}`, reason)
+  }
+  if (endpoints.length > 0) checkNoSchedulers()
+  let pd = undefined as NodePd | undefined
+  const placementDriver = await createPart(parts, 'placementDriver', context, async () => {
+    pd =
+      endpoints.length > 0
+        ? remotePd(kernel, endpoints, async () => directory?.clusterId)
+        : await openEmbeddedPd(kernel, ports, directory?.placementDriverPath ?? '/pd')
+    return pd.connect()
+  })
+  kernel.pd.records = placementDriver.records ?? kernel.pd.records
+  if (pd !== undefined) return { pd, placementDriver, records: kernel.pd.records }
+  checkNoSchedulers()
+  if (join.length > 0)
+    throw new CompositionError('part placementDriver', 'it replaces the embedded PD, but embedded-pd.join is set')
+  return { pd, placementDriver, records: placementDriver.records }
+}
+
+/** Starts probing the disks of the data and the Raft log, and resolves if one of them hangs. */
+function watchDirectory({ context }: Kernel, directory: DataDirectory, stack: DisposalStack): Promise<Error> {
+  const config = context.config.current
+  const logPaths = config['raft-engine.enable'] && config['raft-engine.dir'] ? [config['raft-engine.dir']] : []
+  const deps = { fs: context.fileSystem, clock: context.clock }
+  return stack.use(watchDisks(deps, [directory.snapshotPath, ...logPaths], config['raftstore.disk-hang-timeout'])).hung
+}
+
+function checkStatusPort({ options, modules }: Kernel): void {
+  if (modules.hasRoutes('status')) return
+  for (const key of ['server.status-addr', 'server.advertise-status-addr'] as const) {
+    const address = options.config?.[key]
+    if (!address || address === configKeys[key].default) continue
+    const reason = `the config sets ${key}, but the node has neither this module nor any other with a status route`
+    throw new CompositionError('module status-server', reason)
+  }
+}
+
+async function serve(
+  kernel: Kernel,
+  {
+    ports,
+    portStack,
+    pd,
+    opened,
+  }: { ports: Ports; portStack: DisposalStack; pd: NodePd | undefined; opened: OpenStore },
+): Promise<Endpoints> {
+  const { parts, context, modules } = kernel
+  const config = context.config.current
+  const { methods } = opened
+  const { address } = await createPart(
+    parts,
+    'listener',
+    { ...context, methods, defer: portStack.defer },
+    async () => ({
+      address: await ports.listen('store', methods, portStack),
+    }),
+  )
+  const pdAddress = await pd?.serve?.(portStack)
+  const hasStatusPort = config['server.status-addr'] !== '' && modules.hasRoutes('status')
+  const status = hasStatusPort ? await ports.listen('status', [], portStack) : undefined
+  await opened.register({
+    address: config['server.advertise-addr'] || address,
+    statusAddress: status === undefined ? '' : reachableAddress(config, 'status', status),
+  })
+  await modules.run('onServe', {
+    ...(status && { status: ports.url('status', status) }),
+    ...(pdAddress && { pd: ports.url('pd', pdAddress) }),
+  })
+  kernel.logBackend()
+  return { store: address, pd: pdAddress ?? config['pd.endpoints'][0] ?? '', status }
+}

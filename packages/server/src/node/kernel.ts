@@ -1,0 +1,210 @@
+import { type HttpTransport, PdHttpClient } from '@stratakv/client/pd-http'
+import {
+  ByteQuota,
+  type ClusterRecords,
+  type HttpHandler,
+  is,
+  type Logger,
+  type Rpc,
+  silentLogger,
+  systemClock,
+  systemRandom,
+  validLogger,
+} from '@stratakv/core'
+import { grpcRpc } from '@stratakv/grpc/channel'
+import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
+import { type EmbeddedPlacementDriver, type Scheduler, schedulersCheck } from '@stratakv/pd-server'
+import { prometheusTelemetry } from '@stratakv/telemetry'
+import { applyJoinList } from '../config/join-list.ts'
+import type { ConfigInput } from '../config/keys.ts'
+import { LiveConfig } from '../config/live-config.ts'
+import { type MemoryBudgets, memoryBudgets } from '../config/memory-budgets.ts'
+import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
+import { ClusterToken } from '../http/cluster-token.ts'
+import { constantTimeEqual } from '../http/constant-time.ts'
+import { portAccessPolicy } from '../http/port-access.ts'
+import { sessionCookie } from '../http/session-cookie.ts'
+import { configSchema, defaultModules } from '../modules/default-modules.ts'
+import type { Module, ModuleContext, NodeContext } from '../modules/module.ts'
+import { ModuleHost } from '../modules/module-host.ts'
+import { openNodeFileSystem } from '../parts/node-file-system.ts'
+import { createPart, type Parts } from '../parts/parts.ts'
+import { DisposalStack } from './disposal-stack.ts'
+import { CompositionError } from './errors.ts'
+
+/** The options that storage nodes and standalone PD nodes share. */
+export interface NodeOptions {
+  /**
+   * Values for the keys of the kernel and of `modules`. Omitted keys have their defaults. Sizes are in bytes, durations
+   * in milliseconds. Use `configSchema(modules).check` to parse a file's values.
+   */
+  readonly config?: ConfigInput
+  /** The node's optional features, in the order in which they start. Default: `defaultModules()`. */
+  readonly modules?: readonly Module[]
+  /** Schedulers for the embedded PD, in addition to the built-in ones. Pass the same ones to every PD member. */
+  readonly schedulers?: readonly Scheduler[]
+  /** Default: logs nothing. */
+  readonly logger?: Logger
+  /**
+   * Aborts the wait for PD at startup, and after `server.graceful-shutdown-timeout` also the wait for a module. Without
+   * a signal, the node waits indefinitely.
+   */
+  readonly signal?: AbortSignal
+  /**
+   * Adds process metrics (CPU, memory, event loop, garbage collection) to the node's metrics. Default: false. Set it
+   * only if the process is dedicated to this node: an embedding application usually exports its own process metrics,
+   * and collection continues until the process exits.
+   */
+  readonly processMetrics?: boolean
+}
+
+export const nodeOptionChecks = {
+  config: is.record,
+  modules: is.array,
+  schedulers: schedulersCheck,
+  logger: validLogger,
+  signal: is.abortSignal,
+  processMetrics: is.boolean,
+}
+
+/** What the ports and modules need from PD. It is filled in as PD opens. */
+interface PdAccess {
+  /** Where the cluster token is kept. */
+  records: ClusterRecords
+  /** The HTTP API of the PD in this process. */
+  http?: HttpHandler
+  leader?: () => EmbeddedPlacementDriver | undefined
+}
+
+/** What every node has, with or without a store: config, basic parts, modules and the disposal stack. */
+export interface Kernel {
+  readonly options: NodeOptions
+  readonly context: NodeContext
+  readonly parts: Parts
+  readonly modules: ModuleHost
+  readonly stack: DisposalStack
+  /** The steps of a graceful shutdown, which run before anything on `stack`. */
+  readonly drainStack: DisposalStack
+  /** Aborted when the node starts to close. */
+  readonly closing: AbortSignal
+  /** Aborted with `closing` or with `options.signal`. */
+  readonly startupSignal: AbortSignal
+  readonly rpc: Rpc
+  readonly pd: PdAccess
+  readonly token: ClusterToken
+  readonly budgets: MemoryBudgets
+  /** Memory quota for the responses of all ports. */
+  readonly responseQuota: ByteQuota
+  /** Logs the file I/O backend. It is called last, so that the log of a failed startup contains only the cause. */
+  logBackend(): void
+  /** Releases everything. Idempotent. */
+  close(): Promise<void>
+}
+
+/** Creates the kernel and passes it to `assemble`. If anything throws, all that has been opened is released. */
+export async function withKernel<T>(
+  options: NodeOptions & { readonly parts?: Parts; readonly configFile?: string },
+  assemble: (kernel: Kernel) => Promise<T>,
+): Promise<T> {
+  const { modules = defaultModules(), logger = silentLogger() } = options
+  const parts = { ...options.parts }
+  const schema = configSchema(modules)
+  const completed = schema.complete(options.config)
+  const values = completed['embedded-pd.join'].length === 0 ? completed : await applyJoinList(completed)
+  const budgets = memoryBudgets(values)
+  const config = new LiveConfig(schema, values, options.configFile, logger)
+  const stack = new DisposalStack(logger)
+  const drainStack = new DisposalStack(logger)
+  const closing = new AbortController()
+  const startupSignal = AbortSignal.any([closing.signal, ...(options.signal ? [options.signal] : [])])
+  let closed: Promise<void> | undefined
+  const close = () => {
+    closing.abort()
+    if (closed === undefined) stack.defer(() => drainStack.dispose())
+    closed ??= stack.dispose()
+    return closed
+  }
+  try {
+    const base = { config, logger, defer: stack.defer }
+    const clock = await createPart(parts, 'clock', base, systemClock)
+    const random = await createPart(parts, 'random', base, systemRandom)
+    const telemetry = await createPart(parts, 'telemetry', { ...base, clock }, () =>
+      prometheusTelemetry({ clock }, { processMetrics: options.processMetrics ?? false }),
+    )
+    const isMemory = values['storage.engine'] === 'memory'
+    let logBackend = () => {}
+    const fileSystem = await createPart(parts, 'fileSystem', { ...base, clock, random, telemetry }, async () => {
+      if (isMemory) return createMemoryDisk({ random })
+      const backend = stack.use(await openNodeFileSystem(values['storage.io-backend'], { logger }))
+      logBackend = backend.logBackend
+      return backend.fs
+    })
+    if (Boolean(fileSystem.supports.durable) === isMemory) {
+      const reason = isMemory
+        ? 'it is durable, but a node with storage.engine = "memory" has no directory in which to write'
+        : 'it is not durable, so a restart would keep the data but lose the Raft log and snapshots'
+      throw new CompositionError('part fileSystem', reason)
+    }
+    const context = { ...base, clock, random, telemetry, fileSystem }
+    const rpc = await createPart(parts, 'rpc', context, () =>
+      stack.use(grpcRpc({ clock, random }, clientTlsOptions(values))),
+    )
+    const pd: PdAccess = { records: createMemoryClusterRecords() }
+    const records: ClusterRecords = {
+      read: (prefix) => pd.records.read(prefix),
+      replace: (name, revision, text) => pd.records.replace(name, revision, text),
+    }
+    // The token must be unpredictable, so the `random` part is not used.
+    const token = new ClusterToken({ records, clock, random: systemRandom() }, values['dashboard.token'])
+    return await assemble({
+      ...{ options, context, parts, stack, drainStack, startupSignal, rpc, pd, token, budgets, logBackend, close },
+      modules: new ModuleHost(modules, { clock, config, startupSignal }),
+      closing: closing.signal,
+      responseQuota: new ByteQuota(budgets.maxResponseBytes),
+    })
+  } catch (error) {
+    closing.abort()
+    await stack.disposeAndLog()
+    throw error
+  }
+}
+
+/** Runs the `setup` of every module. */
+export function setUpModules(kernel: Kernel, node: Pick<ModuleContext, 'dataDir' | 'hasStore'>): Promise<void> {
+  const { context, pd, token, closing } = kernel
+  const config = context.config.current
+  const { security } = clientTlsOptions(config)
+  return kernel.modules.setUp({
+    ...(context as Pick<ModuleContext, keyof NodeContext>),
+    ...node,
+    closing,
+    pdHttp:
+      config['pd.endpoints'].length > 0
+        ? new PdHttpClient({ endpoints: config['pd.endpoints'], security })
+        : new PdHttpClient({ endpoints: ['the embedded PD'] }, (request) => callEmbeddedPd(pd, request)),
+    pdLeader: () => pd.leader?.(),
+    auth: {
+      tls: security,
+      token: () => token.current(),
+      isRequired: (port) => !portAccessPolicy(config, port).allowsAnonymous,
+      async createSession(presented) {
+        const valid = await token.find((candidate) => constantTimeEqual(presented, candidate))
+        return valid && sessionCookie(valid, context.clock.unixMs(), isTlsEnabled(config))
+      },
+    },
+  })
+}
+
+/** Calls the HTTP API of the PD in this process without a socket. */
+async function callEmbeddedPd(
+  { http }: PdAccess,
+  { method, path: target, body, signal }: Parameters<HttpTransport>[0],
+): ReturnType<HttpTransport> {
+  if (http === undefined) throw new Error('this node runs no PD')
+  const { pathname: path, searchParams: query, search } = new URL(target, 'http://node')
+  const json = body === undefined ? '' : JSON.stringify(body)
+  const response = await http({ method, path, query, search, body: json, ...(signal && { signal }) })
+  if (response === undefined) return { status: 404, text: 'no such path\n' }
+  const text = typeof response.body === 'string' ? response.body : new TextDecoder().decode(response.body)
+  return { status: response.status, text }
+}

@@ -1,0 +1,94 @@
+import { type Logger, type MethodBinding, StrataError } from '@stratakv/core'
+import { AddressInUseError, type ServerSecurity, startRpcServer, type UnexpectedErrorHandler } from '@stratakv/grpc'
+import { parseAddress } from '../config/addresses.ts'
+import { isTlsEnabled, type ListenKey, openServerSecurity, warnIfUnprotected } from '../config/security.ts'
+import { HttpAuthorizer } from '../http/http-authorizer.ts'
+import { createHttpListener } from '../http/http-listener.ts'
+import { type HttpPort, portAccessPolicy, reachableAddress } from '../http/port-access.ts'
+import { fileDescriptorLimit } from './descriptor-limit.ts'
+import type { DisposalStack } from './disposal-stack.ts'
+import type { Kernel } from './kernel.ts'
+
+/** A configured listen address is already in use. */
+export class ListenAddressInUseError extends StrataError {
+  readonly code = 'SERVER_ADDRESS_IN_USE'
+  readonly address: string
+  /** The configuration key that holds the address. */
+  readonly key: ListenKey
+  constructor(address: string, key: ListenKey, options?: ErrorOptions) {
+    super(`${address} is in use by another process: stop it, or set ${key} to another address`, options)
+    this.address = address
+    this.key = key
+  }
+}
+
+/** Logs errors that no handler mapped to a response. Each is a bug, so the stack is logged too. */
+export function createUnexpectedErrorLogger(logger: Logger): UnexpectedErrorHandler {
+  return (path, error) => {
+    logger.error(`${path} failed unexpectedly`, {
+      error: error instanceof Error ? (error.stack ?? error.message) : String(error),
+    })
+  }
+}
+
+const listenKeys = { store: 'server.addr', pd: 'embedded-pd.addr', status: 'server.status-addr' } as const
+
+/** Grace period for in-flight requests when a port closes. Idle connections and streams are closed immediately. */
+const closeGracePeriodMs = 500
+
+/** Opens the ports of a node, with its TLS settings, limits and HTTP routes. */
+export class Ports {
+  readonly #kernel: Kernel
+  #security: Promise<ServerSecurity | undefined> | undefined
+
+  constructor(kernel: Kernel) {
+    this.#kernel = kernel
+  }
+
+  /**
+   * Listens at the configured address until `stack` is disposed.
+   *
+   * @returns `host:port`, with the bound port, which differs from the configured one if that is 0
+   * @throws ListenAddressInUseError, ListenError, SecurityFilesError, ConfigValueError
+   */
+  async listen(port: HttpPort | 'store', methods: readonly MethodBinding[], stack: DisposalStack): Promise<string> {
+    const { context, modules, token, responseQuota } = this.#kernel
+    const { clock, logger } = context
+    const config = context.config.current
+    const key = listenKeys[port]
+    this.#security ??= openServerSecurity(config, logger)
+    const security = await this.#security
+    const onUnexpectedError = createUnexpectedErrorLogger(logger)
+    const http = port !== 'store' && {
+      http1: createHttpListener({
+        router: () => modules.router(port),
+        httpAuthorizer: new HttpAuthorizer({ token, clock, security }, portAccessPolicy(config, port)),
+        onUnexpectedError,
+      }),
+      http1AllowsUnauthenticated: port === 'status',
+    }
+    const server = await startRpcServer(
+      { clock, methods, security, onUnexpectedError, ...http },
+      {
+        ...parseAddress(config[key])!,
+        unreadResponses: { total: responseQuota, maxConnectionBytes: responseQuota.limitBytes / 4 },
+        maxReceiveBytes: config['server.grpc-receive-size-max'],
+        maxConcurrentStreams: config['server.grpc-concurrent-stream'],
+        // A node has up to three ports, and each gets a quarter of the file descriptor limit. The rest is reserved for
+        // files, because a store that cannot open its Raft log must stop.
+        maxConnectionCount: Math.floor(fileDescriptorLimit() / 4),
+      },
+    ).catch((cause: unknown) => {
+      throw cause instanceof AddressInUseError ? new ListenAddressInUseError(config[key], key, { cause }) : cause
+    })
+    stack.defer(() => server.close(port === 'status' ? 0 : closeGracePeriodMs))
+    warnIfUnprotected(config, key, logger)
+    return `${config[key].slice(0, config[key].lastIndexOf(':'))}:${server.port}`
+  }
+
+  /** The base URL at which clients reach an HTTP port. @param address what `listen` returned */
+  url(port: HttpPort, address: string): string {
+    const config = this.#kernel.context.config.current
+    return `${isTlsEnabled(config) ? 'https' : 'http'}://${reachableAddress(config, port, address)}`
+  }
+}

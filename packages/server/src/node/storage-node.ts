@@ -1,0 +1,219 @@
+import type {
+  Changes,
+  ChangesOptions,
+  RawClient,
+  RunOptions,
+  Snapshot,
+  SnapshotAtOptions,
+  TransactionByMode,
+  TransactionMode,
+} from '@stratakv/client'
+import {
+  ClosedError,
+  checkArgument,
+  checkNoExtraArguments,
+  InvalidArgumentError,
+  is,
+  type PlacementDriver,
+} from '@stratakv/core'
+import type { Storage } from '@stratakv/storage'
+import type { Config } from '../config/keys.ts'
+import type { Module } from '../modules/module.ts'
+import { type Parts, partsCheck } from '../parts/parts.ts'
+import type { EmbeddedClientApi, Store } from '../store/store.ts'
+import { type AssembledNode, assembleNode, type Endpoints } from './assemble-node.ts'
+import { type Kernel, type NodeOptions, nodeOptionChecks, withKernel } from './kernel.ts'
+
+/** Options of a storage node. */
+export interface StorageNodeOptions extends NodeOptions {
+  /** The data directory. Overrides `storage.data-dir`. Not allowed with `storage.engine = "memory"`. */
+  readonly dataDir?: string
+  /**
+   * The TOML file that `config` was read from. Changes made with `POST /config` are saved to it. If omitted, they are
+   * lost at restart.
+   */
+  readonly configFile?: string
+  /** Replaces or wraps parts of the node. All other parts keep their defaults. */
+  readonly parts?: Parts
+}
+
+const optionsCheck = is.options<StorageNodeOptions>({
+  ...nodeOptionChecks,
+  dataDir: is.satisfying('a path', (value) => typeof value === 'string' && value !== '' && !value.includes('\0')),
+  configFile: is.nonEmptyString,
+  parts: partsCheck,
+})
+const optionsObjectCheck = is.satisfying(
+  "an object such as { dataDir: './data' }",
+  (value) => typeof value === 'object',
+)
+
+/**
+ * A complete node in this process: a store and, unless `pd.endpoints` is set, an embedded PD. It opens no ports before
+ * `serve`, except with `embedded-pd.join`, where the PD members must find each other first.
+ *
+ * @example
+ * await using node = await StorageNode.open({ dataDir: './data' })
+ * const { pd } = await node.serve()
+ */
+export class StorageNode implements AsyncDisposable {
+  readonly #kernel: Kernel
+  readonly #node: AssembledNode
+  /** The node's store, with its regions and components. */
+  readonly store: Store
+  /**
+   * Resolves with the cause if the store or its PD member fails, usually because of a disk error. Close the node and
+   * check the disk. After a `DiskHangError`, exit the process instead: the node remains the leader of its regions, and
+   * `close` would hang.
+   */
+  readonly failed: Promise<Error>
+
+  private constructor(kernel: Kernel, node: AssembledNode) {
+    this.#kernel = kernel
+    this.#node = node
+    this.store = node.store
+    this.failed = node.failed
+  }
+
+  /**
+   * Opens the node, creating its data directory if necessary. With `embedded-pd.join`, it also opens the PD port and
+   * waits for a PD leader.
+   *
+   * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, MissingJoinConfigError,
+   * IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
+   * MarkerCorruptionError, EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError,
+   * ClusterApiVersionError, or a typed error of PD, a part or a module. On failure, everything is closed and the
+   * directory is unlocked.
+   */
+  static async open(options: StorageNodeOptions = {}, ...extraArgs: []): Promise<StorageNode> {
+    checkArgument('options', options, optionsObjectCheck)
+    checkArgument('options', options, optionsCheck)
+    checkNoExtraArguments(1, extraArgs)
+    const { dataDir } = options
+    if (dataDir !== undefined && options.config?.['storage.engine'] === 'memory') {
+      const reason = 'cannot be used with the memory engine, which writes nothing to disk'
+      throw new InvalidArgumentError('options.dataDir', reason)
+    }
+    const config = { ...options.config, ...(dataDir !== undefined && { 'storage.data-dir': dataDir }) }
+    return withKernel({ ...options, config }, async (kernel) => new StorageNode(kernel, await assembleNode(kernel)))
+  }
+
+  /** The in-process raw (non-transactional) client. */
+  get raw(): RawClient {
+    return this.store.client.raw
+  }
+
+  /**
+   * Runs `work` in a transaction in this process, commits it, and returns the result of `work`. After a conflict with
+   * another transaction `work` runs again, so it must have no effects outside the transaction. @throws the same errors
+   * as `TikvClient.txn`
+   */
+  txn<T, Mode extends TransactionMode = 'optimistic'>(
+    work: (txn: TransactionByMode[Mode]) => Promise<T> | T,
+    options?: RunOptions<Mode>,
+    ...extraArgs: []
+  ): Promise<T> {
+    return this.store.client.txn(work, options, ...extraArgs)
+  }
+
+  /** Begins a transaction that the caller commits or rolls back. */
+  begin<Mode extends TransactionMode = 'optimistic'>(
+    options?: RunOptions<Mode>,
+    ...extraArgs: []
+  ): Promise<TransactionByMode[Mode]> {
+    return this.store.client.begin(options, ...extraArgs)
+  }
+
+  /** Returns a read-only snapshot at the current or an earlier timestamp. */
+  snapshot(options?: SnapshotAtOptions, ...extraArgs: []): Promise<Snapshot> {
+    return this.store.client.snapshot(options, ...extraArgs)
+  }
+
+  /**
+   * Returns a change feed of the writes and deletes on all stores, in commit order. It starts at `options.from`, or at
+   * the current time by default. Raw keys are included only with API V2.
+   * @throws CompositionError without the `cdc` module, and the same errors as `TikvClient.changes`
+   */
+  changes(options?: ChangesOptions, ...extraArgs: []): Changes {
+    this.module('cdc')
+    return this.store.client.changes(options, ...extraArgs)
+  }
+
+  /**
+   * Returns a client (`raw`, `txn`, `begin`, `snapshot` and `changes`) that is scoped to the keyspace `name`. With API
+   * V2, the node's own methods use the keyspace `DEFAULT`. Repeated calls with the same name return the same object,
+   * which is closed with the node.
+   *
+   * @throws KeyspacesDisabledError with API V1, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD
+   * client
+   */
+  async keyspace(name: string, ...extraArgs: []): Promise<EmbeddedClientApi> {
+    checkNoExtraArguments(1, extraArgs)
+    return this.store.keyspace(name)
+  }
+
+  /**
+   * Returns what a module's `setup` returned.
+   * @param module the module or its name
+   * @throws CompositionError if the node does not have the module
+   */
+  module<Api>(module: Module<Api> | string, ...extraArgs: []): Api {
+    checkNoExtraArguments(1, extraArgs)
+    return this.#kernel.modules.api(module)
+  }
+
+  /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. */
+  get storage(): Storage {
+    return this.store.storage
+  }
+
+  /** The cluster's PD: the embedded one, or a client for `pd.endpoints`. */
+  get placementDriver(): PlacementDriver {
+    return this.store.placementDriver
+  }
+
+  get clusterId(): bigint {
+    return this.store.clusterId
+  }
+
+  /** The current configuration, including the keys of the modules. */
+  get config(): Config & Readonly<Record<string, unknown>> {
+    return this.#kernel.context.config.current
+  }
+
+  /**
+   * Changes keys that can be changed online, given as in the config file, and saves them to `configFile`.
+   * @throws ConfigChangeError, in which case nothing has changed, ConfigNotSavedError, ClosedError
+   */
+  async changeConfig(values: Readonly<Record<string, unknown>>, ...extraArgs: []): Promise<void> {
+    checkNoExtraArguments(1, extraArgs)
+    if (this.#kernel.closing.aborted) throw new ClosedError('storage node')
+    return this.#kernel.context.config.change(values)
+  }
+
+  /**
+   * Opens the configured ports (store, PD, status) and registers their addresses with PD. Repeated calls return the
+   * same addresses.
+   *
+   * @throws ListenAddressInUseError with the config key, ListenError, SecurityFilesError, ConfigValueError,
+   * ClosedError. On failure, the ports are closed again.
+   */
+  async serve(...extraArgs: []): Promise<Endpoints> {
+    checkNoExtraArguments(0, extraArgs)
+    if (this.#kernel.closing.aborted) throw new ClosedError('storage node')
+    return this.#node.serve()
+  }
+
+  /**
+   * Transfers leaders, stops the modules, lets in-flight calls finish, closes the ports and releases the data
+   * directory. Writes that still wait for replication after `server.graceful-shutdown-timeout` fail with an
+   * undetermined outcome. Idempotent.
+   */
+  close(): Promise<void> {
+    return this.#kernel.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}

@@ -1,0 +1,134 @@
+import { type Checksum, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
+import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { storeIdentKey } from '@stratakv/raftstore'
+import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
+import {
+  customEngineDirectory,
+  customLogDirectory,
+  type DataDirectory,
+  engineDirectory,
+  isEmptyOrMissing,
+  raftDbDirectory,
+  raftEngineDirectory,
+  raftLogDirectory,
+} from '../data-directory/data-directory.ts'
+import { CompositionError } from '../node/errors.ts'
+import type { Kernel } from '../node/kernel.ts'
+import { createPart, type DirectoryContext } from './parts.ts'
+
+/** Where a store keeps its data and its Raft log. */
+export interface Engines {
+  readonly engine: KvEngine
+  readonly raftLog: RaftLogEngine
+  readonly checksum: Checksum
+  /** Returns the subdirectories of the data directory without which the node must not start again. */
+  requiredDirectories(pdDirectories: readonly string[]): Promise<string[]>
+}
+
+const minMemtableBytes = MiB(4)
+const maxMemtableBytes = MiB(32)
+
+/** @param directory `undefined` for an in-memory node @throws CompositionError, EngineMismatchError, engine errors */
+export async function openEngines(kernel: Kernel, directory: DataDirectory | undefined): Promise<Engines> {
+  const { parts, context } = kernel
+  const checksum = await createPart(parts, 'checksum', context, () =>
+    createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
+  )
+  const { engine, engineName } = await openEngine(kernel, directory)
+  const { raftLog, name } = await openRaftLog(kernel, directory, checksum)
+  const requiredDirectories = async (pdDirectories: readonly string[]) => {
+    const isUsed = async (part: string) => !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${part}`))
+    // A custom part may keep its files elsewhere.
+    const hasLog = name !== customLogDirectory || (await isUsed(name))
+    return [...((await isUsed(engineName)) ? [engineName] : []), ...pdDirectories, ...(hasLog ? [name] : [])]
+  }
+  return { engine, raftLog, checksum, requiredDirectories }
+}
+
+async function openEngine(kernel: Kernel, directory: DataDirectory | undefined) {
+  const { fileSystem } = kernel.context
+  const config = kernel.context.config.current
+  let engineName: string = customEngineDirectory
+  const context = await directoryContext(kernel, 'engine', directory && `${directory.path}/${engineName}`)
+  const engine = await createPart(kernel.parts, 'engine', context, async () => {
+    engineName = engineDirectory
+    if (directory === undefined) return createMemoryEngine()
+    await directory.claimEngine(config['storage.engine'])
+    // Imported lazily, because an in-memory node starts faster without LevelDB's native module.
+    const { openLevelEngine } = await import('@stratakv/level-engine').catch((cause) => {
+      const reason = 'cannot load the native addon classic-level: install it, and mark it as external in a bundler'
+      throw new CompositionError('part engine', `${reason} (${cause})`, { cause })
+    })
+    const { capacityBytes } = await fileSystem.diskSpace(directory.path)
+    return openLevelEngine({
+      path: directory.enginePath,
+      blockCacheBytes: config['storage.block-cache.capacity'],
+      // During a flush, a memtable's data is on disk twice: in the WAL and in the new SST file. The memtable size is
+      // therefore scaled to the disk capacity.
+      memtableBytes: Math.min(maxMemtableBytes, Math.max(minMemtableBytes, Math.floor(capacityBytes / 64))),
+    })
+  })
+  const invalid = (reason: string) => new CompositionError('part engine', reason)
+  if (directory === undefined) {
+    if (!engine.supports.durable) return { engine, engineName }
+    throw invalid('it is durable, but storage.engine = "memory" keeps the Raft log and snapshots in memory')
+  }
+  if (!engine.supports.durable)
+    throw invalid('it is not durable, but the node has a data directory: set storage.engine = "memory"')
+  if (kernel.parts.engine === undefined) return { engine, engineName }
+  if (engineName === customEngineDirectory) await directory.claimEngine('custom')
+  if (directory.clusterId !== undefined && (await engine.get('default', storeIdentKey)) === undefined)
+    throw invalid(`it is empty, but ${directory.path} holds a store: use the engine that the store was created with`)
+  return { engine, engineName }
+}
+
+async function openRaftLog(kernel: Kernel, directory: DataDirectory | undefined, checksum: Checksum) {
+  const { parts, context } = kernel
+  const config = context.config.current
+  // Without custom codecs, Raft Engine runs its own WebAssembly kernels directly on its buffers.
+  const codecs = {
+    ...(parts.checksum && { checksum }),
+    ...(parts.compressor && { compressor: await createPart(parts, 'compressor', context, createCompressor) }),
+  }
+  const rejectIfLogIn = (...names: string[]) => {
+    const name = names.find((each) => directory?.requiredDirectories.includes(each))
+    if (name === undefined) return
+    const reason = `the store's Raft log is in ${directory!.path}/${name}, which another implementation has written`
+    throw new CompositionError('part raftLog', reason)
+  }
+  let name: string = customLogDirectory
+  const logContext = await directoryContext(kernel, 'raftLog', directory && `${directory.path}/${name}`)
+  const raftLog = await createPart(parts, 'raftLog', Object.assign(logContext, codecs), async () => {
+    if (parts.compressor && (directory === undefined || !config['raft-engine.enable']))
+      throw new CompositionError('part compressor', 'only Raft Engine compresses data, and this node does not use it')
+    name = raftLogDirectory(config)
+    if (directory === undefined) return createMemoryRaftLog()
+    rejectIfLogIn(customLogDirectory)
+    const { fileSystem: fs, clock, telemetry, logger } = context
+    const logs = await import('./open-raft-log.ts')
+    return logs.openRaftLog(
+      { fs, clock, telemetry, logger: withComponent(logger, 'engine'), ...codecs },
+      directory,
+      config,
+    )
+  })
+  if (name === customLogDirectory) rejectIfLogIn(raftEngineDirectory, raftDbDirectory)
+  if (directory !== undefined && !raftLog.supports.durable)
+    throw new CompositionError('part raftLog', 'it is not durable, so a restart would keep the data but lose the log')
+  return { raftLog, name }
+}
+
+async function directoryContext(
+  { parts, context }: Kernel,
+  part: 'engine' | 'raftLog',
+  path: string | undefined,
+): Promise<DirectoryContext> {
+  if (parts[part] !== undefined && path !== undefined) await context.fileSystem.createDirectory(path)
+  return {
+    ...context,
+    get directory() {
+      if (path !== undefined) return path
+      throw new CompositionError(`part ${part}`, 'it needs a directory, but storage.engine = "memory" has none')
+    },
+  }
+}

@@ -1,0 +1,100 @@
+import { type FileSystem, type Logger, StrataError } from '@stratakv/core'
+import { createNodeFileSystem } from '@stratakv/file-io'
+import type { IoBackend } from '../config/keys.ts'
+
+/** The local file system, accessed through the backend that `storage.io-backend` selects. */
+export interface NodeFileSystem {
+  readonly fs: FileSystem
+  /**
+   * Logs the backend in use. Call it only after the node has started serving, so that the log of a failed startup
+   * contains only the cause of the failure.
+   */
+  logBackend(): void
+  /** Waits for in-flight calls. Later calls fail. */
+  close(): Promise<void>
+}
+
+/** `storage.io-backend` selects a backend that is not available. The process does not start. */
+export class IoBackendUnavailableError extends StrataError {
+  readonly code = 'SERVER_IO_BACKEND_UNAVAILABLE'
+  readonly backend: string
+  readonly reason: string
+  constructor(backend: string, reason: string, options?: ErrorOptions) {
+    super(
+      `storage.io-backend is ${JSON.stringify(backend)}, which is not available: ${reason}. ` +
+        'Build it from the repository with npm run build:native, or use "auto" or "node"',
+      options,
+    )
+    this.backend = backend
+    this.reason = reason
+  }
+}
+
+type NativeBackend = Exclude<IoBackend, 'auto' | 'node'>
+
+/**
+ * Loads the optional package `@stratakv/file-io-native`. Resolves to its file system, or to the reason that it is
+ * unavailable.
+ */
+export type NativeBackendLoader = (
+  backend: NativeBackend,
+) => Promise<LoadedNativeBackend | { readonly unavailableReason: string }>
+
+export interface LoadedNativeBackend {
+  readonly fs: FileSystem & { close(): Promise<void> }
+  /** The backend that is actually in use. */
+  readonly backend: string
+  /** Why a different backend than the requested one is in use, if so. */
+  readonly fallbackReason: string | undefined
+}
+
+/**
+ * Opens the file system. `auto` uses the native backend where it is available, otherwise `node:fs`.
+ *
+ * @throws IoBackendUnavailableError when the named backend is not available; never for `auto` and `node`
+ */
+export async function openNodeFileSystem(
+  backend: IoBackend,
+  deps: { readonly logger: Logger; readonly loadNativeBackend?: NativeBackendLoader },
+): Promise<NodeFileSystem> {
+  const { logger, loadNativeBackend = loadInstalledBackend } = deps
+  if (backend === 'node') return openDefaultBackend(logger, 'configured explicitly')
+  const loadResult = await loadNativeBackend(backend === 'auto' ? 'native' : backend)
+  if ('unavailableReason' in loadResult) {
+    if (backend !== 'auto') throw new IoBackendUnavailableError(backend, loadResult.unavailableReason)
+    return openDefaultBackend(logger, loadResult.unavailableReason)
+  }
+  const { fs, fallbackReason } = loadResult
+  const logBackend = (): void => {
+    if (fallbackReason === undefined) logger.info('file I/O backend', { backend: loadResult.backend })
+    else logger.warn('file I/O backend', { backend: loadResult.backend, reason: fallbackReason })
+  }
+  return { fs, logBackend, close: () => fs.close() }
+}
+
+function openDefaultBackend(logger: Logger, reason: string): NodeFileSystem {
+  return {
+    fs: createNodeFileSystem(),
+    logBackend: () => logger.info('file I/O backend', { backend: 'node', reason }),
+    close: async () => {},
+  }
+}
+
+/** Uses a dynamic import, because the package is an optional dependency. */
+const loadInstalledBackend: NativeBackendLoader = async (backend) => {
+  let native: typeof import('@stratakv/file-io-native')
+  try {
+    native = await import('@stratakv/file-io-native')
+  } catch (error) {
+    // In a CommonJS bundle, the code has no `ERR_` prefix.
+    if (!(error instanceof Error && 'code' in error && /MODULE_NOT_FOUND$/.test(`${error.code}`))) throw error
+    return { unavailableReason: '@stratakv/file-io-native is not installed' }
+  }
+  try {
+    const fs = native.openNativeFileSystem({ backend })
+    return { fs, backend: fs.backend, fallbackReason: fs.fallback }
+  } catch (error) {
+    if (error instanceof native.NativeUnavailableError) return { unavailableReason: error.reason }
+    throw error
+  }
+}

@@ -1,0 +1,120 @@
+import type { Clock, FileSystem, Logger, RaftLogEngine, Telemetry } from '@stratakv/core'
+import { copyRaftLogs, openRaftEngine, type RaftEngineDeps } from '@stratakv/raft-engine'
+import { openKvRaftLog } from '@stratakv/raft-engine/kv-engine'
+import type { Config } from '../config/keys.ts'
+import { raftEngineOptions } from '../config/raft-options.ts'
+import {
+  type DataDirectory,
+  type RaftLogDirectory,
+  raftDbDirectory,
+  raftEngineDirectory,
+  raftLogDirectory,
+} from '../data-directory/data-directory.ts'
+
+export interface RaftLogDeps extends Pick<RaftEngineDeps, 'checksum' | 'compressor'> {
+  readonly fs: FileSystem
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly logger: Logger
+}
+
+/** Block cache of a Raft log in LevelDB. It is small because the log is written often and rarely read. */
+const levelCacheBytes = 8 * 1024 * 1024
+
+/**
+ * Opens the Raft log selected by `raft-engine.enable`. If the data directory holds the log of the other engine, its
+ * entries are migrated first. The old log is removed only after the copy is durable and recorded in the data
+ * directory's marker file, so a crash always leaves one complete log.
+ *
+ * @throws errors from opening or copying the logs
+ */
+export async function openRaftLog(deps: RaftLogDeps, directory: DataDirectory, config: Config): Promise<RaftLogEngine> {
+  const configured = raftLogDirectory(config)
+  const other = configured === raftEngineDirectory ? raftDbDirectory : raftEngineDirectory
+  if (directory.requiredDirectories.includes(other)) await migrateLog(deps, directory, config, other, configured)
+  else if (directory.requiredDirectories.includes(configured)) await removeUnusedLog(deps, directory, other)
+  return openLogOfKind(deps, directory, config, configured)
+}
+
+async function migrateLog(
+  deps: RaftLogDeps,
+  directory: DataDirectory,
+  config: Config,
+  from: RaftLogDirectory,
+  to: RaftLogDirectory,
+): Promise<void> {
+  deps.logger.info('raft-engine.enable has changed; migrating the Raft log', { from, to })
+  const source = await openLogOfKind(deps, directory, config, from)
+  try {
+    const target = await openLogOfKind(deps, directory, config, to)
+    try {
+      await copyRaftLogs(source, target)
+    } finally {
+      await target.close()
+    }
+  } finally {
+    await source.close()
+  }
+  await directory.setRequiredDirectories(directory.requiredDirectories.map((part) => (part === from ? to : part)))
+  await removeUnusedLog(deps, directory, from)
+}
+
+function pathOf(directory: DataDirectory, kind: RaftLogDirectory): string {
+  return kind === raftEngineDirectory ? directory.raftEnginePath : directory.raftDbPath
+}
+
+function openLogOfKind(
+  deps: RaftLogDeps,
+  directory: DataDirectory,
+  config: Config,
+  kind: RaftLogDirectory,
+): Promise<RaftLogEngine> {
+  return openRaftLogAt(deps, pathOf(directory, kind), config, kind)
+}
+
+/** @param kind the kind of Raft log at `path` */
+export async function openRaftLogAt(
+  { fs, clock, telemetry, checksum, compressor }: Omit<RaftLogDeps, 'logger'>,
+  path: string,
+  config: Config,
+  kind: RaftLogDirectory,
+): Promise<RaftLogEngine> {
+  if (kind === raftEngineDirectory) {
+    await fs.createDirectory(path)
+    const { capacityBytes } = await fs.diskSpace(path)
+    const codecs = { ...(checksum && { checksum }), ...(compressor && { compressor }) }
+    return openRaftEngine(
+      { fileSystem: fs, clock, telemetry, ...codecs },
+      raftEngineOptions(config, path, capacityBytes),
+    )
+  }
+  // Imported lazily, so that a node with a custom engine does not load LevelDB's native module.
+  const { openLevelEngine } = await import('@stratakv/level-engine')
+  const engine = await openLevelEngine({ path, blockCacheBytes: levelCacheBytes })
+  try {
+    return await openKvRaftLog({ engine }, { name: path })
+  } catch (error) {
+    await engine.close()
+    throw error
+  }
+}
+
+/**
+ * Removes the Raft log that is no longer used after a change of `raft-engine.enable`. A log outside the data directory
+ * is not deleted; a warning is logged instead.
+ */
+async function removeUnusedLog(
+  { fs, logger }: RaftLogDeps,
+  directory: DataDirectory,
+  kind: RaftLogDirectory,
+): Promise<void> {
+  const path = pathOf(directory, kind)
+  if ((await fs.stat(path)) === undefined) return
+  if (path !== `${directory.path}/${kind}`) {
+    logger.warn('found an unused Raft log directory, which can be deleted', { path })
+    return
+  }
+  for (const { name } of await fs.list(path)) await fs.remove(`${path}/${name}`)
+  await fs.removeDirectory(path)
+  await fs.syncDirectory(directory.path)
+}

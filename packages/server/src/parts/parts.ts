@@ -1,0 +1,182 @@
+import {
+  type ApiVersion,
+  type Check,
+  type Checksum,
+  type Clock,
+  type ClusterId,
+  type ClusterRecords,
+  type Compressor,
+  checkArgument,
+  type DiskSpace,
+  type FileSystem,
+  is,
+  type KvEngine,
+  type LockWaits,
+  type LoopDelayMonitor,
+  type MaybePromise,
+  type MemoryLockTable,
+  type MethodBinding,
+  type PlacementDriver,
+  type RaftLogEngine,
+  type Random,
+  type Rpc,
+  type StoreId,
+  type Transport,
+  type WriteAdmission,
+} from '@stratakv/core'
+import type { PrometheusTelemetry } from '@stratakv/telemetry'
+import type { NodeContext } from '../modules/module.ts'
+import { runComponent } from '../node/errors.ts'
+
+/**
+ * Creates a part. To replace the default, return another implementation. To wrap it, call `createDefault`, which
+ * returns the same instance on every call. The node releases the default even if the factory throws.
+ */
+export type PartFactory<Part, Context = NodeContext> = (
+  context: Context & { createDefault(): Promise<Part> },
+) => MaybePromise<Part>
+
+/** The context of a part that keeps files. */
+export interface DirectoryContext extends NodeContext {
+  /**
+   * An existing directory inside the data directory, reserved for this part. Reading the property throws
+   * CompositionError with `storage.engine = "memory"`.
+   */
+  readonly directory: string
+}
+
+/** The context of the parts that are created first, and from which the others are built. */
+export type BaseContext = Pick<NodeContext, 'config' | 'logger' | 'defer'>
+
+/** How a store uses the event loop. */
+export interface EventLoop {
+  /** Runs the store's next poll round asynchronously. The longer it waits, the more requests share one round. */
+  schedule(poll: () => void): void
+  /** Creates the monitor of the event loop delay that store heartbeats report. If omitted, it is not measured. */
+  monitorDelay?(): LoopDelayMonitor
+}
+
+/**
+ * Factories for the replaceable parts of a node. An omitted part has its default. The node closes the engine, the Raft
+ * log and the transport. The factory of any other part registers its cleanup with `context.defer`.
+ */
+export interface Parts {
+  /**
+   * Holds the data. Default: the engine that `storage.engine` names. It must be durable, unless that key is `memory`,
+   * in which case it must not be.
+   */
+  readonly engine?: PartFactory<KvEngine, DirectoryContext>
+  /** Holds the Raft logs, and must be durable if the engine is. Default: Raft Engine. */
+  readonly raftLog?: PartFactory<RaftLogEngine, DirectoryContext & { checksum?: Checksum; compressor?: Compressor }>
+  /**
+   * File I/O for the Raft log, snapshots, PD and modules. Default: the backend that `storage.io-backend` names. The
+   * default engine does its own I/O, and must see the same paths.
+   */
+  readonly fileSystem?: PartFactory<FileSystem, Omit<NodeContext, 'fileSystem'>>
+  /** Checksums of snapshots, the Raft log and RawChecksum. Default: WebAssembly, or native code where it is faster. */
+  readonly checksum?: PartFactory<Checksum>
+  /** LZ4 compression of the Raft log. Default: WebAssembly. */
+  readonly compressor?: PartFactory<Compressor>
+  /** Admits or delays writes. Default: throttling on the engine's `flowSignals`, or no limit if it has none. */
+  readonly flowControl?: PartFactory<WriteAdmission>
+  /** Holds in-memory pessimistic locks. Default: the table of `@stratakv/pessimistic-lock`. */
+  readonly lockTable?: PartFactory<MemoryLockTable>
+  /** Default: transactions wait for each other's locks. With `noLockWaits()`, a request for a locked key fails. */
+  readonly lockWaits?: PartFactory<LockWaits>
+  /** The format of keys and values. Default: the one that `storage.api-version` and `storage.enable-ttl` select. */
+  readonly apiVersion?: PartFactory<ApiVersion>
+  /**
+   * Carries Raft messages and snapshots between stores. Default: gRPC. If the transport has `methods`, the store's port
+   * serves them.
+   */
+  readonly transport?: PartFactory<
+    Transport & { readonly methods?: readonly MethodBinding[] },
+    NodeContext & { clusterId: ClusterId; storeId: StoreId; placementDriver: PlacementDriver; rpc: Rpc }
+  >
+  /**
+   * The store's access to PD. Default: the embedded PD, or a client for `pd.endpoints`. A node that does not create the
+   * default runs no PD and opens no PD port. `records` is needed for migrations and the cluster token.
+   */
+  readonly placementDriver?: PartFactory<PlacementDriver & { readonly records?: ClusterRecords }>
+  /** The client for calls to PD and to other stores. Default: gRPC, with TLS as `security.*` says. */
+  readonly rpc?: PartFactory<Rpc>
+  /**
+   * Serves the store's gRPC methods when `serve` is called, and returns the `host:port` at which `rpc` reaches them.
+   * Default: a socket at `server.addr`.
+   */
+  readonly listener?: PartFactory<{ readonly address: string }, NodeContext & { methods: readonly MethodBinding[] }>
+  /** Measures the engine's disk. Default: the data directory's disk, or the memory engine's budget. */
+  readonly diskSpace?: PartFactory<() => Promise<DiskSpace>>
+  /** Default: `setImmediate`, so that all requests of one event loop iteration share one log write. */
+  readonly eventLoop?: PartFactory<EventLoop>
+  /** Default: the system clock. */
+  readonly clock?: PartFactory<Clock, BaseContext>
+  /** Default: the system RNG. Tokens always come from the system RNG. */
+  readonly random?: PartFactory<Random, BaseContext>
+  /** Receives metrics. Default: they are kept for the status server's `/metrics`. */
+  readonly telemetry?: PartFactory<PrometheusTelemetry, BaseContext & { clock: Clock }>
+}
+
+/** Run-time checks of what each factory returns. */
+const partChecks: { readonly [Name in keyof Parts]-?: Check } = {
+  engine: is.kvEngine,
+  raftLog: is.raftLogEngine,
+  fileSystem: is.fileSystem,
+  checksum: is.implementing('Checksum', 'crc32', 'crc32c', 'crc64'),
+  compressor: is.implementing('Compressor', 'compress', 'decompress'),
+  flowControl: is.implementing('WriteAdmission', 'admit', 'charge', 'refund'),
+  lockTable: is.implementing('MemoryLockTable', 'forRegion', 'removeRange', 'locks'),
+  lockWaits: is.implementing('LockWaits', 'wait', 'release'),
+  apiVersion: is.implementing('ApiVersion', 'checkKeys', 'encodeRawKey'),
+  transport: is.implementing('Transport', 'send', 'close'),
+  placementDriver: is.placementDriver,
+  rpc: is.rpc,
+  listener: is.having({ address: is.nonEmptyString }),
+  diskSpace: is.function,
+  eventLoop: is.implementing('EventLoop', 'schedule'),
+  clock: is.clock,
+  random: is.random,
+  telemetry: is.implementing('PrometheusTelemetry', 'counter', 'gauge', 'histogram', 'exposition'),
+}
+
+export const partsCheck = is.options<Record<string, unknown>>(
+  Object.fromEntries(Object.keys(partChecks).map((name) => [name, is.function])),
+)
+
+const closedByNode: ReadonlySet<keyof Parts> = new Set(['engine', 'raftLog', 'transport'])
+
+type PartOf<Name extends keyof Parts> = Awaited<ReturnType<NonNullable<Parts[Name]>>>
+type ContextOf<Name extends keyof Parts> = Omit<Parameters<NonNullable<Parts[Name]>>[0], 'createDefault'>
+
+/** Creates one part with the user's factory, or else with `createDefault`. @throws InvalidArgumentError, CompositionError */
+export async function createPart<Name extends keyof Parts>(
+  parts: Parts,
+  name: Name,
+  context: ContextOf<Name> & Pick<NodeContext, 'defer'>,
+  createDefault: () => MaybePromise<PartOf<Name>>,
+): Promise<PartOf<Name>> {
+  const owned = new Set<unknown>()
+  const own = (part: PartOf<Name>) => {
+    const closable = part as { close?(): unknown } | undefined
+    if (closedByNode.has(name) && !owned.has(part)) context.defer(() => closable?.close?.())
+    owned.add(part)
+    return part
+  }
+  let defaultPart: Promise<PartOf<Name>> | undefined
+  const once = () => {
+    defaultPart ??= Promise.resolve().then(createDefault).then(own) as Promise<PartOf<Name>>
+    return defaultPart as Promise<PartOf<Name>>
+  }
+  const factory = parts[name] as ((context: unknown) => MaybePromise<PartOf<Name>>) | undefined
+  if (factory === undefined) return once()
+  // The context is not spread, because that would evaluate its `directory` getter.
+  const withDefault = Object.defineProperties({ createDefault: once }, Object.getOwnPropertyDescriptors(context))
+  try {
+    const part = own(await runComponent(`part ${name}`, () => factory(withDefault)))
+    checkArgument(`parts.${name}()`, part, partChecks[name])
+    return part
+  } finally {
+    // A default that the factory did not await must still be registered before the node is disposed.
+    await defaultPart?.catch(() => {})
+  }
+}

@@ -1,0 +1,199 @@
+import {
+  type ClusterId,
+  type ClusterRecords,
+  type HttpHandler,
+  type Logger,
+  type MethodBinding,
+  MiB,
+  type PlacementDriver,
+  type RaftLogEngine,
+  RpcStatusError,
+  rpcStatus,
+  StrataError,
+  withComponent,
+} from '@stratakv/core'
+import { awaitPlacementDriver, healthService, PdConnection } from '@stratakv/grpc'
+import { createMemoryRaftLog } from '@stratakv/memory'
+import {
+  type EmbeddedPlacementDriver,
+  GroupDirectoryError,
+  logPdConfig,
+  openPlacementDriver,
+  PdMemberLogger,
+  PlacementDriverMember,
+  ReplicationReporter,
+} from '@stratakv/pd-server'
+import { memberHttp, memberServices, pdHttp, pdServices } from '@stratakv/pd-server/service'
+import { pdConfigOverrides } from '../config/raft-options.ts'
+import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
+import { withPdLogLevelHandler } from '../http/log-level-http.ts'
+import type { DisposalStack } from '../node/disposal-stack.ts'
+import type { Kernel } from '../node/kernel.ts'
+import type { Ports } from '../node/ports.ts'
+import { createLeaderForwarder } from './leader-forwarding.ts'
+
+/** The PD that a node uses: embedded with one member, embedded with several, or external. */
+export interface NodePd {
+  /** Set if the embedded PD has a single member. */
+  readonly embedded?: EmbeddedPlacementDriver
+  /** Set if the embedded PD has several members. */
+  readonly member?: PlacementDriverMember
+  /** Waits until PD responds. @throws RpcStatusError CANCELLED if startup is aborted, JoinListError */
+  connect(): Promise<PlacementDriver & { readonly records: ClusterRecords }>
+  /** Runs a phase of startup after `connect`. Until startup is aborted, PD calls are retried until PD responds. */
+  withStartupRetries<T>(phase: () => Promise<T>): Promise<T>
+  /** Opens the PD port if it is not open yet, and returns its address. Missing if PD is external. */
+  serve?(stack: DisposalStack): Promise<string>
+}
+
+/** The directory belongs to a multi-member PD, but `embedded-pd.join` is not set. */
+export class MissingJoinConfigError extends StrataError {
+  readonly code = 'SERVER_JOIN_MISSING'
+  readonly directory: string
+  constructor(directory: string, options?: ErrorOptions) {
+    super(
+      `${directory} belongs to a member of a multi-member PD: start this node with the same --join (embedded-pd.join) as before`,
+      options,
+    )
+    this.directory = directory
+  }
+}
+
+/** Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set. */
+export function openEmbeddedPd(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
+  const hasMembers = kernel.context.config.current['embedded-pd.join'].length > 0
+  return hasMembers ? openMember(kernel, ports, directory) : openSingleMember(kernel, ports, directory)
+}
+
+/** A PD that is reached over the network. @param expectedId resolves to the cluster id, if it is known */
+export function remotePd(
+  kernel: Kernel,
+  endpoints: readonly string[],
+  expectedId: (signal: AbortSignal) => Promise<ClusterId | undefined>,
+): NodePd {
+  const deps = { ...kernel.context, rpc: kernel.rpc }
+  const signal = kernel.startupSignal
+  let connection: PdConnection | undefined
+  kernel.stack.defer(() => connection?.client.close())
+  return {
+    async connect() {
+      const clusterId = await awaitPlacementDriver(deps, endpoints, signal, await expectedId(signal))
+      connection = new PdConnection(deps, { endpoints, clusterId })
+      kernel.pd.records = connection.client.records
+      return connection.client
+    },
+    withStartupRetries: (phase) => connection!.withStartupRetries(phase, () => signal.aborted),
+  }
+}
+
+async function openSingleMember(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
+  const { deps, options, logger } = pdArguments(kernel, directory)
+  const embedded = await openPlacementDriver(deps, options).catch((error) => {
+    throw error instanceof GroupDirectoryError ? new MissingJoinConfigError(directory, { cause: error }) : error
+  })
+  kernel.stack.use(embedded)
+  logPdConfig(embedded, logger)
+  kernel.stack.use(new ReplicationReporter({ placementDriver: embedded, clock: deps.clock, logger }))
+  kernel.pd.records = embedded.records
+  kernel.pd.leader = () => embedded
+  addHttpApi(kernel, pdHttp(embedded))
+  return {
+    embedded,
+    connect: async () => embedded,
+    withStartupRetries: (phase) => phase(),
+    async serve(stack) {
+      const address = await listen(kernel, ports, pdServices(embedded, deps), stack)
+      embedded.setClientUrls([clientUrl(kernel, address)])
+      return address
+    },
+  }
+}
+
+/** Opens the member's port at once, because the other members can discover this one only through it. */
+async function openMember(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
+  const { stack, rpc } = kernel
+  const { deps, options, logger } = pdArguments(kernel, directory)
+  const config = kernel.context.config.current
+  const join = config['embedded-pd.join']
+  const logEngine = stack.use(await openMemberLog(kernel, `${directory}/raft`))
+  const member = stack.use(await PlacementDriverMember.open({ ...deps, rpc, logEngine }, { ...options, join }))
+  stack.use(new PdMemberLogger({ member, clock: deps.clock, logger }))
+  // The port authenticates requests before this member has joined, so it reads the token through a client of its own.
+  const connection = new PdConnection({ ...kernel.context, rpc }, { endpoints: join, clusterId: member.clusterId })
+  kernel.pd.records = stack.use(connection.client).records
+  kernel.pd.leader = () => member.current
+  const forward = createLeaderForwarder({ name: member.self.name, ...clientTlsOptions(config) })
+  addHttpApi(kernel, memberHttp(member, { rpc, forward }))
+  const address = await listen(kernel, ports, memberServices(member, { ...deps, rpc }), stack)
+  // The store always reaches the PD leader through the PD client, even if the leader is in this process.
+  return { ...remotePd(kernel, join, (signal) => waitUntilJoined(member, signal)), member, serve: async () => address }
+}
+
+function pdArguments(kernel: Kernel, directory: string) {
+  const { fileSystem: fs, clock, random, telemetry, logger } = kernel.context
+  const config = kernel.context.config.current
+  const options = {
+    directory,
+    clientUrls: [clientUrl(kernel, config['embedded-pd.addr'])],
+    placement: pdConfigOverrides(config),
+    keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
+    schedulers: kernel.options.schedulers ?? [],
+  }
+  return { deps: { fs, clock, random, telemetry }, options, logger: withComponent(logger, 'pd') }
+}
+
+function clientUrl({ context: { config } }: Kernel, address: string): string {
+  return `${isTlsEnabled(config.current) ? 'https' : 'http'}://${config.current['embedded-pd.advertise-addr'] || address}`
+}
+
+function addHttpApi({ modules, context, pd }: Kernel, api: HttpHandler): void {
+  const handle = modules.intercept('pdHttp', withPdLogLevelHandler(context.logger, api))
+  pd.http = handle
+  modules.addRoute('the embedded PD', { method: 'ALL', path: '/pd/*', port: 'pd', access: 'pd-clients', handle })
+}
+
+function listen(kernel: Kernel, ports: Ports, methods: readonly MethodBinding[], stack: DisposalStack) {
+  const intercepted = [...methods, ...healthService()].map((method) => kernel.modules.intercept('pdMethod', method))
+  return ports.listen('pd', intercepted, stack)
+}
+
+async function openMemberLog({ context }: Kernel, directory: string): Promise<RaftLogEngine> {
+  const { fileSystem, clock, telemetry } = context
+  if (context.config.current['storage.engine'] === 'memory') return createMemoryRaftLog()
+  const { openRaftEngine } = await import('@stratakv/raft-engine')
+  await fileSystem.createDirectory(directory)
+  // The files are small, because PD's log grows by only a few entries per minute.
+  return openRaftEngine({ fileSystem, clock, telemetry }, { directory, targetFileSize: MiB(1), purgeThreshold: MiB(4) })
+}
+
+async function waitUntilJoined(member: PlacementDriverMember, signal: AbortSignal): Promise<ClusterId> {
+  let check = () => {}
+  const joined = new Promise<ClusterId>((resolve, reject) => {
+    check = () => {
+      if (member.members.length > 0) resolve(member.clusterId!)
+      else if (signal.aborted) reject(new RpcStatusError(rpcStatus.cancelled, 'aborted while joining the PD cluster'))
+    }
+    void member.failed.then(reject)
+  })
+  const unsubscribe = member.subscribe(check)
+  signal.addEventListener('abort', check)
+  check()
+  try {
+    return await joined
+  } finally {
+    unsubscribe()
+    signal.removeEventListener('abort', check)
+  }
+}
+
+/** Transfers PD leadership if `member` is the leader, so that the others need not hold an election when it closes. */
+export async function transferPdLeadership(member: PlacementDriverMember | undefined, logger: Logger): Promise<void> {
+  if (member?.current === undefined) return
+  try {
+    await member.resign()
+  } catch (error) {
+    if (!(error instanceof StrataError)) throw error
+    const fields = { component: 'pd', error: error.message }
+    logger.warn('failed to transfer PD leadership; the other members will hold an election', fields)
+  }
+}

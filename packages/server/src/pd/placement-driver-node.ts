@@ -1,0 +1,118 @@
+import { ClosedError, type ClusterId, checkArgument, checkNoExtraArguments, is } from '@stratakv/core'
+import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
+import type { Config } from '../config/keys.ts'
+import type { Module } from '../modules/module.ts'
+import { DisposalStack } from '../node/disposal-stack.ts'
+import { type Kernel, type NodeOptions, nodeOptionChecks, setUpModules, withKernel } from '../node/kernel.ts'
+import { Ports } from '../node/ports.ts'
+import { type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
+
+/** Options of a standalone PD. Config keys and modules that concern only stores have no effect. */
+export interface PlacementDriverNodeOptions extends NodeOptions {
+  /** Directory for PD's metadata, created if missing. Required unless `storage.engine` is `memory`. */
+  readonly directory?: string
+}
+
+const optionsCheck = is.options<PlacementDriverNodeOptions>({ ...nodeOptionChecks, directory: is.string })
+
+/**
+ * A standalone PD, without a store. Stores connect to it through `pd.endpoints`. With `embedded-pd.join`, it is one of
+ * several members, and PD is available while a majority of them is up. Otherwise it is the only member, and
+ * transactions wait while it is down.
+ */
+export class PlacementDriverNode implements AsyncDisposable {
+  readonly #kernel: Kernel
+  readonly #ports: Ports
+  readonly #portStack: DisposalStack
+  readonly #pd: NodePd
+  #served: Promise<{ readonly address: string; readonly clusterId: ClusterId }> | undefined
+
+  private constructor(kernel: Kernel, ports: Ports, pd: NodePd) {
+    this.#kernel = kernel
+    this.#ports = ports
+    this.#pd = pd
+    this.#portStack = new DisposalStack(kernel.context.logger)
+    kernel.stack.defer(() => this.#portStack.dispose())
+    kernel.drainStack.defer(() => this.#served?.catch(() => {}))
+    kernel.drainStack.defer(() => transferPdLeadership(pd.member, kernel.context.logger))
+  }
+
+  /**
+   * Opens PD's metadata. One of several members also opens its port, but does not wait for the others.
+   *
+   * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, ListenAddressInUseError,
+   * FileLockedError, MetadataCorruptionError, FileIoError. On failure, everything is closed.
+   */
+  static async open(options: PlacementDriverNodeOptions, ...extraArgs: []): Promise<PlacementDriverNode> {
+    checkArgument('options', options, is.record)
+    checkArgument('options', options, optionsCheck)
+    checkNoExtraArguments(1, extraArgs)
+    return withKernel(options, async (kernel) => {
+      const { config, fileSystem } = kernel.context
+      const isMemory = config.current['storage.engine'] === 'memory'
+      if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
+      const dataDir = isMemory ? undefined : options.directory
+      await fileSystem.createDirectory(dataDir ?? '/pd')
+      await setUpModules(kernel, { dataDir, hasStore: false })
+      const ports = new Ports(kernel)
+      return new PlacementDriverNode(kernel, ports, await openEmbeddedPd(kernel, ports, dataDir ?? '/pd'))
+    })
+  }
+
+  /** The PD instance. `undefined` while another member is the leader, or there is none. */
+  get placementDriver(): EmbeddedPlacementDriver | undefined {
+    return this.#kernel.pd.leader?.()
+  }
+
+  get config(): Config {
+    return this.#kernel.context.config.current
+  }
+
+  /** Resolves with the cause when one of several members stops: its disk has failed, or it was removed. */
+  get failed(): Promise<Error> {
+    return this.#pd.member?.failed ?? new Promise(() => {})
+  }
+
+  /** Returns what a module's `setup` returned. @throws CompositionError if the node does not have the module */
+  module<Api>(module: Module<Api> | string, ...extraArgs: []): Api {
+    checkNoExtraArguments(1, extraArgs)
+    return this.#kernel.modules.api(module)
+  }
+
+  /**
+   * Listens at `embedded-pd.addr` and waits for a PD leader. Repeated calls return the same result.
+   *
+   * @returns the address as `host:port`, with the bound port, and the id of the cluster
+   * @throws ListenAddressInUseError, ListenError, SecurityFilesError, JoinListError, ClosedError, or RpcStatusError
+   * CANCELLED if `options.signal` aborts the wait
+   */
+  async serve(...extraArgs: []): Promise<{ readonly address: string; readonly clusterId: ClusterId }> {
+    checkNoExtraArguments(0, extraArgs)
+    if (this.#kernel.closing.aborted) throw new ClosedError('PD')
+    this.#served ??= this.#serve().catch(async (error) => {
+      await this.#portStack.disposeAndLog()
+      throw error
+    })
+    return this.#served
+  }
+
+  async #serve() {
+    const { modules, logBackend } = this.#kernel
+    const address = await this.#pd.serve!(this.#portStack)
+    const client = await this.#pd.connect()
+    return this.#pd.withStartupRetries(async () => {
+      await modules.run('onServe', { pd: this.#ports.url('pd', address) })
+      logBackend()
+      return { address, clusterId: await client.clusterId() }
+    })
+  }
+
+  /** Transfers leadership, terminates in-flight RPCs and releases the directory. Idempotent. */
+  close(): Promise<void> {
+    return this.#kernel.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+}

@@ -1,0 +1,142 @@
+import { type ClientKeyspace, type ClientOptions, createClient, findKeyspace, type TikvClient } from '@stratakv/client'
+import {
+  type ApiVersionName,
+  type Clock,
+  checkArgument,
+  InProcessServers,
+  inProcessRpc,
+  is,
+  type MethodBinding,
+  type PlacementDriver,
+  type Random,
+  type Rpc,
+  StrataError,
+  type Telemetry,
+} from '@stratakv/core'
+import { CompositionError } from '../node/errors.ts'
+import type { KeyFormat } from './store.ts'
+
+export interface EmbeddedClientDeps {
+  readonly clock: Clock
+  readonly random: Random
+  readonly telemetry: Telemetry
+  readonly placementDriver: PlacementDriver
+  readonly keyFormat: KeyFormat
+  /** Creates the store's gRPC methods for in-process calls. */
+  readonly methods: () => readonly MethodBinding[]
+  /** The RPC client for other stores. */
+  readonly remoteRpc: Rpc
+  /** This store's address as registered in PD. */
+  readonly ownAddress: () => string
+}
+
+/** The address of this store for the in-process transport. No socket listens there. */
+const inProcessAddress = 'in-this-process:0'
+
+/** The keyspace that `node.raw`, `node.txn` and `node.snapshot` use with API V2. It exists in every cluster. */
+const defaultKeyspace: ClientKeyspace = { id: 0, name: 'DEFAULT' }
+
+/**
+ * The clients behind a node's `raw`, `txn`, `snapshot`, `changes` and `keyspace`. They call the local store in-process,
+ * without a socket. Each is created lazily, so a node that only serves remote clients pays nothing for them.
+ */
+export class EmbeddedClient {
+  readonly #deps: EmbeddedClientDeps
+  /** Clients by keyspace id. The API V1 client is stored under `undefined`. */
+  readonly #clients = new Map<number | undefined, TikvClient>()
+  readonly #localRpcs: Rpc[] = []
+  #isEnabled = false
+  #closing: Promise<void> | undefined
+
+  constructor(deps: EmbeddedClientDeps) {
+    this.#deps = deps
+  }
+
+  /** Allows `get` and `keyspace`. Call it once the modules have added their services. */
+  enable(): void {
+    this.#isEnabled = true
+  }
+
+  /** Returns the client for the node's current API version. With API V2, it uses the `DEFAULT` keyspace. */
+  get(): TikvClient {
+    return this.#getClient(this.#deps.keyFormat.clients === 'V2' ? defaultKeyspace : undefined)
+  }
+
+  /** @throws KeyspacesDisabledError, KeyspaceNotFoundError, KeyspaceNotEnabledError, or an error of the PD client */
+  async keyspace(name: string): Promise<TikvClient> {
+    checkArgument('name', name, is.nonEmptyString)
+    const apiVersion = this.#deps.keyFormat.clients
+    if (apiVersion !== 'V2') throw new KeyspacesDisabledError(apiVersion)
+    return this.#getClient(await findKeyspace(this.#deps.placementDriver, name))
+  }
+
+  /** Creates a client that the caller closes. */
+  create(options: ClientOptions = {}): TikvClient {
+    checkArgument('options', options, is.record)
+    const { placementDriver, clock, random, telemetry } = this.#deps
+    const deps = { rpc: this.#createRpc(), placementDriver, clock, random, telemetry }
+    return createClient(deps, { requestSource: 'embedded', ...options })
+  }
+
+  /** Aborts in-flight calls, and waits for commits whose second phase has begun. Idempotent. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    await Promise.all([...this.#clients.values()].map((client) => client.close()))
+    await Promise.all(this.#localRpcs.map((rpc) => rpc.close()))
+  }
+
+  #getClient(keyspace: ClientKeyspace | undefined): TikvClient {
+    if (!this.#isEnabled)
+      throw new CompositionError('store.client', 'it cannot be used in a beforeStart hook: use it in onStart')
+    let client = this.#clients.get(keyspace?.id)
+    if (client === undefined) {
+      client = this.create({ keyspace })
+      this.#clients.set(keyspace?.id, client)
+    }
+    // A client created after `close` is closed immediately, so that its calls fail with ClosedError.
+    if (this.#closing !== undefined) void client.close()
+    return client
+  }
+
+  /** Routes calls for this store's address to its methods, which are created on the first call. */
+  #createRpc(): Rpc {
+    const { clock, methods, remoteRpc, ownAddress } = this.#deps
+    const servers = new InProcessServers()
+    const localRpc = inProcessRpc({ clock }, servers)
+    this.#localRpcs.push(localRpc)
+    let isServing = false
+    const local = () => {
+      if (!isServing) servers.serve(inProcessAddress, methods())
+      isServing = true
+      return localRpc
+    }
+    return {
+      supports: localRpc.supports,
+      unary: (address, method, request, options) =>
+        address === ownAddress()
+          ? local().unary(inProcessAddress, method, request, options)
+          : remoteRpc.unary(address, method, request, options),
+      stream: (address, method, options) =>
+        address === ownAddress()
+          ? local().stream(inProcessAddress, method, options)
+          : remoteRpc.stream(address, method, options),
+      close: () => localRpc.close(),
+    }
+  }
+}
+
+/** `node.keyspace` was called, but the node does not use API V2. */
+export class KeyspacesDisabledError extends StrataError {
+  readonly code = 'SERVER_KEYSPACES_DISABLED'
+  readonly apiVersion: ApiVersionName
+  constructor(apiVersion: ApiVersionName) {
+    super(
+      `API ${apiVersion} has no keyspaces: set storage.api-version to 2 in a new cluster, or migrate this one with \`stratakv migrate api-v2\``,
+    )
+    this.apiVersion = apiVersion
+  }
+}

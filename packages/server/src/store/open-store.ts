@@ -1,0 +1,399 @@
+import {
+  type ApiVersion,
+  type ClusterRecords,
+  columnFamilies,
+  compareBytes,
+  type DiskSpace,
+  emptyBytes,
+  KiB,
+  type KvEngine,
+  type MemoryLockTable,
+  type MethodBinding,
+  type PlacementDriver,
+  unlimitedAdmission,
+  withComponent,
+} from '@stratakv/core'
+import { healthService, PdErrorLog } from '@stratakv/grpc'
+import { openRecordCache } from '@stratakv/mvcc'
+import { createLockTable } from '@stratakv/pessimistic-lock'
+import {
+  DiskSpaceGuard,
+  dataEndKey,
+  dataKey,
+  joinCluster,
+  PdWorker,
+  RaftKv,
+  RaftStore,
+  type StoreDescription,
+  StoreHeartbeater,
+  StoreTransport,
+} from '@stratakv/raftstore'
+import { SafePointGuard, Storage } from '@stratakv/storage'
+import { createLoopDelayMonitor } from '@stratakv/telemetry'
+import { openLockManager, SlowCommandLog, type TikvServiceDeps, tikvService } from '@stratakv/tikv-service'
+import type { Config } from '../config/keys.ts'
+import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
+import type { DataDirectory } from '../data-directory/data-directory.ts'
+import type { DestroyRange, SafeTsLookup } from '../modules/module.ts'
+import type { Kernel } from '../node/kernel.ts'
+import { createUnexpectedErrorLogger } from '../node/ports.ts'
+import type { Engines } from '../parts/engines.ts'
+import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
+import { createPart } from '../parts/parts.ts'
+import { createStoreTransport } from '../parts/store-transport.ts'
+import { apiVersionFromConfig, enableRawWriteCaching, rawVersionKeyRange, storageOptions } from './api-version.ts'
+import { checkMigration, claimClusterApiVersion, publishClusterApiVersion } from './cluster-api-version.ts'
+import { EmbeddedClient } from './embedded-client.ts'
+import type { KeyFormat, Store } from './store.ts'
+
+/** The TiKV version reported to clients, which use it for feature detection. */
+export const tikvVersion = '6.1.0'
+
+export interface StoreDeps extends Engines {
+  readonly placementDriver: PlacementDriver
+  readonly records: ClusterRecords | undefined
+  /** `undefined` for an in-memory node. */
+  readonly directory: DataDirectory | undefined
+  /** Runs at shutdown, after the last command and before replication stops. */
+  closePorts(): Promise<void>
+}
+
+/** A store that has joined its cluster, sends heartbeats and serves in-process calls. */
+export interface OpenStore {
+  readonly store: Store
+  /** The gRPC methods of the store's port. */
+  readonly methods: readonly MethodBinding[]
+  /** Resolves with the cause if the store fails, usually because of a disk error. */
+  readonly failed: Promise<Error>
+  /** Registers the store's advertised addresses with PD, then wakes up the hibernated regions on the other stores. */
+  register(addresses: Pick<StoreDescription, 'address' | 'statusAddress'>): Promise<void>
+  /** The first step of a graceful shutdown. */
+  transferLeaders(): Promise<void>
+}
+
+/** Opens the layers of a store from the bottom up, and runs the modules' `beforeStart` hooks. */
+export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenStore> {
+  const { context, modules, stack, rpc } = kernel
+  const { placementDriver, records, checksum } = deps
+  const member = await join(kernel, deps)
+  const replication = await openReplication(kernel, deps, member)
+  const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
+  // The PD worker starts later, but keeps reporting until the ports have closed.
+  let pdWorker: PdWorker | undefined
+  stack.defer(() => pdWorker?.close())
+  stack.defer(deps.closePorts)
+  limitShutdownTime(kernel, raftStore)
+  const { safePointGuard, ...commands } = await openCommands(kernel, deps, member, replication)
+  const { storage, keyFormat } = commands
+
+  await raftStore.waitForSoleVoterLeaders()
+  // The observer is registered only after the single-voter regions have elected their leaders, so that all current
+  // leaders share one TSO request to update `max_ts`.
+  raftStore.observe(storage.observer)
+  await Promise.all([storage.awaitMaxTsSync(), safePointGuard.start()])
+  if (recordCache && member.apiVersion.rawVersions) enableRawWriteCaching(recordCache, placementDriver)
+  const onError = (error: unknown, regionId?: number) =>
+    pdLog.recordFailure('failed to report to PD', error, { regionId })
+  // A new worker reports all regions and runs PD's operators, so it waits for the modules unless one splits a region.
+  const startedPdWorker = () => {
+    pdWorker ??= new PdWorker(
+      { store: raftStore, placementDriver, clock: context.clock, onError },
+      member.workerOptions,
+    )
+    return pdWorker
+  }
+
+  let { address } = member.description
+  const client = stack.use(
+    new EmbeddedClient({
+      ...{ ...context, placementDriver, keyFormat, remoteRpc: rpc },
+      ownAddress: () => address,
+      methods: () => clientMethods(kernel, store, { isInProcess: true }),
+    }),
+  )
+  const store: Store = {
+    ...member.identity,
+    ...commands,
+    ...{ raftStore, raftKv, checksum, placementDriver, records, pdLog, rpc },
+    startTimestamp: member.description.startTimestamp,
+    apiVersion: member.apiVersion,
+    engine: replication.engine,
+    lockTable: replication.lockTable,
+    get regions() {
+      return raftStore.views().map(({ region }) => region)
+    },
+    get leaderRegions() {
+      return raftStore.views().flatMap(({ isLeader, region }) => (isLeader ? [region] : []))
+    },
+    get diskSpace() {
+      return heartbeater.diskSpace
+    },
+    get client() {
+      return client.get()
+    },
+    keyspace: (name) => client.keyspace(name),
+    createClient: (options) => client.create(options),
+    observe: (observer) => raftStore.observe(observer),
+    split: (region, keys) => startedPdWorker().split(region, keys),
+    gcSafePoint: () => safePointGuard.gcSafePoint(),
+  }
+  await modules.run('beforeStart', store)
+  const methods = [...clientMethods(kernel, store, { isInProcess: false }), ...replication.methods]
+  client.enable()
+  // Once the regions are reported, PD can route clients to them.
+  await startedPdWorker().reportAll()
+  await heartbeater.start()
+
+  return {
+    store,
+    methods,
+    failed: replication.failed,
+    async register(addresses) {
+      await placementDriver.putStore({ ...member.description, ...addresses, id: store.storeId })
+      address = addresses.address
+      raftStore.broadcastWakeUp()
+    },
+    transferLeaders() {
+      heartbeater.reportShutdown()
+      // Leader transfer gets half of the timeout, and in-flight commands get the rest.
+      return raftStore.evictLeaders(context.config.current['server.graceful-shutdown-timeout'] / 2)
+    },
+  }
+}
+
+type Member = Awaited<ReturnType<typeof join>>
+
+/** Determines the store's API version, and registers the store with PD. */
+async function join({ parts, context, modules }: Kernel, { engine, raftLog, placementDriver, records }: StoreDeps) {
+  const config = context.config.current
+  const workerOptions = pdWorkerOptions(config)
+  const configured = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config))
+  const migrationDeps = { engine, records, logger: context.logger, canMigrate: modules.has('api-migration') }
+  const migrated = await checkMigration(migrationDeps, configured)
+  const apiVersion = migrated ?? configured
+  const description: StoreDescription = {
+    address: config['server.advertise-addr'] || config['server.addr'],
+    peerAddress: '',
+    statusAddress: config['server.advertise-status-addr'] || config['server.status-addr'],
+    version: tikvVersion,
+    gitHash: '',
+    state: 'up',
+    labels: Object.entries(config['server.labels']).map(([key, value]) => ({ key, value })),
+    startTimestamp: Math.floor(context.clock.unixMs() / 1000),
+    deployPath: '',
+  }
+  if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
+  const { clusterId, storeId } = await joinCluster(engine, placementDriver, description, apiVersion.name, raftLog)
+  // A migration that began before the store was registered does not wait for it.
+  if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
+  if (records) await publishClusterApiVersion(records, apiVersion.name)
+  return { identity: { clusterId, storeId }, description, apiVersion, workerOptions }
+}
+
+type Replication = Awaited<ReturnType<typeof openReplication>>
+
+/** Opens the Raft layer, with its transport and its store heartbeats. */
+async function openReplication(kernel: Kernel, deps: StoreDeps, { identity, description, apiVersion }: Member) {
+  const { parts, context, modules, stack, budgets, rpc } = kernel
+  const { clock, random, telemetry, fileSystem } = context
+  const { placementDriver, directory } = deps
+  const config = context.config.current
+  const logger = withComponent(context.logger, 'raftstore')
+  const cacheOptions = { maxBytes: budgets.maxRecordCacheBytes, rawVersions: rawVersionKeyRange(apiVersion) }
+  const recordCache =
+    cacheOptions.maxBytes > 0 ? openRecordCache({ engine: deps.engine, telemetry }, cacheOptions) : undefined
+  const engine = recordCache ?? deps.engine
+  const eventLoop = await createPart(parts, 'eventLoop', context, () => ({
+    schedule: (poll: () => void) => void setImmediate(poll),
+    monitorDelay: createLoopDelayMonitor,
+  }))
+  const diskSpace = await createPart(parts, 'diskSpace', context, () =>
+    directory ? () => fileSystem.diskSpace(directory.path) : () => memorySpace(engine, budgets.maxMemoryEngineBytes),
+  )
+  const diskSpaceGuard = new DiskSpaceGuard({
+    reserveBytes: () => context.config.current['storage.reserve-space'],
+    // The memory engine stores each key and value only once, so it has no write amplification.
+    ...(directory === undefined && { writeAmplification: 1 }),
+  })
+  // The transport is needed to open the store, but closes before it, so that no message arrives at a closed store.
+  let raftStore: RaftStore | undefined
+  stack.defer(() => raftStore?.close())
+  let defaultMethods: readonly MethodBinding[] = []
+  const transportContext = { ...context, ...identity, placementDriver, rpc }
+  const transport = await createPart(parts, 'transport', transportContext, () => {
+    const logger = withComponent(context.logger, 'transport')
+    const created = createStoreTransport({ rpc, clock, random, logger, placementDriver }, identity, config)
+    defaultMethods = created.methods
+    return created
+  })
+  const methods = transport.methods ?? defaultMethods
+  modules.claimMethods('part transport', methods)
+  const storeTransport = new StoreTransport(transport, {
+    onRejected: (from, error) => logger.warn('rejected a message from another store', { from, error: String(error) }),
+  })
+  raftStore = await RaftStore.open(
+    {
+      ...{ engine, clock, random, fileSystem, logEngine: deps.raftLog, checksum: deps.checksum },
+      transport: storeTransport,
+      schedule: (poll) => eventLoop.schedule(poll),
+      // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
+      // while applying it.
+      canAckEarly: () => diskSpaceGuard.hasDiskHeadroom,
+      onSnapshotCorrupted: (regionId, error) =>
+        logger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
+          regionId,
+          error: `${error}`,
+        }),
+    },
+    raftStoreOptions(config, { storeId: identity.storeId, snapshotDirectory: directory?.snapshotPath ?? '/snap' }),
+  )
+  storeTransport.deliverTo(raftStore)
+  const failed = raftStore.failed.then((error) => {
+    const message = 'the store has stopped: fix the cause, usually a failed or full disk, and restart it'
+    logger.error(message, { error: String(error) })
+    return error
+  })
+  const maxWriteBytes = Math.min(KiB(512), config['raftstore.raft-entry-max-size'] / 2)
+  const lockTable = await createPart(parts, 'lockTable', context, () =>
+    createLockTable({ telemetry }, { maxWriteBytes }),
+  )
+  raftStore.observe(lockTable.observer)
+  const safeTs = modules.intercept<'safeTs', SafeTsLookup>('safeTs', () => 0n)
+  const raftKv = new RaftKv(
+    { store: raftStore, diskSpace: diskSpaceGuard, locks: lockTable, safeTs },
+    { raftEntryMaxBytes: config['raftstore.raft-entry-max-size'] },
+  )
+  const pdLog = new PdErrorLog(withComponent(context.logger, 'pd-client'))
+  const logPath = directory && config['raft-engine.enable'] && config['raft-engine.dir']
+  const heartbeater = new StoreHeartbeater(
+    {
+      ...{ clock, telemetry, logger, pdLog, placementDriver, engine, diskSpaceGuard, diskSpace },
+      ...{ store: raftStore, kv: raftKv, openLoopDelay: eventLoop.monitorDelay?.bind(eventLoop) },
+      logAvailableBytes: logPath ? async () => (await fileSystem.diskSpace(logPath)).availableBytes : undefined,
+    },
+    {
+      storeIntervalMs: config['raftstore.pd-store-heartbeat-tick-interval'],
+      electionTimeoutMs: config['raftstore.raft-base-tick-interval'] * config['raftstore.raft-election-timeout-ticks'],
+      startTimestamp: description.startTimestamp,
+    },
+  )
+  stack.use(heartbeater)
+  return { engine, recordCache, raftStore, raftKv, lockTable, heartbeater, pdLog, methods, failed }
+}
+
+/**
+ * Bounds the shutdown steps that are registered after this call. Without a quorum a write would block forever, and so
+ * would these steps. Closing the Raft store fails such writes.
+ */
+function limitShutdownTime({ context, closing, stack }: Kernel, raftStore: RaftStore): void {
+  let timer: { cancel(): void } | undefined
+  closing.addEventListener('abort', () => {
+    const afterMs = context.config.current['server.graceful-shutdown-timeout']
+    timer = context.clock.after(afterMs, () => {
+      context.logger.warn('graceful shutdown timed out', { afterMs })
+      void raftStore.close().catch(() => {})
+    })
+  })
+  stack.defer(() => timer?.cancel())
+}
+
+/** Opens the layer that executes transactional and raw commands. */
+async function openCommands(kernel: Kernel, deps: StoreDeps, { identity, apiVersion }: Member, raft: Replication) {
+  const { parts, context, modules, stack, responseQuota, rpc } = kernel
+  const { clock, telemetry, config } = context
+  const { placementDriver, checksum } = deps
+  // `storage.close` does not cancel the commands that wait for a lock or for flow control, so those two close first.
+  let storage: Storage | undefined
+  stack.defer(() => storage?.close())
+  let flow = undefined as FlowManager | undefined
+  const admission = await createPart(parts, 'flowControl', context, () => {
+    const signals = raft.engine.flowSignals
+    if (signals === undefined) return unlimitedAdmission()
+    flow = stack.use(openFlowControl({ ...context, signals, logger: withComponent(context.logger, 'flow-control') }))
+    return flow.controller
+  })
+  const lockOptions = (values: Config) => ({
+    waitTimeoutMs: values['pessimistic-txn.wait-for-lock-timeout'],
+    wakeUpDelayMs: values['pessimistic-txn.wake-up-delay-duration'],
+  })
+  const lockManager = stack.use(
+    openLockManager({ clock, telemetry, placementDriver, rpc }, lockOptions(config.current)),
+  )
+  config.onChange((values) => lockManager.update(lockOptions(values)))
+  raft.raftStore.observe(lockManager.observer)
+  const lockWaits = await createPart(parts, 'lockWaits', context, () => lockManager.waiterManager)
+  const safePointGuard = stack.use(new SafePointGuard({ clock, placementDriver }, config.current['gc.life-time']))
+  const slowCommands = new SlowCommandLog(clock, () => config.current['dashboard.slow-command-threshold'])
+  const kv = modules.intercept<'kv', Store['kv']>('kv', raft.raftKv, identity.storeId)
+  const keyFormat = modules.intercept('keyFormat', fixedKeyFormat(apiVersion))
+  storage = new Storage(
+    {
+      ...{ kv, clock, telemetry, placementDriver, admission, checksum, responseQuota, lockWaits },
+      apiVersion: keyFormat.requests,
+      slowWrites: slowCommands,
+      checkSafePoint: (timestamp) => safePointGuard.check(timestamp),
+      destroyRange: modules.intercept('destroyRange', rangeDestroyer(raft)),
+    },
+    storageOptions(config),
+  )
+  raft.raftStore.setReadGuard(storage.replicaReadGuard)
+  return { storage, kv, keyFormat, lockManager, slowCommands, safePointGuard, flowController: flow?.controller }
+}
+
+function fixedKeyFormat(version: ApiVersion): KeyFormat {
+  return { requests: version, committed: version, gc: version, clients: version.name, isMixed: false }
+}
+
+function rangeDestroyer(deps: { engine: KvEngine; raftStore: RaftStore; lockTable: MemoryLockTable }): DestroyRange {
+  const { engine, raftStore, lockTable } = deps
+  return async (cf, start, end) => {
+    await raftStore.awaitApplied()
+    // Delete one region at a time: the range can be arbitrarily large, and the engine may block other writes during
+    // each call.
+    const boundaries = raftStore
+      .views()
+      .map(({ region }) => region.startKey)
+      .filter((key) => compareBytes(start, key) < 0 && compareBytes(key, end) < 0)
+    let from = start
+    for (const boundary of boundaries.sort(compareBytes)) {
+      await engine.deleteRange(cf, dataKey(from), dataEndKey(boundary), { sync: false })
+      from = boundary
+    }
+    await engine.deleteRange(cf, dataKey(from), dataEndKey(end), { sync: true })
+    if (cf === 'lock') lockTable.removeRange(start, end)
+  }
+}
+
+/** The gRPC methods that clients call, with the modules' services and interceptors. */
+function clientMethods({ context, modules }: Kernel, store: Store, { isInProcess }: { isInProcess: boolean }) {
+  const deps: TikvServiceDeps = {
+    ...context,
+    clusterId: store.clusterId,
+    storage: store.storage,
+    slowCommands: store.slowCommands,
+    raw: modules.intercept('raw', store.storage.raw),
+    intercept: (next, method) => modules.intercept('command', next as never, method as never),
+    onUnexpectedError: createUnexpectedErrorLogger(context.logger),
+    readIndex: (kvContext, read) => store.raftKv.readIndex(kvContext, read),
+    async splitRegion(kvContext, keys) {
+      const snapshot = await store.kv.snapshot(kvContext)
+      snapshot.release()
+      return store.split(snapshot.region, keys)
+    },
+  }
+  const maxBatchInFlight = context.config.current['server.batch-in-flight-max']
+  const own = [
+    ...tikvService(deps, { maxBatchInFlight, isInProcess }),
+    ...healthService(),
+    ...store.lockManager.methods,
+  ]
+  if (!isInProcess) modules.claimMethods('the store', own)
+  return [...own, ...modules.methods].map((method) => modules.intercept('storeMethod', method))
+}
+
+/** Reports a memory engine's usage as disk space: `capacityBytes` minus the size of its keys and values is available. */
+async function memorySpace(engine: KvEngine, capacityBytes: number): Promise<DiskSpace> {
+  const sizes = await Promise.all(columnFamilies.map((cf) => engine.approximateSizeBytes(cf, emptyBytes, emptyBytes)))
+  const usedBytes = sizes.reduce((sum, size) => sum + size, 0)
+  return { capacityBytes, availableBytes: Math.max(0, capacityBytes - usedBytes) }
+}

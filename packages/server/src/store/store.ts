@@ -1,0 +1,97 @@
+import type { ClientOptions, TikvClient } from '@stratakv/client'
+import type {
+  ApiVersion,
+  ApiVersionName,
+  Checksum,
+  ClusterId,
+  ClusterRecords,
+  DiskSpace,
+  Kv,
+  KvEngine,
+  MemoryLockTable,
+  PlacementDriver,
+  Region,
+  RegionObserver,
+  Rpc,
+  StoreId,
+} from '@stratakv/core'
+import type { FlowController } from '@stratakv/flow-control'
+import type { PdErrorLog } from '@stratakv/grpc'
+import type { RaftKv, RaftStore } from '@stratakv/raftstore'
+import type { Storage } from '@stratakv/storage'
+import type { LockManager, SlowCommandLog } from '@stratakv/tikv-service'
+
+/** The in-process RawKV and transaction API. After the node has closed, calls fail with ClosedError. */
+export type EmbeddedClientApi = Pick<TikvClient, 'raw' | 'txn' | 'begin' | 'snapshot' | 'changes' | 'versions'>
+
+/**
+ * The API version of a store's data, for each kind of reader. They all use the configured version, except during a
+ * migration to API V2. Read a property on each use, because it changes while the node runs.
+ */
+export interface KeyFormat {
+  /** Validates the keys of requests. */
+  readonly requests: ApiVersion
+  /** The version that the cluster has committed to. */
+  readonly committed: ApiVersion
+  /** The version with which GC may interpret stored keys. */
+  readonly gc: ApiVersion
+  /** The version that in-process clients send. */
+  readonly clients: ApiVersionName
+  /** True while raw keys of two API versions may be stored side by side. */
+  readonly isMixed: boolean
+}
+
+/** The store of a node, as modules and advanced applications see it. The node owns and closes all of its members. */
+export interface Store {
+  readonly clusterId: ClusterId
+  readonly storeId: StoreId
+  /** The store's start time in Unix seconds, as reported to PD. */
+  readonly startTimestamp: number
+  /** Regions with a replica on this store. A new replica is included once it has received its first snapshot. */
+  readonly regions: readonly Region[]
+  /** The regions that this store leads. */
+  readonly leaderRegions: readonly Region[]
+  /** Disk capacity and free space, refreshed at least once per second. Zero if unknown. */
+  readonly diskSpace: DiskSpace
+  /** The API version with which the store was opened. */
+  readonly apiVersion: ApiVersion
+  readonly keyFormat: KeyFormat
+  /** Reads and writes the data of the whole cluster. Do not use it before the store has started. */
+  readonly client: EmbeddedClientApi
+  /** Like `client`, for a keyspace other than `DEFAULT`. @throws the same errors as `StorageNode.keyspace` */
+  keyspace(name: string): Promise<EmbeddedClientApi>
+  /**
+   * Creates a client that calls this store in-process and other stores over the network. Without `options.keyspace`,
+   * it sends API V1 requests and sees the keys of all keyspaces. The caller closes it.
+   */
+  createClient(options?: ClientOptions): TikvClient
+  /** Notifies `observer` of role changes, applied writes, splits and merges. Returns a function that unregisters it. */
+  observe(observer: RegionObserver): () => void
+  /** Splits a region that this store leads at encoded keys, and resolves to the new regions. @throws RegionError */
+  split(region: Region, keys: readonly Uint8Array[]): Promise<readonly Region[]>
+  /** Reads the GC safe point from PD. The store rejects reads below it from then on. */
+  gcSafePoint(): Promise<bigint>
+
+  /** The commands beneath the client. They are not retried, and the caller specifies the region. */
+  readonly storage: Storage
+  /** Snapshots and replicated writes of regions, after the `kv` interceptors. */
+  readonly kv: Kv
+  /** Like `kv`, without interceptors and with access to the Raft state. */
+  readonly raftKv: RaftKv
+  readonly raftStore: RaftStore
+  /** The local data. Writing to it directly bypasses Raft and corrupts the store. */
+  readonly engine: KvEngine
+  readonly checksum: Checksum
+  readonly lockTable: MemoryLockTable
+  readonly lockManager: LockManager
+  /** `undefined` if the engine reports no compaction backlog, or a part has replaced flow control. */
+  readonly flowController: FlowController | undefined
+  readonly slowCommands: SlowCommandLog
+  readonly placementDriver: PlacementDriver
+  /** Small values that the stores share through PD. `undefined` if a custom PD has none. */
+  readonly records: ClusterRecords | undefined
+  /** Logs failed PD requests, once per outage. */
+  readonly pdLog: PdErrorLog
+  /** Calls other stores. */
+  readonly rpc: Rpc
+}

@@ -1,0 +1,351 @@
+import { readdir } from 'node:fs/promises'
+import { v1 } from '@stratakv/api-v2'
+import {
+  ClosedError,
+  InProcessNetwork,
+  InvalidArgumentError,
+  type KvEngine,
+  noLockWaits,
+  noTelemetry,
+  systemClock,
+  systemRandom,
+  unlimitedAdmission,
+} from '@stratakv/core'
+import { createNodeFileSystem } from '@stratakv/file-io'
+import { startRpcServer } from '@stratakv/grpc'
+import { grpcRpc } from '@stratakv/grpc/channel'
+import { openLevelEngine } from '@stratakv/level-engine'
+import { createMemoryClusterRecords, createMemoryDisk, createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
+import { openPlacementDriver } from '@stratakv/pd-server'
+import { createLockTable } from '@stratakv/pessimistic-lock'
+import { openRaftEngine } from '@stratakv/raft-engine'
+import { EngineMismatchError, type Parts, StorageNode, type StorageNodeOptions } from '@stratakv/server'
+import { prometheusTelemetry } from '@stratakv/telemetry'
+import { faultyFileSystem } from '@stratakv/testkit'
+import { createReferenceChecksum, createReferenceCompressor } from '@stratakv/wasm'
+import { describe, expect, it } from 'vitest'
+import {
+  becomesVoter,
+  blames,
+  failedOpen,
+  failedRestart,
+  fastReplication,
+  freeAddress,
+  inMemory,
+  recording,
+  temporaryDirectory,
+  text,
+} from './support/composition.ts'
+import { anyPorts } from './support/test-node.ts'
+
+const [clock, random] = [systemClock(), systemRandom()]
+
+async function openStandalonePd() {
+  const pd = await openPlacementDriver(
+    { fs: createMemoryDisk({ random }), clock, random, telemetry: noTelemetry() },
+    { directory: '/pd', clientUrls: ['http://127.0.0.1:1'] },
+  )
+  return { pd, [Symbol.asyncDispose]: () => pd.close() }
+}
+
+/** What the replacements on the stores of one cluster share. */
+type Shared = { readonly network: InProcessNetwork } & Pick<Awaited<ReturnType<typeof openStandalonePd>>, 'pd'>
+
+const customEngine: Required<Parts>['engine'] = ({ directory }) => openLevelEngine({ path: directory })
+const customLog: Required<Parts>['raftLog'] = ({ directory, fileSystem, clock }) =>
+  openRaftEngine({ fileSystem, clock }, { directory })
+
+/** For each part, a replacement and the method that the node must call on it. The type demands every part. */
+const cases: {
+  readonly [Name in keyof Parts]-?: { readonly calls: string; replacement(shared: Shared): Required<Parts>[Name] }
+} = {
+  engine: { calls: 'write', replacement: () => customEngine },
+  raftLog: { calls: 'write', replacement: () => customLog },
+  fileSystem: { calls: 'open', replacement: () => () => createNodeFileSystem() },
+  checksum: { calls: 'crc32', replacement: () => () => createReferenceChecksum() },
+  compressor: { calls: 'compressInto', replacement: () => () => createReferenceCompressor() },
+  flowControl: { calls: 'admit', replacement: () => () => unlimitedAdmission() },
+  lockTable: { calls: 'forRegion', replacement: () => () => createLockTable({ telemetry: noTelemetry() }) },
+  lockWaits: { calls: 'release', replacement: () => () => ({ ...noLockWaits(), supports: { waits: true } }) },
+  apiVersion: { calls: 'checkKeys', replacement: () => () => v1() },
+  transport: {
+    calls: 'sendSnapshot',
+    replacement:
+      ({ network }) =>
+      ({ storeId }) =>
+        network.connect(storeId),
+  },
+  placementDriver: {
+    calls: 'timestamps',
+    replacement:
+      ({ pd }) =>
+      () =>
+        pd,
+  },
+  rpc: {
+    calls: 'stream',
+    replacement:
+      () =>
+      ({ defer }) => {
+        const rpc = grpcRpc({ clock, random })
+        defer(() => rpc.close())
+        return rpc
+      },
+  },
+  listener: {
+    calls: '',
+    replacement:
+      () =>
+      async ({ methods, defer }) => {
+        const server = await startRpcServer(
+          { clock, methods, onUnexpectedError() {} },
+          { host: '127.0.0.1', port: 0, maxReceiveBytes: 1 << 24, maxConcurrentStreams: 100 },
+        )
+        defer(() => server.close(0))
+        return { address: `127.0.0.1:${server.port}` }
+      },
+  },
+  diskSpace: { calls: 'call', replacement: () => () => async () => ({ capacityBytes: 1e12, availableBytes: 1e12 }) },
+  eventLoop: { calls: 'schedule', replacement: () => () => ({ schedule: (poll) => void setImmediate(poll) }) },
+  clock: { calls: 'after', replacement: () => () => systemClock() },
+  random: { calls: 'uint32', replacement: () => () => systemRandom() },
+  telemetry: { calls: 'counter', replacement: () => () => prometheusTelemetry({ clock }, { processMetrics: false }) },
+}
+const names = Object.keys(cases) as (keyof Parts)[]
+
+type AnyFactory = (context: { createDefault(): Promise<object> }) => object | Promise<object>
+
+describe.each(['replaced', 'wrapped'])('a %s part is used, and the node still replicates', (mode) => {
+  it.each(names)('%s', async (name) => {
+    await using directory = await temporaryDirectory()
+    await using standalone = await openStandalonePd()
+    const shared = { pd: standalone.pd, network: new InProcessNetwork({ clock }) }
+    const create: AnyFactory =
+      mode === 'replaced' ? (cases[name].replacement(shared) as AnyFactory) : ({ createDefault }) => createDefault()
+    const calls = new Set<PropertyKey>()
+    const listenerAddresses: unknown[] = []
+    const factory: AnyFactory = async (context) => {
+      const part = await create(context)
+      if ('address' in part) listenerAddresses.push(part.address)
+      return recording(part, calls)
+    }
+    const open = (store: string, config = {}) =>
+      StorageNode.open({
+        dataDir: `${directory.path}/${store}`,
+        config: { ...anyPorts, ...fastReplication, ...config },
+        parts: { [name]: factory },
+      })
+    await using first = await open('first')
+    const { pd } = await first.serve()
+    const large = 'compressible '.repeat(2000)
+    await first.raw.put('before', large)
+    await using second = await open('second', pd === '' ? {} : { 'pd.endpoints': [pd] })
+    await second.serve()
+    await becomesVoter(second)
+    await second.txn(
+      async (txn) => {
+        await txn.getForUpdate('after')
+        txn.put('after', 'joined')
+      },
+      { mode: 'pessimistic' },
+    )
+    expect(text(await (await first.snapshot()).get('after'))).toBe('joined')
+    const replicated = await second.store.engine.get('default', new TextEncoder().encode('zbefore'))
+    expect(text(replicated)).toBe(large)
+    // A listener has no methods: the other store has reached this one at the address that it returned.
+    if (name !== 'listener') expect([...calls]).toContain(cases[name].calls)
+    else expect(listenerAddresses[1]).toBe((await first.placementDriver.store(second.store.storeId))!.address)
+  })
+})
+
+describe('a part factory', () => {
+  const namesAtOpen = names.filter((name) => name !== 'listener')
+
+  it.each(namesAtOpen)(
+    'for %s that throws after createDefault fails the start and releases the default',
+    async (name) => {
+      const factory: AnyFactory = async ({ createDefault }) => {
+        await createDefault()
+        throw new Error('broken')
+      }
+      expect(await failedRestart({ parts: { [name]: factory } })).toEqual(blames(`part ${name}`, 'broken'))
+    },
+  )
+
+  it.each(namesAtOpen)('for %s that returns something else is rejected', async (name) => {
+    const error = await failedRestart({ parts: { [name]: () => ({}) } })
+    expect(error).toBeInstanceOf(InvalidArgumentError)
+    expect(error.message).toContain(`parts.${name}()`)
+  })
+
+  it('for the listener that throws fails serve and closes its port', async () => {
+    let address = ''
+    const listener: Parts['listener'] = async ({ createDefault }) => {
+      address = (await createDefault()).address
+      throw new Error('broken')
+    }
+    await using node = await StorageNode.open({ config: inMemory, parts: { listener } })
+    await expect(node.serve()).rejects.toEqual(blames('part listener', 'broken'))
+    await freeAddress(address)
+  })
+
+  it('gets one default, which is released even if the factory did not await it', async () => {
+    const defaults: Promise<KvEngine>[] = []
+    const engine: Parts['engine'] = ({ createDefault }) => {
+      defaults.push(createDefault(), createDefault())
+      throw new Error('broken')
+    }
+    await failedRestart({ parts: { engine } })
+    expect(await defaults[0]).toBe(await defaults[1])
+    await expect((await defaults[0]!).write([], { sync: true })).rejects.toBeInstanceOf(ClosedError)
+  })
+
+  it('decides whether the node admits a write', async () => {
+    const keys: unknown[] = []
+    const flowControl: Parts['flowControl'] = () => ({
+      ...unlimitedAdmission(),
+      admit: ({ firstKey }) => (keys.push(firstKey) === 1 ? { retryAfterMs: 1 } : 'admitted'),
+    })
+    await using node = await StorageNode.open({ config: inMemory, parts: { flowControl } })
+    await node.raw.put('key', 'value')
+    expect(keys).toHaveLength(2)
+  })
+
+  it('can replace the cluster records of the default PD', async () => {
+    const records = createMemoryClusterRecords()
+    const placementDriver: Parts['placementDriver'] = async ({ createDefault }) => {
+      const pd = recording(await createDefault(), new Set())
+      return new Proxy(pd, { get: (_, name) => (name === 'records' ? records : Reflect.get(pd, name)) })
+    }
+    await using node = await StorageNode.open({ config: inMemory, parts: { placementDriver } })
+    expect(node.store.records).toBe(records)
+  })
+})
+
+describe('parts that do not fit together', () => {
+  it.each<[string, Parts]>([
+    ['fileSystem', { fileSystem: () => createMemoryDisk({ random }) }],
+    ['raftLog', { raftLog: () => createMemoryRaftLog() }],
+    ['engine', { engine: () => createMemoryEngine() }],
+  ])('a volatile %s in a data directory', async (name, parts) => {
+    await using directory = await temporaryDirectory()
+    expect(await failedOpen({ dataDir: directory.path, parts })).toEqual(blames(`part ${name}`, 'not durable'))
+    await (await StorageNode.open({ dataDir: directory.path })).close()
+    expect(await failedRestart({ parts })).toEqual(blames(`part ${name}`, ''))
+  })
+
+  it('a durable part in a node with storage.engine = "memory"', async () => {
+    await using directory = await temporaryDirectory()
+    const engine = () => openLevelEngine({ path: directory.path })
+    const fail = (parts: Parts) => failedOpen({ config: inMemory, parts })
+    expect(await fail({ engine })).toEqual(blames('part engine', 'it is durable'))
+    await (await engine()).close()
+    expect(await fail({ engine: customEngine })).toEqual(blames('part engine', 'needs a directory'))
+    expect(await fail({ fileSystem: () => createNodeFileSystem() })).toEqual(blames('part fileSystem', 'it is durable'))
+    expect(await fail({ compressor: () => createReferenceCompressor() })).toEqual(
+      blames('part compressor', 'Raft Engine'),
+    )
+  })
+
+  it('a custom engine in a directory of the default one, which it does not get to see', async () => {
+    let files: string[] | undefined
+    const engine: Parts['engine'] = async (context) => {
+      files = await readdir(context.directory)
+      return customEngine(context)
+    }
+    const error = await failedRestart({ parts: { engine } })
+    expect(error).toBeInstanceOf(EngineMismatchError)
+    expect(error.message).toContain('but a custom engine part is configured')
+    expect(files).toEqual([])
+  })
+
+  it('the default engine in a directory of a custom one', async () => {
+    for (const parts of [{}, { engine: ({ createDefault }) => createDefault() }] satisfies Parts[]) {
+      const error = await failedRestart({ parts }, { parts: { engine: customEngine } })
+      expect(error).toBeInstanceOf(EngineMismatchError)
+      expect(error.message).toContain('created with a custom engine part')
+    }
+  })
+
+  it('an empty engine in a directory that holds a store', async () => {
+    await using elsewhere = await temporaryDirectory()
+    const empty = () => openLevelEngine({ path: elsewhere.path })
+    const error = await failedRestart({ parts: { engine: empty } }, { parts: { engine: customEngine } })
+    expect(error).toEqual(blames('part engine', 'it is empty'))
+    const engine: Parts['engine'] = ({ createDefault }) => createDefault().then(empty)
+    expect(await failedRestart({ parts: { engine } })).toEqual(blames('part engine', 'it is empty'))
+  })
+
+  it('another Raft log than the one that the directory has', async () => {
+    const custom = { parts: { raftLog: customLog } }
+    expect(await failedRestart(custom)).toEqual(blames('part raftLog', 'another implementation'))
+    expect(await failedRestart({}, custom)).toEqual(blames('part raftLog', 'another implementation'))
+  })
+
+  it('schedulers without an embedded PD', async () => {
+    await using standalone = await openStandalonePd()
+    const schedulers = [{ name: 'idle', kind: 'leader', plan: () => [] }] as const
+    for (const options of [
+      { config: { ...inMemory, 'pd.endpoints': ['127.0.0.1:1'] } },
+      { config: inMemory, parts: { placementDriver: () => standalone.pd } },
+    ])
+      expect(await failedOpen({ ...options, schedulers })).toEqual(blames('scheduler idle', 'no embedded PD'))
+  })
+})
+
+describe.each<[string, Parts, Parts]>([
+  ['default', {}, { engine: customEngine }],
+  ['custom', { engine: customEngine }, { engine: ({ createDefault }) => createDefault() }],
+])('a first start with the %s engine that stops at a write of the marker', (kind, parts, otherParts) => {
+  const writeCount = kind === 'default' ? 2 : 3
+  const stoppingAt = (nth: number, dataDir: string): StorageNodeOptions => {
+    const rule = { on: 'rename', path: /STRATAKV$/, nth, fault: { type: 'error', errno: 'EIO' } } as const
+    const fileSystem = () => faultyFileSystem(createNodeFileSystem(), { random, rules: [rule] })
+    return { dataDir, parts: { ...parts, fileSystem } }
+  }
+
+  it.each(Array.from({ length: writeCount }, (_, index) => index + 1))(
+    'can be repeated after write %i',
+    async (nth) => {
+      await using directory = await temporaryDirectory()
+      expect((await failedOpen(stoppingAt(nth, directory.path))).message).toContain('STRATAKV')
+      await using node = await StorageNode.open({ dataDir: directory.path, parts })
+      await node.raw.put('key', 'value')
+    },
+  )
+
+  it('keeps its engine once the store has joined the cluster', async () => {
+    await using directory = await temporaryDirectory()
+    await failedOpen(stoppingAt(writeCount, directory.path))
+    expect(await failedOpen({ dataDir: directory.path, parts: otherParts })).toBeInstanceOf(EngineMismatchError)
+  })
+})
+
+it('a node with a custom engine and transport restarts after it stopped while it applied a snapshot', async () => {
+  await using directory = await temporaryDirectory()
+  const network = new InProcessNetwork({ clock })
+  const transport: Parts['transport'] = ({ storeId }) => network.connect(storeId)
+  const config = { ...anyPorts, ...fastReplication, 'server.graceful-shutdown-timeout': 500 }
+  await using first = await StorageNode.open({ config: { ...config, ...inMemory }, parts: { transport } })
+  await first.raw.put('key', 'value')
+  const joining = { ...config, 'pd.endpoints': [(await first.serve()).pd] }
+  const open = (engine: typeof customEngine) =>
+    StorageNode.open({ dataDir: directory.path, config: joining, parts: { transport, engine } })
+  const stopping = await open(async (context) => {
+    const engine = await customEngine(context)
+    const write = engine.write.bind(engine)
+    // The first user data comes from the snapshot. Failing there leaves on disk what a kill would.
+    engine.write = (batch, options) =>
+      batch.some((change) => change.cf === 'default' && 'key' in change && text(change.key) === 'zkey')
+        ? Promise.reject(new Error('stopped'))
+        : write(batch, options)
+    return engine
+  })
+  await stopping.failed
+  await stopping.close()
+  for (let restart = 0; restart < 2; restart++) {
+    await using node = await open(customEngine)
+    await becomesVoter(node)
+    expect(text(await node.store.engine.get('default', new TextEncoder().encode('zkey')))).toBe('value')
+  }
+})

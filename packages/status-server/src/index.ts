@@ -1,0 +1,12 @@
+/**
+ * Modules that add TiKV's HTTP status server and continuous profiling to a StrataKV node. The types of the
+ * responses to `/locks` and `/history` are in `@stratakv/status-server/reports`.
+ *
+ * @packageDocumentation
+ * @example
+ * await using node = await StorageNode.open({ modules: [...defaultModules(), statusServer(), profiler()] })
+ * const { status } = await node.serve()
+ */
+export { type Profiler, type ProfilerOptions, profiler } from './profiling/profiler-module.ts'
+export type { ProfilesReport } from './profiling/profiles-http.ts'
+export { statusServer } from './status-server.ts'

@@ -1,0 +1,30 @@
+import type { HttpResponse } from '@stratakv/core'
+import { updateClusterMetrics } from '@stratakv/pd-server/service'
+import type { ModuleContext, ModuleRoute } from '@stratakv/server'
+import { prometheusTelemetry } from '@stratakv/telemetry'
+
+/** Prometheus 3 rejects metrics without this content type. TiKV 6.1 does not send it. */
+const expositionContentType = 'text/plain; version=0.0.4; charset=utf-8'
+
+/**
+ * Serves `GET /metrics`: this process's metrics and, if it is the PD leader, the cluster metrics. The latter are
+ * recomputed for each request, so a former leader does not export stale values.
+ */
+export function metricsRoute({
+  clock,
+  telemetry,
+  pdLeader,
+}: Pick<ModuleContext, 'clock' | 'telemetry' | 'pdLeader'>): ModuleRoute {
+  const render = async (): Promise<HttpResponse> => {
+    const pd = pdLeader()
+    const clusterTelemetry = prometheusTelemetry({ clock }, { processMetrics: false })
+    if (pd?.bootstrapped) await updateClusterMetrics(pd, clusterTelemetry)
+    const texts = [await telemetry.exposition(), await clusterTelemetry.exposition()]
+    return {
+      status: 200,
+      contentType: expositionContentType,
+      body: texts.filter((text) => text.trim() !== '').join('\n'),
+    }
+  }
+  return { method: 'GET', path: '/metrics', port: 'all', access: 'scrapers', handle: render }
+}

@@ -1,0 +1,260 @@
+import {
+  builtInGcCaller,
+  type Clock,
+  type ClusterRecords,
+  type Counter,
+  checkArgument,
+  composeTimestamp,
+  externalGcMarkerKey,
+  type Histogram,
+  is,
+  type Logger,
+  type PlacementDriver,
+  physicalMs,
+  type Telemetry,
+  type Timer,
+  type Timestamp,
+  validLogger,
+} from '@stratakv/core'
+
+/** Result of resolving the locks up to a timestamp. */
+export interface ResolvedLocks {
+  readonly removedCount: number
+  /** Start timestamp of the oldest transaction that is still alive (its locks have not expired). */
+  readonly oldestAliveStartTs: Timestamp | undefined
+}
+
+/** What a {@link GcCoordinator} uses. The caller owns all of it. */
+export interface GcCoordinatorDeps {
+  readonly clock: Clock
+  readonly placementDriver: PlacementDriver
+  /**
+   * The cluster records in PD, which show whether an application manages the safe point (external GC). If omitted,
+   * external GC is detected only when the application advances the safe point.
+   */
+  readonly records?: ClusterRecords | undefined
+  readonly logger: Logger
+  readonly telemetry: Telemetry
+  /**
+   * True if this store coordinates GC for the cluster. Only one store does so, because each run scans every region for
+   * locks. It is harmless if two stores briefly coordinate at the same time.
+   */
+  readonly isGcLeader: () => boolean
+  /**
+   * Commits or rolls back the locks of all transactions that started at or before `safePoint`. Locks of live
+   * transactions are skipped.
+   */
+  resolveLocksBefore(safePoint: Timestamp, options: { readonly signal: AbortSignal }): Promise<ResolvedLocks>
+}
+
+/** The schedule of a {@link GcCoordinator}, in milliseconds. */
+export interface GcCoordinatorOptions {
+  /** `gc.life-time`: how long an overwritten version is retained. */
+  readonly lifeTimeMs: number
+  /** `gc.run-interval`: the time between two runs. */
+  readonly runIntervalMs: number
+}
+
+/** Result of one GC run. `safePoint` is the safe point after the run. */
+export type GcRunResult =
+  | { readonly type: 'advanced'; readonly safePoint: Timestamp; readonly resolvedLockCount: number }
+  /** The safe point cannot advance yet. `blockedBy` names the setting, transaction or service that blocks it. */
+  | { readonly type: 'blocked'; readonly safePoint: Timestamp; readonly blockedBy: string }
+  /** Another process, such as TiDB, manages the safe point. This run did not change it. */
+  | { readonly type: 'external'; readonly safePoint: Timestamp }
+
+/**
+ * How long clients cache the safe point (client-go's `GcSafePointCacheInterval`). A new safe point is published to
+ * stores this long after it is published to clients.
+ */
+export const safePointCacheIntervalMs = 100_000
+/** Maximum delay before the first run, before a retry, and between checks of whether this store is the GC leader. */
+const recheckIntervalMs = 60_000
+
+/**
+ * Advances the GC safe point, so that stores can delete old versions. One store does this for the whole cluster, like
+ * TiDB's GC worker. Two concurrent coordinators are harmless, but this built-in coordinator stops advancing the safe
+ * point once an application such as TiDB has set it.
+ *
+ * Safety depends on the order of the steps. Old locks are resolved first, because a transaction's status may be
+ * recorded in a version that is about to be deleted. Then the safe point is published to clients, which reject older
+ * reads. Stores receive the safe point last, after all client caches have expired.
+ */
+export class GcCoordinator {
+  readonly #deps: GcCoordinatorDeps
+  readonly #options: GcCoordinatorOptions
+  readonly #runCounter: Counter
+  readonly #stageDuration: Histogram
+  readonly #abort = new AbortController()
+  /** The GC safe point that this coordinator last read or set. */
+  #lastSafePoint: Timestamp | undefined
+  #timer: Timer | undefined
+
+  constructor(deps: GcCoordinatorDeps, options: GcCoordinatorOptions) {
+    checkArgument(
+      'deps',
+      deps,
+      is.having({
+        clock: is.clock,
+        placementDriver: is.placementDriver,
+        records: is.optional(is.implementing('ClusterRecords', 'read')),
+        logger: validLogger,
+        telemetry: is.telemetry,
+        isGcLeader: is.function,
+        resolveLocksBefore: is.function,
+      }),
+    )
+    checkArgument(
+      'options',
+      options,
+      is.object<GcCoordinatorOptions>({ lifeTimeMs: is.nonNegative, runIntervalMs: is.number(1) }),
+    )
+    this.#deps = deps
+    this.#options = options
+    this.#runCounter = deps.telemetry.counter({
+      name: 'tidb_tikvclient_gc_worker_actions_total',
+      help: 'GC runs by outcome',
+      labels: ['type'],
+    })
+    this.#stageDuration = deps.telemetry.histogram({
+      name: 'tidb_tikvclient_gc_seconds',
+      help: 'Duration of the stages of a GC run',
+      labels: ['stage'],
+    })
+  }
+
+  /** Schedules the first run after one minute or `gc.run-interval`, whichever is shorter. */
+  start(): void {
+    this.#scheduleRun(Math.min(recheckIntervalMs, this.#options.runIntervalMs))
+  }
+
+  /**
+   * Aborts a run in progress, which is safe. Does not wait for it, because PD calls can take many seconds to fail.
+   * Idempotent.
+   */
+  close(): void {
+    this.#abort.abort()
+    this.#timer?.cancel()
+  }
+
+  /** Runs GC once. Runs must not overlap. @throws errors of the PD client and of `resolveLocksBefore` */
+  async run(): Promise<GcRunResult> {
+    const { placementDriver } = this.#deps
+    const current = await placementDriver.gcSafePoint()
+    // Upstream PD does not record that an application manages the safe point. The only sign of external GC is then
+    // that the safe point has advanced since this coordinator last saw it.
+    const isAdvancedExternally = this.#lastSafePoint !== undefined && current > this.#lastSafePoint
+    this.#lastSafePoint = current
+    if (isAdvancedExternally || (await this.#isExternallyManaged())) return { type: 'external', safePoint: current }
+    const target = safePointAt(await placementDriver.timestamps(1), this.#options.lifeTimeMs)
+    if (target <= current) return { type: 'blocked', safePoint: current, blockedBy: 'gc.life-time' }
+    const { removedCount, oldestAliveStartTs } = await this.#resolveLocks(target)
+    const isBlockedByTxn = oldestAliveStartTs !== undefined && oldestAliveStartTs <= target
+    const candidate = isBlockedByTxn ? oldestAliveStartTs - 1n : target
+    if (candidate <= current)
+      return { type: 'blocked', safePoint: current, blockedBy: `transaction ${oldestAliveStartTs}` }
+    // Check again: an application may have taken over GC while the locks were being resolved, and the next steps
+    // cannot be undone.
+    if (await this.#isExternallyManaged()) return { type: 'external', safePoint: current }
+    // `gc_worker` is the service id that TiDB uses. After this call, PD ignores attempts to set a service safe point
+    // below that of `gc_worker`.
+    const minServiceSafePoint = await placementDriver.updateServiceSafePoint(
+      'gc_worker',
+      candidate,
+      Number.POSITIVE_INFINITY,
+    )
+    const safePoint = minServiceSafePoint.safePoint < candidate ? minServiceSafePoint.safePoint : candidate
+    if (safePoint <= current)
+      return { type: 'blocked', safePoint: current, blockedBy: `service ${minServiceSafePoint.serviceId}` }
+    await placementDriver.advanceTxnSafePoint(safePoint)
+    await this.#sleep(safePointCacheIntervalMs)
+    this.#lastSafePoint = await placementDriver.updateGcSafePoint(safePoint, builtInGcCaller)
+    if (this.#lastSafePoint < safePoint) return { type: 'external', safePoint: this.#lastSafePoint }
+    return { type: 'advanced', safePoint, resolvedLockCount: removedCount }
+  }
+
+  async #isExternallyManaged(): Promise<boolean> {
+    return ((await this.#deps.records?.read(externalGcMarkerKey)) ?? []).length > 0
+  }
+
+  #scheduleRun(delayMs: number): void {
+    if (this.#abort.signal.aborted) return
+    this.#timer = this.#deps.clock.after(delayMs, () => {
+      void this.#tick().then((nextMs) => this.#scheduleRun(nextMs))
+    })
+  }
+
+  /**
+   * Runs GC if this store is the GC leader, and logs the result. Returns the delay until the next run in milliseconds.
+   */
+  async #tick(): Promise<number> {
+    const { logger, isGcLeader } = this.#deps
+    const { runIntervalMs } = this.#options
+    if (!isGcLeader()) {
+      // Another store is advancing the safe point. Forget the last value, so that this store does not mistake that
+      // progress for external GC if it later becomes the GC leader.
+      this.#lastSafePoint = undefined
+      return Math.min(recheckIntervalMs, runIntervalMs)
+    }
+    try {
+      const outcome = await this.run()
+      this.#runCounter.add(1, outcome.type)
+      this.#logOutcome(outcome)
+      return runIntervalMs
+    } catch (error) {
+      if (this.#abort.signal.aborted) return runIntervalMs
+      const nextMs = Math.min(recheckIntervalMs, runIntervalMs)
+      this.#runCounter.add(1, 'failed')
+      logger.warn('failed to advance the GC safe point', { error: String(error), retryInMs: nextMs })
+      return nextMs
+    }
+  }
+
+  #logOutcome(outcome: GcRunResult): void {
+    const { logger } = this.#deps
+    const safePointTime = new Date(physicalMs(outcome.safePoint)).toISOString()
+    const safePointFields = { safePoint: outcome.safePoint, safePointTime }
+    if (outcome.type === 'advanced') {
+      logger.info('advanced the GC safe point', {
+        ...safePointFields,
+        resolvedLocks: outcome.resolvedLockCount,
+      })
+    } else if (outcome.type === 'external') {
+      logger.info(
+        'an application manages the GC safe point: DELETE /pd/api/v1/gc/external resumes built-in GC',
+        safePointFields,
+      )
+    } else if (outcome.blockedBy !== 'gc.life-time') {
+      logger.warn('GC safe point is blocked', { ...safePointFields, blockedBy: outcome.blockedBy })
+    }
+  }
+
+  async #resolveLocks(target: Timestamp): Promise<ResolvedLocks> {
+    const { clock, resolveLocksBefore } = this.#deps
+    const startedAt = clock.now()
+    const resolved = await resolveLocksBefore(target, { signal: this.#abort.signal })
+    this.#stageDuration.observe((clock.now() - startedAt) / 1000, 'resolve_locks')
+    return resolved
+  }
+
+  /** Sleeps. @throws the abort reason if the coordinator is closed meanwhile */
+  async #sleep(delayMs: number): Promise<void> {
+    const { signal } = this.#abort
+    signal.throwIfAborted()
+    await new Promise<void>((resolve) => {
+      const timer = this.#deps.clock.after(delayMs, done)
+      function done() {
+        timer.cancel()
+        signal.removeEventListener('abort', done)
+        resolve()
+      }
+      signal.addEventListener('abort', done)
+    })
+    signal.throwIfAborted()
+  }
+}
+
+/** Returns the timestamp `lifeTimeMs` before `now`, with a logical part of 0. The physical part is clamped to 0. */
+function safePointAt(now: Timestamp, lifeTimeMs: number): Timestamp {
+  return composeTimestamp(Math.max(0, physicalMs(now) - lifeTimeMs), 0)
+}

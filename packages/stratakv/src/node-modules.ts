@@ -1,0 +1,68 @@
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { apiMigration } from '@stratakv/api-migration'
+import { checkArgument, is, StrataError } from '@stratakv/core'
+import { dashboard } from '@stratakv/dashboard'
+import { defaultModules, type Module, type StorageNodeOptions } from '@stratakv/server'
+import { type ProfilerOptions, profiler, statusServer } from '@stratakv/status-server'
+import { Option } from 'commander'
+
+/** What a plugin adds to a node. It is the default export of the plugin's file. */
+export type Plugin = Pick<StorageNodeOptions, 'parts' | 'schedulers' | 'modules'>
+
+/** A plugin cannot be loaded, or does not fit the command. */
+export class PluginError extends StrataError {
+  readonly code = 'STRATAKV_PLUGIN'
+  constructor(path: string, reason: string, options?: ErrorOptions) {
+    super(`plugin ${path}: ${reason}`, options)
+  }
+}
+
+/** The modules of every node that the command runs. */
+export function standardModules(profilerOptions?: ProfilerOptions): Module[] {
+  return [apiMigration(), ...defaultModules(), statusServer(), profiler(profilerOptions), dashboard()]
+}
+
+/** The repeatable option `--plugin`. */
+export function pluginOption(): Option {
+  const description = 'JavaScript file whose default export is { parts, schedulers, modules }; can be repeated'
+  return new Option('--plugin <file>', description).argParser((path, paths: string[] = []) => [...paths, path])
+}
+
+const pluginCheck = is.options<Plugin>({ parts: is.record, schedulers: is.array, modules: is.array })
+
+/**
+ * Loads plugins and combines them with the standard modules. A plugin's module takes the place of the standard module
+ * with the same name, and otherwise starts after them.
+ *
+ * @throws PluginError
+ */
+export async function loadPlugins(paths: readonly string[] = []): Promise<Required<Plugin>> {
+  const standard = standardModules()
+  const modules = [...standard]
+  const schedulers: Required<Plugin>['schedulers'][number][] = []
+  const parts = {}
+  for (const path of paths) {
+    const plugin = await importPlugin(path)
+    const duplicate = Object.keys(plugin.parts ?? {}).find((name) => Object.hasOwn(parts, name))
+    if (duplicate !== undefined) throw new PluginError(path, `an earlier plugin also provides the part ${duplicate}`)
+    Object.assign(parts, plugin.parts)
+    schedulers.push(...(plugin.schedulers ?? []))
+    for (const module of plugin.modules ?? []) {
+      const index = modules.findIndex((each) => standard.includes(each) && each.name === module?.name)
+      modules[index < 0 ? modules.length : index] = module
+    }
+  }
+  return { parts, schedulers, modules }
+}
+
+async function importPlugin(path: string): Promise<Plugin> {
+  try {
+    const { default: plugin } = await import(pathToFileURL(resolve(path)).href)
+    checkArgument('its default export', plugin, is.record)
+    checkArgument('its default export', plugin, pluginCheck)
+    return plugin
+  } catch (cause) {
+    throw new PluginError(path, cause instanceof Error ? cause.message : String(cause), { cause })
+  }
+}

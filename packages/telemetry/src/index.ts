@@ -1,0 +1,9 @@
+/**
+ * Prometheus metrics and logs in TiKV's formats.
+ *
+ * @packageDocumentation
+ */
+export { LogFileError, type LogFileOptions } from './log-file.ts'
+export { createLoopDelayMonitor } from './loop-delay.ts'
+export { type LogOptions, pinoLogger } from './pino-logger.ts'
+export { type MetricDistribution, type PrometheusTelemetry, prometheusTelemetry } from './prometheus-telemetry.ts'

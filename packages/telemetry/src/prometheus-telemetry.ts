@@ -1,0 +1,265 @@
+import {
+  type Clock,
+  type Counter,
+  checkArgument,
+  type Gauge,
+  type Histogram,
+  type HistogramDefinition,
+  is,
+  type MetricDefinition,
+  type Span,
+  type Telemetry,
+} from '@stratakv/core'
+import type { Metric, Registry } from 'prom-client'
+import { loadPromClient } from '../commonjs.cjs'
+import { threadCpuMetric } from './thread-cpu.ts'
+
+/** Upper bounds of TiKV's duration buckets, in seconds: exponential from 0.5 ms with factor 2. */
+const defaultBuckets = Array.from({ length: 20 }, (_, power) => 0.0005 * 2 ** power)
+
+interface SampleValue {
+  readonly value: number
+  readonly labels: Record<string, string | number>
+  readonly metricName?: string
+}
+
+export interface PrometheusTelemetry extends Telemetry {
+  /** All metrics in Prometheus' text format, version 0.0.4. */
+  exposition(): Promise<string>
+  /** Returns a histogram's distributions, keyed by comma-joined label values. Empty if there is no such metric. */
+  distributions(name: string): ReadonlyMap<string, MetricDistribution>
+  /** Returns a counter's or gauge's values, keyed by comma-joined label values. Empty if there is no such metric. */
+  scalarValues(name: string): ReadonlyMap<string, number>
+}
+
+/** A snapshot of a histogram for one combination of label values. */
+export interface MetricDistribution {
+  /** Upper bounds of the buckets, ascending. */
+  readonly bounds: readonly number[]
+  /** Number of observations in each bucket. The last entry counts those above the highest bound. */
+  readonly counts: Float64Array
+  /** Sum of all observations. */
+  readonly sum: number
+}
+
+/**
+ * A {@link Telemetry} exported through prom-client. Observations are stored here in typed arrays and plain numbers and
+ * passed to prom-client only on a scrape, because prom-client's `observe` takes longer than a point get.
+ */
+export function prometheusTelemetry(
+  deps: { readonly clock: Clock },
+  /**
+   * `processMetrics` enables process metrics, starting with the first call to `exposition`. From then on, prom-client
+   * samples the event loop until the process exits.
+   */
+  options: { readonly processMetrics: boolean },
+): PrometheusTelemetry {
+  checkArgument('deps', deps, is.having({ clock: is.clock }))
+  checkArgument('options', options, is.object<typeof options>({ processMetrics: is.boolean }))
+  /**
+   * prom-client is loaded on the first `exposition`: loading it eagerly would increase startup time by one sixth, and
+   * many nodes are never scraped.
+   */
+  let registry: Registry | undefined
+  const createRegistry = () => {
+    const { collectDefaultMetrics, Registry } = loadPromClient()
+    const registry = new Registry()
+    if (options.processMetrics) {
+      collectDefaultMetrics({ register: registry })
+      registry.registerMetric(threadCpuMetric())
+    }
+    return registry
+  }
+  /** Metrics declared since the last `exposition`. */
+  let unregistered: Series<unknown>[] = []
+  const byName = new Map<string, Series<unknown>>()
+  const getOrRegister = <S extends Series<unknown>>(definition: MetricDefinition, create: () => S): S => {
+    const existing = byName.get(definition.name)
+    if (existing !== undefined) return existing as S
+    const series = create()
+    byName.set(definition.name, series)
+    unregistered.push(series)
+    return series
+  }
+  const spanHistogram = () =>
+    getOrRegister(spanDefinition, () => new HistogramSeries({ ...spanDefinition, buckets: defaultBuckets }))
+  return {
+    counter: (definition) => getOrRegister(definition, () => new ScalarSeries(definition, 'counter')),
+    gauge: (definition) => getOrRegister(definition, () => new ScalarSeries(definition, 'gauge')),
+    histogram: (definition) => getOrRegister(definition, () => new HistogramSeries(definition)),
+    span(name): Span {
+      const startedAt = deps.clock.now()
+      return {
+        end(error) {
+          spanHistogram().observe((deps.clock.now() - startedAt) / 1000, name, error === undefined ? 'ok' : 'error')
+        },
+      }
+    },
+    distributions(name) {
+      const series = byName.get(name)
+      return series instanceof HistogramSeries ? series.distributions() : new Map()
+    },
+    scalarValues(name) {
+      const series = byName.get(name)
+      return series instanceof ScalarSeries ? series.scalarValues() : new Map()
+    },
+    async exposition() {
+      registry ??= createRegistry()
+      for (const series of unregistered) registry.registerMetric(series as unknown as Metric)
+      unregistered = []
+      return registry.metrics()
+    },
+  }
+}
+
+const spanDefinition: MetricDefinition = {
+  name: 'stratakv_span_duration_seconds',
+  help: 'Duration of units of work.',
+  labels: ['name', 'outcome'],
+}
+
+/** A node in a tree of label values, one level for each label. `value` is the metric's value for the labels on the path to this node. */
+interface SeriesNode<T> {
+  value: T | undefined
+  readonly children: Map<string, SeriesNode<T>>
+}
+
+/** One metric, in the shape that prom-client's registry collects. */
+abstract class Series<T> {
+  readonly name: string
+  readonly help: string
+  abstract readonly type: string
+  readonly aggregator = 'sum'
+  protected readonly labels: readonly string[]
+  #root: SeriesNode<T> = { value: undefined, children: new Map() }
+
+  constructor(definition: MetricDefinition) {
+    this.name = definition.name
+    this.help = definition.help
+    this.labels = definition.labels ?? []
+  }
+
+  /**
+   * Returns the value for these labels, creating it if necessary. The lookup avoids string concatenation, because it
+   * runs a dozen times per write. A wrong label count is a caller bug but must not fail a request: missing labels are
+   * empty, and extra ones are ignored.
+   */
+  protected getOrCreate(labelValues: readonly string[], create: () => T): T {
+    let node = this.#root
+    for (let index = 0; index < this.labels.length; index++) {
+      const labelValue = labelValues[index] ?? ''
+      let next = node.children.get(labelValue)
+      if (next === undefined) {
+        next = { value: undefined, children: new Map() }
+        node.children.set(labelValue, next)
+      }
+      node = next
+    }
+    node.value ??= create()
+    return node.value
+  }
+
+  /** Every value with its labels. */
+  protected entries(): readonly (readonly [Record<string, string>, T])[] {
+    const result: (readonly [Record<string, string>, T])[] = []
+    const visit = (node: SeriesNode<T>, labelValues: readonly string[]) => {
+      if (node.value !== undefined) {
+        result.push([Object.fromEntries(this.labels.map((label, index) => [label, labelValues[index]!])), node.value])
+      }
+      for (const [labelValue, child] of node.children) visit(child, [...labelValues, labelValue])
+    }
+    visit(this.#root, [])
+    return result
+  }
+
+  reset(): void {
+    this.#root = { value: undefined, children: new Map() }
+  }
+
+  get(): Promise<{ name: string; help: string; type: string; aggregator: string; values: SampleValue[] }> {
+    const { name, help, type, aggregator } = this
+    return Promise.resolve({ name, help, type, aggregator, values: this.samples() })
+  }
+
+  protected abstract samples(): SampleValue[]
+}
+
+class ScalarSeries extends Series<{ value: number }> implements Counter, Gauge {
+  readonly type: 'counter' | 'gauge'
+
+  constructor(definition: MetricDefinition, type: 'counter' | 'gauge') {
+    super(definition)
+    this.type = type
+    // A metric without labels is exported from the start, with the value 0.
+    if (this.labels.length === 0) this.set(0)
+  }
+
+  add(amount: number, ...labelValues: readonly string[]): void {
+    // A counter must be monotonic, because Prometheus treats a decrease as a process restart.
+    if (!(amount >= 0)) return
+    this.getOrCreate(labelValues, () => ({ value: 0 })).value += amount
+  }
+
+  set(value: number, ...labelValues: readonly string[]): void {
+    this.getOrCreate(labelValues, () => ({ value: 0 })).value = value
+  }
+
+  scalarValues(): ReadonlyMap<string, number> {
+    return new Map(this.entries().map(([labels, { value }]) => [Object.values(labels).join(','), value]))
+  }
+
+  protected samples(): SampleValue[] {
+    return this.entries().map(([labels, { value }]) => ({ value, labels }))
+  }
+}
+
+interface Distribution {
+  /** Number of observations in each bucket. The last entry counts those above the highest bound. */
+  readonly counts: Float64Array
+  sum: number
+}
+
+class HistogramSeries extends Series<Distribution> implements Histogram {
+  readonly type = 'histogram'
+  readonly #buckets: readonly number[]
+
+  constructor(definition: HistogramDefinition) {
+    super(definition)
+    this.#buckets = definition.buckets ?? defaultBuckets
+  }
+
+  observe(value: number, ...labelValues: readonly string[]): void {
+    const distribution = this.getOrCreate(labelValues, () => ({
+      counts: new Float64Array(this.#buckets.length + 1),
+      sum: 0,
+    }))
+    let bucket = 0
+    while (bucket < this.#buckets.length && value > this.#buckets[bucket]!) bucket++
+    distribution.counts[bucket]! += 1
+    distribution.sum += value
+  }
+
+  distributions(): ReadonlyMap<string, MetricDistribution> {
+    return new Map(
+      this.entries().map(([labels, { counts, sum }]) => [
+        Object.values(labels).join(','),
+        { bounds: this.#buckets, counts: counts.slice(), sum },
+      ]),
+    )
+  }
+
+  protected samples(): SampleValue[] {
+    const samples: SampleValue[] = []
+    for (const [labels, { counts, sum }] of this.entries()) {
+      let cumulative = 0
+      for (const [index, count] of counts.entries()) {
+        cumulative += count
+        const le = this.#buckets[index] ?? '+Inf'
+        samples.push({ metricName: `${this.name}_bucket`, value: cumulative, labels: { ...labels, le } })
+      }
+      samples.push({ metricName: `${this.name}_sum`, value: sum, labels })
+      samples.push({ metricName: `${this.name}_count`, value: cumulative, labels })
+    }
+    return samples
+  }
+}

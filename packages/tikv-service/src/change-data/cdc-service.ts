@@ -1,0 +1,184 @@
+import { ChangeCapture, type ResolvedTimestamps, ResolvedTsAdvancer } from '@stratakv/change-feed'
+import {
+  type ApiVersion,
+  ByteQuota,
+  type Clock,
+  type ClusterId,
+  checkArgument,
+  type Gauge,
+  is,
+  type Logger,
+  type MethodBinding,
+  type PlacementDriver,
+  physicalMs,
+  RegionError,
+  type RegionId,
+  type StrataError,
+  type Telemetry,
+  type Timestamp,
+  validLogger,
+} from '@stratakv/core'
+import type { PdErrorLog } from '@stratakv/grpc'
+import type { RaftKv, RaftStore } from '@stratakv/raftstore'
+import { changeDataService } from './change-data-service.ts'
+
+/** The components of a store that CDC uses. The caller owns all of them. */
+export interface CdcServiceDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly logger: Logger
+  readonly clusterId: ClusterId
+  /** The store's API version, which can change to V2 at runtime. */
+  apiVersion(): ApiVersion
+  readonly placementDriver: Pick<PlacementDriver, 'gcSafePoint'>
+  readonly store: Pick<RaftStore, 'observe'>
+  readonly kv: Pick<RaftKv, 'snapshotWithIndex' | 'leaderOf'>
+  readonly resolvedTimestamps: Pick<ResolvedTimestamps, 'advance' | 'onAdvance' | 'resolvedTsOf'>
+  /** Starts resolved-ts tracking for the store's regions. Idempotent. */
+  trackRegions(): void
+  readonly pdLog: Pick<PdErrorLog, 'recordFailure'>
+}
+
+/** The change data capture (CDC) service, `cdcpb.ChangeData`. */
+export interface CdcService {
+  readonly methods: readonly MethodBinding[]
+  /** Stops advancing resolved timestamps. Idempotent. */
+  close(): void
+}
+
+/** The limits of a store's CDC service. Each corresponds to a `cdc.*` key of TiKV. */
+export interface CdcServiceOptions {
+  /** Interval between resolved timestamps while there are no writes. */
+  readonly idleIntervalMs: number
+  /** Memory quota for unsent events. */
+  readonly sinkQuotaBytes: number
+  /** Maximum number of running incremental scans. */
+  readonly scanConcurrency: number
+  /** Maximum number of running and queued incremental scans. */
+  readonly maxScanCount: number
+  /** Combined rate limit of all incremental scans. */
+  readonly scanBytesPerSecond: number
+}
+
+const depsCheck = is.having<CdcServiceDeps>({
+  clock: is.clock,
+  telemetry: is.telemetry,
+  logger: validLogger,
+  clusterId: is.uint64,
+  apiVersion: is.function,
+  placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
+  store: is.implementing('RaftStore', 'observe'),
+  kv: is.implementing('RaftKv', 'snapshotWithIndex', 'leaderOf'),
+  resolvedTimestamps: is.implementing('ResolvedTimestamps', 'advance', 'onAdvance', 'resolvedTsOf'),
+  trackRegions: is.function,
+  pdLog: is.implementing('PdErrorLog', 'recordFailure'),
+})
+const optionsCheck = is.object<CdcServiceOptions>({
+  idleIntervalMs: is.number(1),
+  sinkQuotaBytes: is.integer(1),
+  scanConcurrency: is.integer(1),
+  maxScanCount: is.integer(1),
+  scanBytesPerSecond: is.number(1),
+})
+
+/**
+ * Sets up CDC for a store's regions. It is idle while there are no subscribers. The caller closes the result.
+ * @throws InvalidArgumentError
+ */
+export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions): CdcService {
+  checkArgument('deps', deps, depsCheck)
+  checkArgument('options', options, optionsCheck)
+  const { idleIntervalMs, sinkQuotaBytes, ...scanOptions } = options
+  const { clock, telemetry, logger, clusterId, apiVersion, placementDriver, store, kv, resolvedTimestamps, pdLog } =
+    deps
+  const memoryQuota = new ByteQuota(sinkQuotaBytes)
+  const advancer = new ResolvedTsAdvancer(clock, {
+    idleIntervalMs,
+    regionCount: () => capture.regionCount,
+    advance: () => resolvedTimestamps.advance(capture.regionIds),
+    onError: (error) => pdLog.recordFailure('failed to advance the resolved timestamp for CDC', error),
+  })
+  const capture = new ChangeCapture(
+    {
+      clock,
+      telemetry,
+      apiVersion,
+      snapshot: (context) => kv.snapshotWithIndex(context),
+      safePoint: () => placementDriver.gcSafePoint(),
+      leaderOf: (regionId) => kv.leaderOf(regionId),
+      resolvedTs: (regionId) => resolvedTimestamps.resolvedTsOf(regionId),
+      requestResolvedTs: () => advancer.expedite(),
+      observe(observer) {
+        deps.trackRegions()
+        const unobserve = store.observe(observer)
+        advancer.start()
+        return () => {
+          unobserve()
+          advancer.stop()
+        }
+      },
+    },
+    scanOptions,
+  )
+  const metrics = new SinkMetrics(telemetry, memoryQuota)
+  const stopListening = resolvedTimestamps.onAdvance((regions) => {
+    for (const { region, resolvedTs } of regions) capture.resolve(region.id, resolvedTs)
+    metrics.update(capture.regionIds, (regionId) => resolvedTimestamps.resolvedTsOf(regionId))
+  })
+  const onSubscriptionEnded = (regionId: RegionId, error: StrataError, peer: string) => {
+    // Region errors are not logged: they are routine, and clients retry after them.
+    if (error instanceof RegionError) return
+    logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
+  }
+  return {
+    methods: changeDataService({
+      clock,
+      clusterId,
+      apiVersion,
+      capture,
+      memoryQuota,
+      onSubscriptionError: onSubscriptionEnded,
+      onResolvedTsRequested: () => advancer.expedite(),
+    }),
+    close() {
+      advancer.stop()
+      stopListening()
+    },
+  }
+}
+
+/** TiKV's CDC sink and resolved-ts metrics. */
+class SinkMetrics {
+  readonly #memoryQuota: ByteQuota
+  readonly #memoryBytes: Gauge
+  readonly #minResolvedTs: Gauge
+  readonly #minResolvedTsRegion: Gauge
+
+  constructor(telemetry: Telemetry, memoryQuota: ByteQuota) {
+    this.#memoryQuota = memoryQuota
+    this.#memoryBytes = telemetry.gauge({ name: 'tikv_cdc_sink_memory_bytes', help: 'Bytes of unsent CDC events' })
+    telemetry
+      .gauge({ name: 'tikv_cdc_sink_memory_capacity', help: 'Memory quota for unsent CDC events, in bytes' })
+      .set(memoryQuota.limitBytes)
+    this.#minResolvedTs = telemetry.gauge({
+      name: 'tikv_cdc_min_resolved_ts',
+      help: 'Minimum resolved timestamp of the subscribed regions (physical part, in ms)',
+    })
+    this.#minResolvedTsRegion = telemetry.gauge({
+      name: 'tikv_cdc_min_resolved_ts_region',
+      help: 'The region with the lowest resolved timestamp',
+    })
+  }
+
+  update(regionIds: Iterable<RegionId>, resolvedTsOf: (regionId: RegionId) => Timestamp | undefined): void {
+    this.#memoryBytes.set(this.#memoryQuota.usedBytes)
+    let minResolvedTs: { readonly regionId: RegionId; readonly timestamp: Timestamp } | undefined
+    for (const regionId of regionIds) {
+      const timestamp = resolvedTsOf(regionId) ?? 0n
+      if (minResolvedTs === undefined || timestamp < minResolvedTs.timestamp) minResolvedTs = { regionId, timestamp }
+    }
+    if (minResolvedTs === undefined) return
+    this.#minResolvedTs.set(physicalMs(minResolvedTs.timestamp))
+    this.#minResolvedTsRegion.set(minResolvedTs.regionId)
+  }
+}

@@ -1,0 +1,32 @@
+/**
+ * TiKV's gRPC services for a store: KV commands, CDC, resolved timestamps and deadlock detection.
+ *
+ * @packageDocumentation
+ */
+
+export {
+  type CdcService,
+  type CdcServiceDeps,
+  type CdcServiceOptions,
+  openCdcService,
+} from './change-data/cdc-service.ts'
+export type { Command } from './commands.ts'
+export {
+  type LockManager,
+  type LockManagerDeps,
+  type LockManagerOptions,
+  openLockManager,
+  type RecentDeadlock,
+} from './lock-manager.ts'
+export type { ReadIndex } from './read-index.ts'
+export { ResolvedTsManager, type ResolvedTsManagerDeps } from './resolved-ts-manager.ts'
+export { type SlowCommand, SlowCommandLog } from './slow-command-log.ts'
+export type { SplitRegion } from './split-region.ts'
+export {
+  type CommandInterceptor,
+  type CommandRequest,
+  type TikvServiceDeps,
+  type TikvServiceOptions,
+  tikvService,
+} from './tikv-service.ts'
+export { UnsupportedFieldError } from './unsupported-field.ts'

@@ -1,0 +1,115 @@
+import {
+  type Clock,
+  checkArgument,
+  is,
+  type MethodBinding,
+  type PlacementDriver,
+  type RegionObserver,
+  type Rpc,
+  type Telemetry,
+} from '@stratakv/core'
+import {
+  createDeadlockDetector,
+  createWaiterManager,
+  type Deadlock,
+  type WaiterManager,
+} from '@stratakv/pessimistic-lock'
+import { createDeadlockClient } from './deadlock-client.ts'
+import { deadlockService } from './deadlock-service.ts'
+
+/** What a {@link LockManager} uses. The caller owns all of it. */
+export interface LockManagerDeps {
+  readonly clock: Clock
+  readonly telemetry: Telemetry
+  readonly placementDriver: PlacementDriver
+  /** Used to reach the deadlock detector leader. If `undefined`, this is the only store. */
+  readonly rpc: Rpc | undefined
+}
+
+/** The `pessimistic-txn.*` durations. */
+export interface LockManagerOptions {
+  /** The longest time that a request waits for a lock. */
+  readonly waitTimeoutMs: number
+  /** Delay between waking the oldest waiter of a released lock and waking the others. */
+  readonly wakeUpDelayMs: number
+}
+
+/** A deadlock reported to a transaction on this store. */
+export interface RecentDeadlock {
+  /** Unix milliseconds. */
+  readonly unixMs: number
+  readonly deadlock: Deadlock
+}
+
+/** Number of recent deadlocks retained for `GET /locks`. */
+const maxRecentDeadlocks = 100
+
+/** A store's pessimistic locking: the lock waiters and the deadlock detector. */
+export interface LockManager {
+  readonly waiterManager: WaiterManager
+  /** The most recent deadlocks, oldest first. */
+  readonly recentDeadlocks: readonly RecentDeadlock[]
+  /** RPC methods of the deadlock detection service. */
+  readonly methods: readonly MethodBinding[]
+  /** The caller must register this observer with the store. */
+  readonly observer: RegionObserver
+  /** Applies to waits that start after the call. */
+  update(options: LockManagerOptions): void
+  /** Cancels all lock waits. */
+  close(): void
+}
+
+const depsCheck = is.having<LockManagerDeps>({
+  clock: is.clock,
+  telemetry: is.telemetry,
+  placementDriver: is.placementDriver,
+  rpc: is.optional(is.rpc),
+})
+const optionsCheck = is.object<LockManagerOptions>({ waitTimeoutMs: is.nonNegative, wakeUpDelayMs: is.nonNegative })
+
+/**
+ * Sets up the waiter manager and the deadlock detector of `@stratakv/pessimistic-lock`. The caller closes the result.
+ * @throws InvalidArgumentError
+ */
+export function openLockManager(deps: LockManagerDeps, options: LockManagerOptions): LockManager {
+  checkArgument('deps', deps, depsCheck)
+  checkArgument('options', options, optionsCheck)
+  const { clock, telemetry, placementDriver, rpc } = deps
+  const recentDeadlocks: RecentDeadlock[] = []
+  const detector = createDeadlockDetector(
+    { clock, telemetry, client: createDeadlockClient({ placementDriver, rpc }) },
+    { edgeTtlMs: options.waitTimeoutMs },
+  )
+  const waiterManager = createWaiterManager(
+    {
+      clock,
+      telemetry,
+      detector: {
+        detect: (edge) => detector.detect(edge),
+        cleanUpWaitFor: (edge) => detector.cleanUpWaitFor(edge),
+        listen: (onDeadlock) =>
+          detector.listen((deadlock) => {
+            recentDeadlocks.push({ unixMs: clock.unixMs(), deadlock })
+            if (recentDeadlocks.length > maxRecentDeadlocks) recentDeadlocks.shift()
+            onDeadlock(deadlock)
+          }),
+      },
+    },
+    options,
+  )
+  return {
+    waiterManager,
+    recentDeadlocks,
+    methods: deadlockService(clock, detector, waiterManager),
+    observer: detector.observer,
+    update(changed) {
+      checkArgument('options', changed, optionsCheck)
+      waiterManager.update(changed)
+      detector.update({ edgeTtlMs: changed.waitTimeoutMs })
+    },
+    close() {
+      waiterManager.close()
+      detector.close()
+    },
+  }
+}

@@ -1,0 +1,31 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { examplesIn } from './markdown-examples.ts'
+
+const root = join(import.meta.dirname, '..')
+const read = (...path: string[]) => readFileSync(join(root, ...path), 'utf8')
+const guide = read('docs/guides/compose.md')
+
+describe.each(['sqlite-cluster', 'prefer-zone', 'tenant-rate-limit', 'audit-log'])('the example %s', (name) => {
+  const sources = join('examples', name, 'src')
+
+  it('has at most 40 lines in all its source files', () => {
+    const text = readdirSync(join(root, sources)).map((file) => read(sources, file))
+    expect(text.join('').trimEnd().split('\n').length).toBeLessThanOrEqual(40)
+  })
+
+  it('is shown in the compose guide as it is', () => {
+    expect(examplesIn(guide)).toContain(read(sources, `${name}.ts`))
+  })
+})
+
+it('the compose guide lists every part and interceptor', () => {
+  const members = (file: string, type: string) => {
+    const [body] = new RegExp(`^export interface ${type} \\{[^]*?^\\}`, 'm').exec(read('packages/server/src', file))!
+    return [...body.matchAll(/^ {2}readonly (\w+)\?:/gm)].map(([, name]) => name)
+  }
+  const names = [...members('parts/parts.ts', 'Parts'), ...members('modules/module.ts', 'Interceptors')]
+  expect(names).toEqual(expect.arrayContaining(['engine', 'command']))
+  for (const name of names) expect(guide).toMatch(new RegExp(`^\\| [^|]*\`${name}\``, 'm'))
+})
