@@ -93,7 +93,7 @@ export class MigrationLoad {
   }
 
   async #collectPhaseReport(): Promise<void> {
-    const line = await this.#nextReport('no report')
+    const line = await this.#nextReport('the phase results were not reported')
     if ('phase' in line) this.phases.push(line)
   }
 

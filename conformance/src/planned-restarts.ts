@@ -50,7 +50,7 @@ function plannedRestartSuite(api: Api): Suite {
               await cluster.restart(store)
               const catchUpMs = await drain(address, '--until-back')
               const restartGapMs = gapMonitor.takeLongestMs()
-              const details = `drained in ${drainMs} ms, caught up after ${catchUpMs} ms, longest gaps ${drainGapMs} and ${restartGapMs} ms`
+              const details = `drained in ${drainMs} ms, caught up after ${catchUpMs} ms, longest gap ${drainGapMs} ms during the drain and ${restartGapMs} ms during the restart`
               const isWithinLimit = Math.max(drainGapMs, restartGapMs) <= maxGapMs
               const check = `${name}/round-${round}-${store.name.replace(' ', '-')}`
               if (exitStatus === '0' && (!checksLatency || isWithinLimit)) reporter.pass(check, details)

@@ -33,7 +33,7 @@ async function checkClusterResolvedTs({ pdAddress }: StrataCluster, reporter: Te
     if (isKnown && firstResolvedTs === 0) firstResolvedTs = resolvedTs
     await sleep(clock, pollIntervalMs)
   }
-  reporter.fail(name, `stuck at ${firstResolvedTs} for ${maxWaitMs / 1000} s`)
+  reporter.fail(name, `min_resolved_ts was stuck at ${firstResolvedTs} for ${maxWaitMs / 1000} s`)
 }
 
 /** Stale reads: client-go reads at a past timestamp from any of three stores, without contacting the leader. */

@@ -116,7 +116,7 @@ export class StrataCluster {
       const deadline = clock.now() + maxStartMs
       while (voterCount(await cluster.#firstRegion()) < options.storeCount) {
         if (clock.now() > deadline)
-          throw new Error(`fewer than ${options.storeCount} replicas after ${maxStartMs / 1000} s`)
+          throw new Error(`the first region has fewer than ${options.storeCount} replicas after ${maxStartMs / 1000} s`)
         await sleep(clock, pollIntervalMs)
       }
       return cluster

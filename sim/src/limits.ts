@@ -84,7 +84,8 @@ const tinyLimits: Readonly<Record<string, Readonly<Record<string, readonly numbe
     maxCommitBytes: tinyByteSizes,
   },
   'pd-scheduler/src/regions/region-tree.ts': { maxLeafEntries: [4] },
-  'pessimistic-lock/src/lock-table.ts': { maxHandoverWriteBytes: tinyByteSizes, defaultMaxRegionBytes: [100, 300] },
+  'pessimistic-lock/src/lock-table.ts': { defaultMaxRegionBytes: [100, 300] },
+  'server/src/store/open-store.ts': { maxHandoverWriteBytes: tinyByteSizes },
   'pessimistic-lock/src/waiter-manager.ts': { maxWaitCount: tinyCounts },
   'raft-engine/src/rewriter.ts': { maxRewriteBatchRegions: tinyCounts, maxTombstonesPerBatch: tinyCounts },
   'raft/src/election.ts': { scanPageBytes: tinyByteSizes },
@@ -172,14 +173,17 @@ export function injectLimits(file: string, source: string): string {
   const key = loweredMinimums[file]
   if (key !== undefined) {
     changed = source.replace(new RegExp(`('${key}': size\\(\\s*'\\w+',\\s*\\{ min: )'\\w+'`), "$1'1B'")
-    if (changed === source) throw new Error(`the minimum of ${key} is not in ${file}; update sim/src/limits.ts`)
+    if (changed === source)
+      throw new Error(`cannot find the min option of config key ${key} in ${file}; update sim/src/limits.ts`)
   }
   for (const name of Object.keys(tinyLimits[file] ?? {})) {
     const matches = [
       ...changed.matchAll(new RegExp(`^(?:(?:export )?const ${name} =|  ${name}: (?:\\d|[KM]iB).*,$)`, 'gm')),
     ]
     if (matches.length !== 1)
-      throw new Error(`limit ${name} is in ${file} ${matches.length} times; update sim/src/limits.ts`)
+      throw new Error(
+        `limit ${name} is defined in ${file} ${matches.length} times, expected once; update sim/src/limits.ts`,
+      )
     const { 0: text, index } = matches[0]!
     const before = changed.slice(0, index)
     const objectName = [...before.matchAll(/^(?:export )?const (\w+)/gm)].at(-1)?.[1]

@@ -51,11 +51,11 @@ export interface SeedReport {
 /** How long clients run before the first fault, and after the last. */
 const faultFreeMs = 1000
 const progressIntervalMs = 50
-const maxStartMs = 60_000
-const maxCallMs = 120_000
+const startupTimeoutMs = 60_000
+const clientCallTimeoutMs = 120_000
 /** Time allowed for the stores to finish their commands after the last client call. */
-const maxCommandMs = 15_000
-const maxConvergeMs = 240_000
+const commandDrainTimeoutMs = 15_000
+const convergenceTimeoutMs = 240_000
 const maxThrottledMs = 60_000
 
 /**
@@ -101,7 +101,7 @@ export async function runSeed(seed: number, options: SeedOptions, onProgress = (
   cluster.shutdown()
   if (options.fault !== undefined && nemesis.faults.size === 0 && violations.length === 0) {
     throw new Error(
-      `no feature of seed ${seed} has the fault "${options.fault}"; check the name, and force its feature`,
+      `no feature of seed ${seed} has the fault "${options.fault}"; check the name, and pass --feature for the feature that provides it`,
     )
   }
   return report
@@ -152,16 +152,16 @@ async function simulate(
   for (const machine of cluster.machines) {
     machine.start()
     // The first store bootstraps the cluster, and the others join it.
-    await waitUntilNoProblem(cluster, maxStartMs, async () =>
+    await waitUntilNoProblem(cluster, startupTimeoutMs, async () =>
       machine.running === undefined ? `${machine.host} is not up` : undefined,
     )
   }
   // Open the keyspace, as the first API V2 client would. PD then splits regions at the keyspace boundaries.
-  if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), maxStartMs)
-  await waitUntilNoProblem(cluster, maxStartMs, () => findReplicaMismatch(cluster))
+  if (cluster.apiVersion === 'V2') await clock.settle(cluster.pd.keyspace(simulatedKeyspace.name), startupTimeoutMs)
+  await waitUntilNoProblem(cluster, startupTimeoutMs, () => findReplicaMismatch(cluster))
   for (const feature of features) await feature.prepare?.(context)
   const firstClient = cluster.addClient()
-  for (const workload of workloads) await clock.settle(workload.prepare(firstClient.client), maxStartMs)
+  for (const workload of workloads) await clock.settle(workload.prepare(firstClient.client), startupTimeoutMs)
   let shouldStop = false
   const clientLoops = workloads.flatMap((workload) =>
     Array.from({ length: workload.clientCount }, (_, at) => at + 1).flatMap((id) => {
@@ -185,21 +185,21 @@ async function simulate(
     await nemesis.runRound()
   nemesis.heal()
   for (const feature of features) await feature.finish?.(context)
-  await waitUntilNoProblem(cluster, maxStartMs, async () => {
+  await waitUntilNoProblem(cluster, startupTimeoutMs, async () => {
     const down = cluster.machines.find(({ running }) => running === undefined)
     return down && `${down.host} did not start`
   })
   await clock.advance(faultFreeMs)
   shouldStop = true
-  await clock.settle(Promise.all(clientLoops), maxCallMs)
-  await waitUntilNoProblem(cluster, maxCommandMs, () => findStuckCommands(cluster))
+  await clock.settle(Promise.all(clientLoops), clientCallTimeoutMs)
+  await waitUntilNoProblem(cluster, commandDrainTimeoutMs, () => findStuckCommands(cluster))
   for (const workload of workloads) {
-    while (workload.catchUp && (await clock.settle(workload.catchUp(firstClient.client), maxCallMs)));
-    violations.push(...(await clock.settle(workload.check(firstClient.client), maxCallMs)))
+    while (workload.catchUp && (await clock.settle(workload.catchUp(firstClient.client), clientCallTimeoutMs)));
+    violations.push(...(await clock.settle(workload.check(firstClient.client), clientCallTimeoutMs)))
   }
   // Skip the remaining checks after a violation: diverged replicas never converge, so waiting would only time out.
   if (violations.length > 0) return
-  await waitUntilNoProblem(cluster, maxConvergeMs, () => findReplicaMismatch(cluster))
+  await waitUntilNoProblem(cluster, convergenceTimeoutMs, () => findReplicaMismatch(cluster))
   await waitUntilNoProblem(cluster, maxThrottledMs, () => findFlowControlProblem(cluster))
   for (const feature of features) violations.push(...((await feature.check?.(context)) ?? []))
 }

@@ -16,10 +16,10 @@ const maxDistance: u32 = 65535
 const lengthMask: u32 = 15
 
 /**
- * Virtual position of the next call's first input byte. The hash table stores virtual positions, which keep increasing
- * across calls and skip more than the maximum match distance between two calls. Entries from earlier calls are
- * therefore too far back to match, so the table need not be cleared for each call. Clearing it would cost as much as
- * compressing 512 bytes.
+ * The virtual position of the next call's first input byte (not a time). The hash table stores virtual positions, which
+ * keep increasing across calls and skip more than the maximum match distance between two calls. Entries from earlier
+ * calls are therefore too far back to match, so the table need not be cleared for each call. Clearing it would cost as
+ * much as compressing 512 bytes.
  */
 let clock: u32 = maxDistance + 1
 

@@ -11,7 +11,7 @@ export class MemcomparableError extends StrataError {
   readonly reason: MemcomparableErrorKind
 
   constructor(offset: number, reason: MemcomparableErrorKind) {
-    super(`malformed memcomparable bytes at offset ${offset}: ${reason}`)
+    super(`malformed memcomparable bytes at offset ${offset} (${reason} error)`)
     this.offset = offset
     this.reason = reason
   }

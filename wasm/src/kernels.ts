@@ -228,7 +228,7 @@ function instantiate(module: WasmModule, lz4Module: () => WasmModule, options: K
       assertInBounds(source, available)
       // Length of the longest key that this many bytes can encode.
       assertInBounds(target, Math.floor(available / 9) * 8)
-      assert(available < 2 ** 29, 'an encoding must be shorter than 2^29 bytes')
+      assert(available < 2 ** 29, 'available must be less than 2^29 bytes')
       const length = decodeBytes(source, available, target)
       if (length < 0) throw new MemcomparableError(~length >>> 2, errorKinds[~length & 3]!)
       return length

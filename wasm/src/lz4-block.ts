@@ -23,7 +23,7 @@ export function lz4CompressBound(rawLength: number): number {
   checkArgument('rawLength', rawLength, is.anyNumber)
   assert(
     Number.isInteger(rawLength) && rawLength >= 0 && rawLength <= maxCompressorRawBytes,
-    'a block holds at most maxCompressorRawBytes bytes',
+    'rawLength must be an integer from 0 to maxCompressorRawBytes',
   )
   return rawLength + Math.floor(rawLength / 255) + 16
 }

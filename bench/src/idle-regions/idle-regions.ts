@@ -91,21 +91,24 @@ async function measure({ directory, replicaCount, regionCount, idleSeconds, tick
 /** Adds replicas to the first region, then splits it. */
 async function createRegions([first, ...others]: readonly IdleStore[], regionCount: number): Promise<void> {
   const store = first!.store
-  const peer = [...store.replicas.values()][0]!
-  await peer.waitForLeadership()
+  const replica = [...store.replicas.values()][0]!
+  await replica.waitForLeadership()
   let nextId = 1_000_000
   for (const { store: other } of others) {
     const newPeer: Peer = { id: nextId++, storeId: other.storeId, role: 'voter' }
     const body = { type: 'change-peers', changes: [{ type: 'add-node', peer: newPeer }] } as const
-    await peer.propose({ epoch: peer.region.epoch, body })
-    await waitUntil(() => other.replicas.get(peer.regionId)?.isInitialized === true)
+    await replica.propose({ epoch: replica.region.epoch, body })
+    await waitUntil(() => other.replicas.get(replica.regionId)?.isInitialized === true)
   }
-  const parts = Array.from({ length: regionCount - 1 }, (_, index) => ({
+  const splitRequests = Array.from({ length: regionCount - 1 }, (_, index) => ({
     splitKey: new TextEncoder().encode(`key-${String(index).padStart(8, '0')}`),
     regionId: nextId++,
-    peerIds: peer.region.peers.map(() => nextId++),
+    peerIds: replica.region.peers.map(() => nextId++),
   }))
-  await peer.propose({ epoch: peer.region.epoch, body: { type: 'split', parts, rightDerive: false } })
+  await replica.propose({
+    epoch: replica.region.epoch,
+    body: { type: 'split', requests: splitRequests, rightDerive: false },
+  })
 }
 
 /** Waits until all regions have a leader and all replicas are idle. */
@@ -117,7 +120,7 @@ async function waitForIdle(stores: readonly IdleStore[], regionCount: number): P
 
 function leaderCount({ replicas }: RaftStore): number {
   let count = 0
-  for (const peer of replicas.values()) if (peer.isLeader) count++
+  for (const replica of replicas.values()) if (replica.isLeader) count++
   return count
 }
 

@@ -10,8 +10,8 @@ const moduleDirectory = fileURLToPath(new URL('../../go-kv', import.meta.url))
 const binaryDirectory = fileURLToPath(new URL('../../.bin', import.meta.url))
 
 /** Builds a main package of the Go module `go-kv`, for example `./phases`. @returns the path of the binary */
-export async function buildGoProgram(command: '.' | './phases' | './timeline'): Promise<string> {
-  const binary = join(binaryDirectory, command === '.' ? 'go-kv' : command.slice('./'.length))
-  await runCommand('go', ['build', '-o', binary, command], moduleDirectory)
+export async function buildGoProgram(packagePath: '.' | './phases' | './timeline'): Promise<string> {
+  const binary = join(binaryDirectory, packagePath === '.' ? 'go-kv' : packagePath.slice('./'.length))
+  await runCommand('go', ['build', '-o', binary, packagePath], moduleDirectory)
   return binary
 }

@@ -81,8 +81,8 @@ function reportResults(report: BenchContext['report'], phases: readonly Phase[],
   const [, before, restart, meanwhile, after] = phases
   const impl = 'stratakv'
   report.measure({ case: 'time-to-balance', impl, value: balancedMs / 1000, unit: 's', better: 'lower' })
-  const parts = { before, restart, meanwhile, after }
-  for (const [name, phase] of Object.entries(parts)) {
+  const phasesByName = { before, restart, meanwhile, after }
+  for (const [name, phase] of Object.entries(phasesByName)) {
     if (phase === undefined) continue
     const { p50Ms, p99Ms, maxMs, written, failed, seconds } = phase
     report.measure({

@@ -31,7 +31,9 @@ export async function compareRecovery(benchCase: RecoveryCase): Promise<readonly
       dropPageCache()
       const result = await variant.recover(options)
       if (result.regions !== fill.regions || result.entries !== Math.ceil(fill.entries / fill.regions) * fill.regions) {
-        throw new Error(`${variant.name} found ${result.entries} entries of ${result.regions} regions`)
+        throw new Error(
+          `${variant.name} recovered ${result.entries} entries in ${result.regions} regions, which differs from what was written`,
+        )
       }
       results.get(variant.name)!.push(result)
     }

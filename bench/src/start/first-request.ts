@@ -59,5 +59,6 @@ async function withRpc(run: (rpc: Rpc) => Promise<void>): Promise<void> {
 }
 
 function expectValue(server: string, actual: Uint8Array | undefined): void {
-  if (actual?.length !== 1 || actual[0] !== value[0]) throw new Error(`${server} did not return the value`)
+  if (actual?.length !== 1 || actual[0] !== value[0])
+    throw new Error(`${server} did not return the value that was just written`)
 }

@@ -19,14 +19,14 @@ export async function warmNodeTrial(): Promise<Trial> {
 }
 
 /** The first trial of a fresh process. */
-export interface NodeTrial extends Trial {
+export interface FirstNodeTrial extends Trial {
   /** Time to load the packages, before the trial. */
   readonly loadedMs: number
 }
 
 /** Runs a trial in a fresh process that has only loaded the packages, like the first test in a test file. */
-export async function firstNodeTrial(): Promise<NodeTrial> {
-  return JSON.parse(await runCommand(process.execPath, [firstTrialPath], '.')) as NodeTrial
+export async function firstNodeTrial(): Promise<FirstNodeTrial> {
+  return JSON.parse(await runCommand(process.execPath, [firstTrialPath], '.')) as FirstNodeTrial
 }
 
 export interface ProcessTrial extends Trial {

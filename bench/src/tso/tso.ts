@@ -64,7 +64,7 @@ async function run({ report, quick }: BenchContext): Promise<void> {
       }
       reportResults(report, `clients-${clientCount}`, rounds)
     }
-    report.note('timestamps/CPU s: the capacity of one PD core. timestamps/s: the rate that this run requested;')
+    report.note('timestamps/CPU s: the capacity of one PD core. timestamps/s: the rate that this run achieved;')
     report.note('the callers share one process, which is the bottleneck.')
   } finally {
     if (placementDriver.connected) {

@@ -65,7 +65,8 @@ export function* findTxnAnomalies(txns: readonly RecordedTxn[], lists: FinalStat
     }
   }
   for (const { id, startTs, minStartTs } of txns) {
-    if (startTs < minStartTs) yield `transaction ${id} started at ${startTs}, after a commit at ${minStartTs}`
+    if (startTs < minStartTs)
+      yield `transaction ${id} began after a commit at ${minStartTs} but got the lower start_ts ${startTs}`
   }
   if (!txns.some(({ commitTs }) => commitTs !== undefined)) yield 'no progress: no transaction committed'
 }
@@ -79,7 +80,7 @@ export function* findChangeAnomalies(history: ChaosHistory, final: FinalState): 
   for (const { changes, checkpoint } of history.batches) {
     for (const { key, timestamp } of changes) {
       if (timestamp < minNextTs || timestamp > checkpoint) {
-        yield `${key} at ${timestamp} is out of order: expected ${minNextTs} to ${checkpoint}`
+        yield `${key} at ${timestamp} is out of order: expected a timestamp from ${minNextTs} to ${checkpoint}`
       } else minNextTs = timestamp
     }
     if (checkpoint + 1n < minNextTs) yield `the checkpoint went back to ${checkpoint}`

@@ -41,7 +41,8 @@ export async function checkFileSequenceGap(writer: LogImplementation, seed: numb
       { type: 'crash' },
     ]
     await writer.run(dir, [...script, ...finalSteps], join(directory, 'written.script'))
-    if (!(await summarizeDirectory(dir)).hasGap) throw new InteropError(`no gap between the files (seed ${seed})`)
+    if (!(await summarizeDirectory(dir)).hasGap)
+      throw new InteropError(`the writer did not leave the expected gap in the file sequence numbers (seed ${seed})`)
 
     const crateCopy = join(directory, 'theirs')
     await cp(dir, crateCopy, { recursive: true })

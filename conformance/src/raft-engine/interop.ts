@@ -89,7 +89,7 @@ export const scenarios: readonly Scenario[] = [
     maxDataBytes: 4_000,
     periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
     findMissingProperty: ({ isPurged, rewrittenCount }) =>
-      isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged',
+      isPurged && rewrittenCount > 0 ? undefined : 'expected both a purged file and a rewritten batch',
   },
   {
     name: 'purged-replaced',
@@ -101,7 +101,7 @@ export const scenarios: readonly Scenario[] = [
     maxDataBytes: 4_000,
     periodicSteps: [{ step: { type: 'purge' }, every: 10 }],
     findMissingProperty: ({ isPurged, rewrittenCount }) =>
-      isPurged && rewrittenCount > 0 ? undefined : 'nothing was purged',
+      isPurged && rewrittenCount > 0 ? undefined : 'expected both a purged file and a rewritten batch',
   },
   {
     name: 'recycled-tail',
@@ -123,7 +123,7 @@ export const scenarios: readonly Scenario[] = [
       { type: 'crash' },
     ],
     findMissingProperty: ({ hasStaleTail, hasGap }) =>
-      hasStaleTail && !hasGap ? undefined : 'no stale bytes after the end of a file',
+      hasStaleTail && !hasGap ? undefined : 'expected a stale file tail and no gap in the file sequence numbers',
   },
   {
     name: 'rewritten',
@@ -222,7 +222,9 @@ export async function runInteropCase(testCase: InteropCase): Promise<readonly Lo
     failIf(scenario.findMissingProperty(summary, writer))
     failIf(summary.formatVersions.has(formatVersion) ? undefined : `no file of version ${formatVersion}`)
     const compressed = summary.compressedCount > 0
-    failIf(compressed === testCase.compressed ? undefined : `${summary.compressedCount} batches are compressed`)
+    failIf(
+      compressed === testCase.compressed ? undefined : `wrong number of compressed batches: ${summary.compressedCount}`,
+    )
     const found = await verifyWithAllReaders(directory, dir, readers, model.dump(), scenario.rewritesData)
 
     for (const implementation of readers) {

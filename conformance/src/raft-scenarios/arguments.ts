@@ -39,8 +39,8 @@ export class Arguments {
     return rest
   }
 
-  nextId(): number {
-    return integer(this.next('a node'), 'a node')
+  nextInteger(): number {
+    return integer(this.next('a node ID, count or index'), 'a node ID, count or index')
   }
 
   has(key: string): boolean {

@@ -178,7 +178,7 @@ function forEachNode(environment: InteractionEnv, args: Arguments, title: string
 
 const handlers: Readonly<Record<string, Handler>> = {
   'add-nodes': (environment, args) => {
-    const count = args.nextId()
+    const count = args.nextInteger()
     const voters = args.ids('voters')
     const learners = args.ids('learners')
     const index = args.integer('index')
@@ -224,14 +224,14 @@ const handlers: Readonly<Record<string, Handler>> = {
       )
     }
   },
-  campaign: (environment, args) => environment.node(args.nextId()).raft.campaign(),
-  'forget-leader': (environment, args) => environment.node(args.nextId()).raft.forgetLeader(),
+  campaign: (environment, args) => environment.node(args.nextInteger()).raft.campaign(),
+  'forget-leader': (environment, args) => environment.node(args.nextInteger()).raft.forgetLeader(),
   propose: (environment, args) => {
-    const node = environment.node(args.nextId())
+    const node = environment.node(args.nextInteger())
     node.raft.propose(new TextEncoder().encode(args.next('data')))
   },
   'propose-conf-change': (environment, args, { input }) => {
-    const node = environment.node(args.nextId())
+    const node = environment.node(args.nextInteger())
     const isV1 = args.flag('v1')
     const transition = (args.text('transition') ?? 'auto') as ConfChangeTransition
     if (!['auto', 'implicit', 'explicit'].includes(transition)) {
@@ -239,17 +239,17 @@ const handlers: Readonly<Record<string, Handler>> = {
     }
     const changes = parseChanges(input)
     if (isV1 && (changes.length !== 1 || transition !== 'auto')) {
-      throw new ScenarioCommandError('version 1 requires exactly one change and no transition')
+      throw new ScenarioCommandError('v1=true requires exactly one change and no transition')
     }
     const data = scenarioConfChanges.encode({ transition, changes, context: new Uint8Array(0) })
     node.raft.proposeConfChange(isV1 ? 'conf-change' : 'conf-change-v2', data)
   },
   'tick-election': (environment, args) => {
-    const { raft } = environment.node(args.nextId())
+    const { raft } = environment.node(args.nextInteger())
     for (let tick = 0; tick < electionTicks; tick++) raft.tick()
   },
   'tick-heartbeat': (environment, args) => {
-    const { raft } = environment.node(args.nextId())
+    const { raft } = environment.node(args.nextInteger())
     for (let tick = 0; tick < heartbeatTicks; tick++) raft.tick()
   },
   'process-ready': (environment, args) => {
@@ -273,7 +273,7 @@ const handlers: Readonly<Record<string, Handler>> = {
     environment.stabilize(ids.length > 0 ? ids : environment.ids)
   },
   status: (environment, args) => {
-    for (const [id, progress] of environment.node(args.nextId()).raft.progress) {
+    for (const [id, progress] of environment.node(args.nextInteger()).raft.progress) {
       environment.output.print(`${id}: ${formatProgress(progress)}\n`)
     }
   },
@@ -284,15 +284,15 @@ const handlers: Readonly<Record<string, Handler>> = {
       environment.output.print(`${id}: ${roleName(role)} ${kind} Term:${term} Lead:${leader}\n`)
     }
   },
-  'raft-log': (environment, args) => printLog(environment, args.nextId()),
+  'raft-log': (environment, args) => printLog(environment, args.nextInteger()),
   compact: (environment, args) => {
-    const id = args.nextId()
-    environment.node(id).storage.compact(args.nextId())
+    const id = args.nextInteger()
+    environment.node(id).storage.compact(args.nextInteger())
     printLog(environment, id)
   },
   'send-snapshot': (environment, args) => {
-    const from = args.nextId()
-    const to = args.nextId()
+    const from = args.nextInteger()
+    const to = args.nextInteger()
     const { raft, storage } = environment.node(from)
     const message = newMessage('snapshot', to, from, raft.status.term, { snapshot: storage.snapshot() })
     environment.enqueueMessage(message)
@@ -305,11 +305,11 @@ const handlers: Readonly<Record<string, Handler>> = {
     environment.node(from).raft.transferLeader(to)
   },
   'report-unreachable': (environment, args) => {
-    const { raft } = environment.node(args.nextId())
-    raft.reportUnreachable(args.nextId())
+    const { raft } = environment.node(args.nextInteger())
+    raft.reportUnreachable(args.nextInteger())
   },
   'set-randomized-election-timeout': (environment, args) => {
-    const { raft } = environment.node(args.nextId())
+    const { raft } = environment.node(args.nextInteger())
     const timeout = args.integer('timeout')
     if (timeout === undefined || timeout === 0) throw new ScenarioCommandError('timeout=.. must be at least 1 tick')
     raft.electionTimeout = timeout

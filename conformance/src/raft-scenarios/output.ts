@@ -7,7 +7,7 @@ export type OutputLevel = (typeof levels)[number]
 
 export function parseLevel(text: string): OutputLevel {
   const level = levels.find((known) => known === text.toLowerCase())
-  if (level === undefined) throw new ScenarioCommandError(`log levels are ${levels.join(', ')}, not ${text}`)
+  if (level === undefined) throw new ScenarioCommandError(`log level must be one of ${levels.join(', ')}, not ${text}`)
   return level
 }
 

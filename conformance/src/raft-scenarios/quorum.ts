@@ -59,7 +59,7 @@ function parseVotes(ids: readonly NodeId[], texts: readonly string[]): Map<NodeI
 
 function assertSameCount(ids: readonly NodeId[], texts: readonly string[]): void {
   if (ids.length !== texts.length) {
-    throw new ScenarioCommandError(`${ids.length} voters, but values for ${texts.length}`)
+    throw new ScenarioCommandError(`expected one value for each of ${ids.length} voters, got ${texts.length}`)
   }
 }
 

@@ -2,7 +2,7 @@ import type { StorageNodeOptions } from '@stratakv/server'
 import { openSqliteEngine } from '@stratakv-examples/sqlite-engine'
 
 /** Where one node of the cluster runs. Addresses are `host:port`. */
-export interface ClusterMember {
+export interface SqliteNodeOptions {
   readonly dataDir: string
   readonly storeAddress: string
   readonly pdAddress: string
@@ -11,7 +11,7 @@ export interface ClusterMember {
 }
 
 /** The options for `StorageNode.open` of a node with a PD member and a store whose data is in SQLite. */
-export function sqliteNode({ dataDir, storeAddress, pdAddress, join }: ClusterMember) {
+export function sqliteNode({ dataDir, storeAddress, pdAddress, join }: SqliteNodeOptions) {
   return {
     dataDir,
     config: { 'server.addr': storeAddress, 'embedded-pd.addr': pdAddress, 'embedded-pd.join': join },

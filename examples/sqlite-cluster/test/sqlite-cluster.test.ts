@@ -11,7 +11,7 @@ import { PdHttpClient, type PdRegions } from '@stratakv/client/pd-http'
 import { createNodeFileSystem } from '@stratakv/file-io'
 import { PeerState, RegionLocalState } from '@stratakv/proto/raft-serverpb'
 import { dataMaxKey, dataMinKey, regionStateKey } from '@stratakv/raftstore'
-import type { ClusterMember } from '@stratakv-examples/sqlite-cluster'
+import type { SqliteNodeOptions } from '@stratakv-examples/sqlite-cluster'
 import { openSqliteEngine } from '@stratakv-examples/sqlite-engine'
 import { expect, it, onTestFinished } from 'vitest'
 
@@ -23,19 +23,19 @@ interface RaftState {
 }
 
 class NodeProcess {
-  readonly member: ClusterMember
+  readonly member: SqliteNodeOptions
   /** Resolves to the signal that ended the process. */
   readonly exited: Promise<string | null>
   readonly #child: ChildProcess
 
-  constructor(member: ClusterMember, { crashInSnapshot = false } = {}) {
+  constructor(member: SqliteNodeOptions, { crashInSnapshot = false } = {}) {
     this.member = member
     this.#child = fork(join(import.meta.dirname, 'node-process.mjs'), [JSON.stringify({ member, crashInSnapshot })])
     this.exited = once(this.#child, 'exit').then(([, signal]) => signal)
     onTestFinished(() => this.kill())
   }
 
-  static async start(member: ClusterMember): Promise<NodeProcess> {
+  static async start(member: SqliteNodeOptions): Promise<NodeProcess> {
     const node = new NodeProcess(member)
     await node.#receive()
     return node
@@ -74,7 +74,7 @@ async function freeAddresses(count: number): Promise<string[]> {
 }
 
 /** Reads the SQLite file of a node that is not running. */
-async function inspect({ dataDir }: ClusterMember, regionId: number) {
+async function inspect({ dataDir }: SqliteNodeOptions, regionId: number) {
   const engine = await openSqliteEngine({ fs: createNodeFileSystem() }, join(dataDir, 'engine'))
   try {
     const { state } = RegionLocalState.decode((await engine.get('raft', regionStateKey(regionId)))!)

@@ -100,7 +100,7 @@ class SqliteEngine implements KvEngine {
   }
 
   async write(batch: readonly KeyChange[], options: EngineWriteOptions): Promise<void> {
-    for (const change of batch) assert(change.key.length > 0, 'a key is not empty')
+    for (const change of batch) assert(change.key.length > 0, 'key must not be empty')
     this.#commit(options, (version) => {
       for (const change of batch) {
         const cf = columnFamilies.indexOf(change.cf)

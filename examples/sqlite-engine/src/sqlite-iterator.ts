@@ -111,7 +111,7 @@ export class SqliteIterator implements EngineIterator {
 
   #row(): Row {
     const row = this.#rows[this.#position]
-    assert(row !== undefined, 'the iterator is valid')
+    assert(row !== undefined, 'iterator must be valid')
     return row
   }
 

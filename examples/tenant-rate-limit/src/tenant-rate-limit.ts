@@ -6,7 +6,7 @@ const burstMs = 1000
 
 /**
  * The part `flowControl`, with a write rate limit for each tenant in front of the default.
- * @param limits bytes per second and store, by the tenant's key prefix. The first matching prefix counts.
+ * @param limits bytes per second per store, by the tenant's key prefix. The first matching prefix counts.
  */
 export function tenantRateLimit(limits: Readonly<Record<string, number>>): PartFactory<WriteAdmission> {
   return async ({ createDefault, clock }) => {

@@ -184,7 +184,7 @@ export class ApiMigration implements MigratingStore {
     return keys.length === 0 ? { start: gap.start, end } : undefined
   }
 
-  /** Ranges whose copies are verified, plus the destination range, which has nothing to copy. */
+  /** Ranges whose copies are verified, plus this store's share of `migrationTargetRange`, which has nothing to copy. */
   #comparedRanges(): readonly KeyRange[] {
     const { leaderRegions } = this.#deps
     const destinations = leaderRegions().map(({ startKey: start, endKey: end }) =>

@@ -91,7 +91,7 @@ export class CopyTracker implements RegionObserver {
     for (const key of keys) if (this.#isTracked(key)) this.#dirtyKeys.add(Buffer.from(key).toString('latin1'))
   }
 
-  /** The region's first range that has not been compared yet, excluding the destination range. */
+  /** The region's first range that has not been compared yet, excluding `migrationTargetRange`. */
   nextToCompare(region: Region): KeyRange | undefined {
     return new KeyRangeSet([...this.#comparedRanges.ranges, migrationTargetRange]).gaps(rangeOf(region))[0]
   }

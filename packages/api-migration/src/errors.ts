@@ -16,7 +16,7 @@ export class UnsupportedColumnFamilyError extends StrataError {
   readonly columnFamily: string
   constructor(columnFamily: string) {
     super(
-      `cannot write column family ${columnFamily} during the migration to API V2, which keeps raw keys in default only`,
+      `cannot write column family ${columnFamily} during the migration to API V2, which stores raw keys only in the default column family`,
     )
     this.columnFamily = columnFamily
   }

@@ -43,8 +43,8 @@ export interface StoreReport {
 export const migrationRecordPrefix = '/stratakv/api-move/'
 const reportPrefix = `${migrationRecordPrefix}stores/`
 /**
- * Prefix of the records in which stores announce that they have the module. Each holds the store's start timestamp, so
- * it becomes invalid when the store restarts without the module.
+ * Prefix of the records in which stores announce that they have the `api-migration` module. Each holds the store's
+ * start timestamp, so it becomes invalid when the store restarts without the module.
  */
 const announcementPrefix = '/stratakv/api-migration-module/'
 

@@ -159,7 +159,7 @@ export class MigrationRunner {
       this.#reportedStep = state.step
       return
     }
-    // Completed ranges stay complete in this phase, because no raw request can change them.
+    // Except in the `copying` phase, completed ranges stay complete, because no raw request can change them.
     if (this.#isAppliedByAll && state.phase !== 'copying')
       for (const range of store.completedRanges(state.phase)) this.#completedRanges.add(range)
     const isDue = this.#reportedAt === undefined || clock.now() - this.#reportedAt >= reportIntervalMs

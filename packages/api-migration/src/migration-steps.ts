@@ -63,7 +63,7 @@ export function enterPhase(state: MigrationState, phase: MigrationPhase, note?: 
 }
 
 /** A commit requires that no API V1 raw request has arrived for this long. */
-export const minV1IdleSeconds = 10
+const minV1IdleSeconds = 10
 
 /**
  * Describes the commit blockers that waiting will not resolve: active API V1 clients, and keys that cannot be migrated.

@@ -13,8 +13,8 @@ export interface StoredPage {
 }
 
 /**
- * Maximum number of keys per page. Each page costs five requests, so small pages are slow, while large pages block the
- * event loop for too long.
+ * Maximum number of keys per page. Copying a page takes five requests, so small pages are slow, while large pages block
+ * the event loop for too long.
  */
 const maxPageSize = 1000
 const maxPageBytes = KiB(256)

@@ -19,8 +19,8 @@ export class RegionTasks {
   }
 
   /**
-   * Splits the region at the start and end of the destination range. A region that crossed either would have a boundary
-   * key that API V2 clients cannot decode. Returns false if no split was needed.
+   * Splits the region at the start and end of `migrationTargetRange`. A region that crossed either would have a
+   * boundary key that API V2 clients cannot decode. Returns false if no split was needed.
    */
   async splitAtTargetRange(region: Region): Promise<boolean> {
     const { startKey, endKey } = region

@@ -47,7 +47,7 @@ export function isTidbKey(key: Uint8Array): boolean {
  * True if the key starts with `r` or `x` followed by a zero byte, as do the keys of all keyspaces with an ID below
  * 65536.
  */
-export function isReservedKey(key: Uint8Array): boolean {
+function isReservedKey(key: Uint8Array): boolean {
   return key[1] === 0 && (key[0] === 0x72 || key[0] === 0x78)
 }
 
@@ -93,7 +93,7 @@ export function toV2Range(range: KeyRange): KeyRange {
 
 /**
  * Returns the range of API V1 raw keys whose API V2 copies are in a region, or `undefined` if there are none. The
- * region's boundaries may be anywhere.
+ * region's boundaries may be outside the target range.
  * @throws MalformedRawDataError if a boundary within the target range is not a valid API V2 key
  */
 export function toV1Range(range: KeyRange): KeyRange | undefined {

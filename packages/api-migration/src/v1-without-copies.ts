@@ -25,7 +25,7 @@ export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCo
     { kv: context }: RequestContext,
     range: KeyRange,
     serveNormally: () => MaybePromise<T>,
-    serve: (parts: readonly KeyRange[]) => MaybePromise<T>,
+    serve: (subranges: readonly KeyRange[]) => MaybePromise<T>,
   ): MaybePromise<T> => {
     const localRegion = regionById(context.regionId)
     // If this store's view of the region is stale, `serveNormally` fails with a region error.
@@ -45,9 +45,9 @@ export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCo
       context,
       range,
       () => v1.scan(request),
-      async (parts) => {
+      async (subranges) => {
         const found: RawPair[] = []
-        for (const { start, end } of reverse ? parts.toReversed() : parts) {
+        for (const { start, end } of reverse ? subranges.toReversed() : subranges) {
           const bounds = reverse ? { startKey: end, endKey: start } : { startKey: start, endKey: end }
           found.push(...(await v1.scan({ ...request, ...bounds, limit: limit - found.length })))
           if (found.length >= limit) break
@@ -107,8 +107,9 @@ export function createV1WithoutCopiesHandler({ v1, kv, regionById }: V1WithoutCo
         context,
         { start, end },
         () => v1.deleteRange(request),
-        async (parts) => {
-          for (const part of parts) await v1.deleteRange({ ...request, startKey: part.start, endKey: part.end })
+        async (subranges) => {
+          for (const subrange of subranges)
+            await v1.deleteRange({ ...request, startKey: subrange.start, endKey: subrange.end })
         },
       )
     },

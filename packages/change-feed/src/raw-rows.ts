@@ -14,7 +14,7 @@ export function rawRows(changes: readonly Modify[], apiVersion: ApiVersion): Cha
   const arena = RowArena.for(changes)
   for (const change of changes) {
     if (change.type !== 'put' || change.cf !== 'default' || keyModeOf(change.key) !== 'raw') continue
-    assert(rawVersions !== undefined, 'raw keys of this API version have no history')
+    assert(rawVersions !== undefined, 'capturing raw writes requires an API version with versioned raw keys (API V2)')
     rows.push(rawRow(rawVersions.splitVersionKey(change.key), change.value, apiVersion, arena))
   }
   return rows

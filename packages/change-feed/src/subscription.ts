@@ -131,7 +131,7 @@ export class Subscription {
 
   /** Records the scan's snapshot, which contains all writes up to `index` and no later ones. */
   onScanStart(index: LogIndex): void {
-    assert(this.#snapshotIndex === undefined, 'a subscription scans its region once')
+    assert(this.#snapshotIndex === undefined, 'a subscription must start its incremental scan only once')
     this.#snapshotIndex = index
     const isAfterSnapshot = (buffered: BufferedEvent) => buffered.type === 'resolved' || buffered.index > index
     for (const buffered of this.#buffered)

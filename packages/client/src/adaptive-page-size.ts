@@ -58,8 +58,8 @@ export class AdaptivePageSize {
 export function splitOversizedRequest<T>(error: unknown, keys: readonly T[]): readonly (readonly T[])[] | undefined {
   if (keys.length <= 1 || !mayBeTooLarge(error)) return undefined
   const count = Math.ceil(keys.length / shrinkFactor)
-  return Array.from({ length: Math.ceil(keys.length / count) }, (_, part) =>
-    keys.slice(part * count, (part + 1) * count),
+  return Array.from({ length: Math.ceil(keys.length / count) }, (_, chunkIndex) =>
+    keys.slice(chunkIndex * count, (chunkIndex + 1) * count),
   )
 }
 

@@ -45,7 +45,7 @@ export class BackoffExhaustedError extends ClientError {
     const countsSuffix = counts === '' ? '' : ` (${counts})`
     const summary =
       retryAfterMs > 0
-        ? `retries exhausted${countsSuffix}: the store requested a backoff of ${retryAfterMs} ms, which does not fit the budget of ${maxBackoffMs} ms`
+        ? `retries exhausted${countsSuffix}: the store requested a backoff of ${retryAfterMs} ms, which exceeds what remains of the ${maxBackoffMs} ms backoff budget`
         : `retries exhausted after ${maxBackoffMs} ms of backoff${countsSuffix}`
     super(`${summary}; last error: ${cause.message}`, { cause })
     this.maxBackoffMs = maxBackoffMs
@@ -129,7 +129,7 @@ export class RetryableRegionError extends ClientError {
 export class CallTimeoutError extends ClientError {
   readonly code = 'CLIENT_CALL_TIMEOUT'
   constructor() {
-    super('no response within the backoff budget of the call')
+    super('PD did not respond within the backoff budget of the call')
   }
 }
 

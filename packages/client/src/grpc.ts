@@ -87,7 +87,7 @@ function checkEndpoints(endpoints: readonly string[], usesTls: boolean): void {
     const [, scheme, address] = /^(?:(https?):\/\/)?([^/\s]+:\d+)(?:\/.*)?$/.exec(endpoint) ?? []
     const argument = `options.pd[${index}]`
     if (address === undefined || !URL.canParse(`http://${address}`)) {
-      throw new InvalidArgumentError(argument, `must be one address, host:port, got ${JSON.stringify(endpoint)}`)
+      throw new InvalidArgumentError(argument, `must be a single host:port address, got ${JSON.stringify(endpoint)}`)
     }
     if (scheme === 'https' && !usesTls) {
       throw new InvalidArgumentError(argument, 'has the scheme https, but TLS is off; set options.grpc.security')

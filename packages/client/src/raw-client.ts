@@ -351,7 +351,7 @@ export class RawClient {
    * Writes `value` if the key's current value is `previous`. Atomic with respect to other compare-and-swaps and to
    * writes with `atomic`.
    *
-   * @throws UndeterminedError in the usual cases, and also if one attempt got no response and a retry found a value
+   * @throws UndeterminedError like any other write, and also if one attempt got no response and a retry found a value
    * other than `previous`. That value may have been written by the first attempt or by another writer.
    */
   compareAndSwap(

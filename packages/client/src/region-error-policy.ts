@@ -32,7 +32,7 @@ export interface RegionErrorPolicy {
   /** client-go's name for the kind of error, for metrics and messages. */
   readonly label: string
   readonly action: RegionAction
-  /** The backoff to apply before the action. */
+  /** The backoff to apply before the retry. */
   readonly backoff: BackoffKind
   /** True if the command may have been executed despite the error. */
   readonly isUndetermined: boolean
@@ -103,7 +103,7 @@ export function toRegionRejectedError(error: errorpb.Error, regionId: RegionId):
   if (raftEntryTooLarge !== undefined) return new WriteTooLargeError(regionId, raftEntryTooLarge.entrySize)
   if (flashbackInProgress !== undefined) {
     const startTs = flashbackInProgress.flashbackStartTs
-    return new FlashbackError(regionId, `region ${regionId} is in a flashback that began at ${startTs}`)
+    return new FlashbackError(regionId, `region ${regionId} is in a flashback that began at timestamp ${startTs}`)
   }
   if (flashbackNotPrepared !== undefined) {
     return new FlashbackError(regionId, `region ${regionId} is not prepared for a flashback`)

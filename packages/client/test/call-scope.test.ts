@@ -107,7 +107,7 @@ describe('call scope', () => {
     expect(error).toBeInstanceOf(BackoffExhaustedError)
     expect(error.cause).toBe(busy)
     expect(error.message).toBe(
-      'retries exhausted (server-busy 1x): the store requested a backoff of 700 ms, which does not fit the budget of 1000 ms; last error: still busy',
+      'retries exhausted (server-busy 1x): the store requested a backoff of 700 ms, which exceeds what remains of the 1000 ms backoff budget; last error: still busy',
     )
     expect(clock.now()).toBeLessThan(1000)
     clock.assertIdle()

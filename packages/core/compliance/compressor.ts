@@ -301,14 +301,14 @@ function findViolation(block: Uint8Array, rawLength: number): string | undefined
   }
   for (;;) {
     const token = block[offset++]
-    if (token === undefined) return 'no last literals'
+    if (token === undefined) return 'the block does not end with a literals-only sequence'
     const literalLength = readLength(token >> 4)
     offset += literalLength
     outputLength += literalLength
-    if (offset > block.length) return 'literals past the end'
+    if (offset > block.length) return 'literals extend past the end of the block'
     if (offset === block.length) {
-      if (outputLength !== rawLength) return `decompresses to ${outputLength} bytes`
-      if (lastMatchStart !== undefined && literalLength < 5) return 'fewer than five last literals'
+      if (outputLength !== rawLength) return `decompresses to ${outputLength} bytes, which is not the expected length`
+      if (lastMatchStart !== undefined && literalLength < 5) return 'the last sequence has fewer than five literals'
       if (lastMatchStart !== undefined && lastMatchStart > rawLength - 12)
         return 'a match starts within the last 12 bytes'
       return undefined

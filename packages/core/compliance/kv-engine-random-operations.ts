@@ -165,11 +165,14 @@ class RandomOperationRunner {
         const expected = entries[position]
         check(
           found === (expected !== undefined),
-          `returned ${found}, the reference is at ${position} of ${entries.length}`,
+          `the move returned ${found}, but the reference iterator is at index ${position} of ${entries.length} entries`,
         )
-        check(iterator.valid === found, `valid is ${iterator.valid} after the move returned ${found}`)
+        check(iterator.valid === found, `iterator.valid is ${iterator.valid} after the move returned ${found}`)
         if (expected === undefined) continue
-        check(equalBytes(iterator.key, expected[0]), `at ${toHex(iterator.key)}, expected ${toHex(expected[0])}`)
+        check(
+          equalBytes(iterator.key, expected[0]),
+          `iterator is at key ${toHex(iterator.key)}, expected ${toHex(expected[0])}`,
+        )
         const value = options.keysOnly === true ? emptyBytes : expected[1]
         checkValue(iterator.value, value, `value at ${toHex(expected[0])}`)
       }

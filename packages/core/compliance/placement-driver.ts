@@ -358,7 +358,7 @@ export function placementDriverCompliance(t: TestApi, options: PlacementDriverCo
           ),
         ))
 
-      it('follows the transaction safe point, which never decreases either', () =>
+      it('advances separately from the transaction safe point, which never decreases either', () =>
         withFixture((fixture) =>
           checkAcrossRestart(
             fixture,

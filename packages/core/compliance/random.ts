@@ -23,7 +23,7 @@ export function randomCompliance(t: TestApi, options: RandomComplianceOptions): 
       const random = await options.create()
       for (let draw = 0; draw < 10_000; draw++) {
         const drawn = random.uint32()
-        if (!Number.isInteger(drawn) || drawn < 0 || drawn >= 2 ** 32) expect(drawn).toBe('a 32-bit number')
+        if (!Number.isInteger(drawn) || drawn < 0 || drawn >= 2 ** 32) expect(drawn).toBe('an unsigned 32-bit integer')
       }
     })
 

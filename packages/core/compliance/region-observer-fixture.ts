@@ -5,8 +5,9 @@ import type { Region, RegionId, Term } from '../src/region.ts'
 import type { AppliedWrite, RegionChange, RegionObserver } from '../src/region-observer.ts'
 
 /**
- * A cluster with the observed store and at least one other store that can lead the same regions. The async methods may
- * not complete until time advances, so the suite awaits them through `settle`.
+ * A cluster of at least two stores that can lead the same regions. The observed store is the one on which `observe`
+ * registers observers. The async methods may not complete until time advances, so the suite awaits them through
+ * `settle`.
  */
 export interface RegionObserverFixture {
   /**
@@ -47,7 +48,7 @@ export interface RegionObserverFixture {
 }
 
 /** Records the events it receives, and checks that the regions always cover the same range without gaps or overlaps. */
-export class RegionListener implements RegionObserver {
+export class RecordingRegionObserver implements RegionObserver {
   /**
    * Received events in order, each as `<event> <region ID>`. The events are `begin` (became leader), `end` (lost
    * leadership), `before` (before a handover), `kept` (handover aborted) and the type of a region change, such as

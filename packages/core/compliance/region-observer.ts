@@ -1,7 +1,7 @@
 import type { Kv, KvSnapshot, Modify } from '../src/kv.ts'
 import type { RegionId } from '../src/region.ts'
 import type { WriteBeforeHandover } from '../src/region-observer.ts'
-import { RegionListener, type RegionObserverFixture } from './region-observer-fixture.ts'
+import { RecordingRegionObserver, type RegionObserverFixture } from './region-observer-fixture.ts'
 import type { TestApi } from './test-api.ts'
 
 export interface RegionObserverComplianceOptions {
@@ -32,7 +32,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   const { describe, it, expect } = t
 
   interface TestContext extends RegionObserverFixture {
-    readonly listener: RegionListener
+    readonly listener: RecordingRegionObserver
     until(condition: () => boolean): Promise<void>
     /** Retries until `kv` serves the region, and returns the first snapshot. */
     firstSnapshot(kv: Kv, regionId: RegionId): Promise<KvSnapshot>
@@ -42,7 +42,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
   const test = (name: string, body: (ctx: TestContext) => Promise<void>): void =>
     it(name, async () => {
       const fixture = await options.create()
-      const listener = new RegionListener(fixture.region)
+      const listener = new RecordingRegionObserver(fixture.region)
       fixture.observe(listener)
       const { advance, settle } = fixture
 
@@ -54,7 +54,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
             await advance()
           }
         }
-        throw new Error(`region ${regionId} is not served`)
+        throw new Error(`timed out waiting for the store to serve a snapshot of region ${regionId}`)
       }
       const until = async (condition: () => boolean) => {
         for (let count = 0; count < maxAdvanceCount && !condition(); count++) await advance()
@@ -87,7 +87,7 @@ export function regionObserverCompliance(t: TestApi, options: RegionObserverComp
     test('is notified of existing leaderships on registration, and of nothing once unregistered', async (ctx) => {
       const { region, observe, kv, settle, listener, transferAway } = ctx
       expect(listener.events).toEqual([`begin ${region.id}`])
-      const other = new RegionListener(region)
+      const other = new RecordingRegionObserver(region)
       const unobserve = observe(other)
       expect(other.leaderTerms).toEqual(listener.leaderTerms)
       unobserve()

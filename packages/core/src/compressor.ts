@@ -57,7 +57,7 @@ export class CompressedBlockError extends StrataError {
 
   constructor(reason: CompressedBlockErrorReason, offset: number | undefined, blockLength: number, rawLength: number) {
     super(
-      `malformed LZ4 block (${blockLength} bytes, expected to decompress to ${rawLength}): ${reason}${offset === undefined ? '' : ` at offset ${offset}`}`,
+      `malformed LZ4 block (${blockLength} bytes, expected to decompress to ${rawLength} bytes): error type "${reason}"${offset === undefined ? '' : ` at offset ${offset}`}`,
     )
     this.reason = reason
     this.offset = offset

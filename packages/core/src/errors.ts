@@ -15,8 +15,9 @@ export abstract class StrataError extends Error {
   }
 
   /**
-   * Makes `instanceof` also recognize errors from another copy of the packages, such as a plugin's next to the bundled
-   * `stratakv` command. Such an error matches if the class and all its base classes have the same names.
+   * Makes `instanceof` also recognize errors from another copy of the packages, as when a plugin imports its own copy
+   * instead of the one bundled into the `stratakv` command. Such an error matches if the class and all its base classes
+   * have the same names.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     if (!(value instanceof Error)) return false

@@ -8,7 +8,7 @@ export class InvalidHexError extends StrataError {
   readonly text: unknown
 
   constructor(text: unknown) {
-    super(`"${text}" is not hex`)
+    super(`"${text}" is not a valid hex string`)
     this.text = text
   }
 }

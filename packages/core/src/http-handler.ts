@@ -35,7 +35,7 @@ export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpResponse | 
 /**
  * Who may call an HTTP route:
  *
- * - `anyone`: for responses that contain no data, such as static files and the sign-in form.
+ * - `anyone`: for responses that contain no cluster data, such as static files and the sign-in form.
  * - `scrapers`: for metrics and status without user keys. Unauthenticated as in TiKV 6.1, because Prometheus and TiKV's
  *   tools send no token.
  * - `pd-clients`: for PD's HTTP API. Unauthenticated as in PD, whose clients send no token.

@@ -183,7 +183,7 @@ class InProcessRpc implements Rpc {
   async close(): Promise<void> {
     this.#isClosed = true
     for (const server of [...this.#servers.all()]) {
-      server.terminateCalls(() => new RpcStatusError(rpcStatus.cancelled, 'the caller was closed'), this)
+      server.terminateCalls(() => new RpcStatusError(rpcStatus.cancelled, 'the RPC client was closed'), this)
     }
   }
 }
@@ -252,7 +252,7 @@ function throwIfAbortedOrExpired({ signal, timeoutMs }: RpcCallOptions): void {
 }
 
 function serverClosedError(address: string): RpcStatusError {
-  return new RpcStatusError(rpcStatus.unavailable, `${address} was closed`)
+  return new RpcStatusError(rpcStatus.unavailable, `in-process server at ${address} was closed`)
 }
 
 function noServerError(address: string): RpcStatusError {

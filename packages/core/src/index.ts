@@ -124,9 +124,9 @@ export {
   type LogFields,
   type Logger,
   type LogLevel,
+  loggerCheck,
   logLevels,
   silentLogger,
-  validLogger,
   withComponent,
 } from './logger.ts'
 export type { LoopDelayMonitor } from './loop-delay.ts'

@@ -4,7 +4,7 @@ import type { Timestamp } from './timestamp.ts'
 
 /** A transaction's request to wait for another transaction's lock. */
 export interface LockWait {
-  /** Raw key. */
+  /** The user key, not encoded. */
   readonly key: Uint8Array
   /** The waiting transaction. */
   readonly startTs: Timestamp
@@ -27,7 +27,7 @@ export interface LockWait {
 export interface WaitForEdge {
   readonly startTs: Timestamp
   readonly waitsForTs: Timestamp
-  /** The raw key whose lock the transaction is waiting for. */
+  /** The user key (not encoded) whose lock the transaction is waiting for. */
   readonly key: Uint8Array
   /** FarmHash Fingerprint64 of the key. Clients use the hash to recognize keys that they have locked. */
   readonly keyHash: bigint
@@ -53,7 +53,7 @@ export interface LockRelease {
   readonly startTs: Timestamp
   /** 0 if the transaction was rolled back on these keys. */
   readonly commitTs: Timestamp
-  /** Raw keys. */
+  /** User keys, not encoded. */
   readonly keys: readonly Uint8Array[]
 }
 

@@ -26,7 +26,7 @@ export interface Logger {
 }
 
 /** Run-time check for arguments of type {@link Logger}. */
-export const validLogger = is.implementing('Logger', 'debug', 'info', 'warn', 'error')
+export const loggerCheck = is.implementing('Logger', 'debug', 'info', 'warn', 'error')
 
 /** Drops every message. It is the default logger of an embedded node. */
 export function silentLogger(): Logger {
@@ -35,7 +35,7 @@ export function silentLogger(): Logger {
 
 /** Returns a logger that adds `component` to each message that has none. */
 export function withComponent(logger: Logger, component: string): Logger {
-  checkArgument('logger', logger, validLogger)
+  checkArgument('logger', logger, loggerCheck)
   checkArgument('component', component, is.nonEmptyString)
   const logAt = (level: Exclude<LogLevel, 'fatal'>) => (message: string, fields?: LogFields) =>
     logger[level](message, { component, ...fields })

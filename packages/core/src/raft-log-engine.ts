@@ -123,7 +123,7 @@ export class RaftLogGapError extends StrataError {
   readonly expectedIndex: LogIndex
   constructor(regionId: RegionId, firstIndex: LogIndex, expectedIndex: LogIndex) {
     super(
-      `region ${regionId}: an append at ${firstIndex} would leave a gap, the next index of the log is ${expectedIndex}`,
+      `region ${regionId}: an append at index ${firstIndex} would leave a gap, the next index of the log is ${expectedIndex}`,
     )
     this.regionId = regionId
     this.firstIndex = firstIndex
@@ -181,7 +181,7 @@ export class RaftLogCorruptionError extends StrataError {
   /** Offset of the corruption in the file, in bytes; undefined if unknown. */
   readonly offset: number | undefined
   constructor(path: string, offset: number | undefined, detail: string, options?: ErrorOptions) {
-    super(`${path} is corrupted${offset === undefined ? '' : ` at ${offset}`}: ${detail}`, options)
+    super(`${path} is corrupted${offset === undefined ? '' : ` at byte ${offset}`}: ${detail}`, options)
     this.path = path
     this.offset = offset
   }

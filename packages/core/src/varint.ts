@@ -65,7 +65,7 @@ export class VarintCursor {
 
   /**
    * Reads the next varint. On failure, returns {@link varintTruncated}, {@link varintOverflow} or {@link varintUnsafe}.
-   * Accepts non-minimal encodings, as the Rust engine does.
+   * Accepts non-minimal encodings, as TiKV's Raft Engine does.
    */
   next(): number {
     const { bytes, end } = this

@@ -14,7 +14,10 @@ export interface AdmissionRequest {
    * collection and for a request without keys. Do not modify it, and copy it to keep it after the call.
    */
   readonly firstKey: Uint8Array | undefined
-  /** True if kvrpcpb.Context.priority is High. Any client can set it, so the admission decides whether it matters. */
+  /**
+   * True if kvrpcpb.Context.priority is High. Any client can set it, so the {@link WriteAdmission} decides whether to
+   * honor it.
+   */
   readonly isHighPriority: boolean
 }
 

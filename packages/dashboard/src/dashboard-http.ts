@@ -24,10 +24,12 @@ const dataPaths = new Set(['keys', 'key', 'value'])
  *
  * - `GET /dashboard/api/pd/stores` maps to PD's `/pd/api/v1/stores`, and likewise for other PD paths.
  * - `GET /dashboard/api/stores/3/locks` maps to `/locks` on the status port of store 3.
- * - `GET /dashboard/api/data/keys` is proxied to a store. A store's status port has a more specific route for it.
+ * - `GET /dashboard/api/data/keys` is proxied to a live store, unless the request arrived on a store's status port,
+ *   where `dataRoutes` serves it directly.
  * - `GET /dashboard/api/keyvisual/heatmaps` is the Key Visualizer heatmap, at the same path as in TiDB Dashboard.
  *
- * `index` serves the start page. It is not a route, because `/dashboard/` also signs in with `?token=`.
+ * The returned `index` handler serves index.html. `signInRoutes` mounts it at `/dashboard/`, because that path also
+ * handles `?token=`.
  *
  * @param site Default: the built pages, loaded on the first request.
  */

@@ -53,13 +53,13 @@ it('reports unavailable stores and their effects, most severe first', () => {
     store(5, { state: 'Offline', region_count: 7 }),
   ]
   expect(messages(cluster(stores, { missing_peer_count: 1, down_peer_count: 2 }), [])).toEqual([
-    'danger: Store 4 (db4:20160) is unreachable. 1 region led by it still without a new leader: those keys may be unavailable.',
+    'danger: Store 4 (db4:20160) is unreachable. 1 region that it led may be unavailable until a new leader is elected.',
     'warning: Store 2 has a slow disk: Raft log writes are delayed.',
     'warning: Store 3 (db3:20160) is unreachable. Its leaders have moved to other stores.',
     'warning: 1 region has too few replicas.',
     'warning: 2 regions have a down peer.',
     'note: Store 2 is drained for a restart and accepts no leaders.',
-    'note: Store 5 is being removed. 7 regions still have a replica there.',
+    'note: Store 5 is being removed. It still has replicas of 7 regions.',
   ])
   expect(messages(cluster([]), [])).toEqual(['danger: No store has joined.'])
   expect(messages(cluster([store(1)], { missing_peer_count: 12 }), [])).toEqual([

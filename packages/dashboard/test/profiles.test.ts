@@ -216,7 +216,7 @@ describe('a flame graph', () => {
     )
     const changed: FlameNode = { ...node('read', 0.5), totalBefore: 0.2, isNoise: false }
     expect(describeBox('cpu', changed, changed)).toBe(
-      'read +30.0%: 100% of the profile, 50.0% of a core, 20.0% in the other profile',
+      'read +30.0%: 100% of the profile, 50.0% of a core, 20.0% in the baseline profile',
     )
     expect(describeBox('cpu', { ...node('(anonymous)', 5), file: 'node:events' }, root)).toMatch(
       /^function in node:events: /,

@@ -120,7 +120,7 @@ export function checkFaultRule(value: unknown): FaultRule {
   const names = ['fault', ...Object.keys(fields)]
   for (const [name, got] of Object.entries(input)) {
     if (!names.includes(name))
-      throw new FaultRuleError(name, got, `no value, because the fields of a ${fault} rule are ${names.join(', ')}`)
+      throw new FaultRuleError(name, got, `it to be omitted: ${fault} rules only have the fields ${names.join(', ')}`)
   }
   for (const [name, [schema, expected]] of Object.entries(fields)) {
     if (!v.is(schema, input[name])) throw new FaultRuleError(name, input[name], expected)

@@ -160,14 +160,18 @@ export class FaultTable {
     const { method = '*' } = rule
     const matchingMethods = this.#methods.filter(({ path }) => matches(method, path))
     if (matchingMethods.length === 0)
-      throw new FaultRuleError('method', method, `a method or a pattern${this.#suggestMethod(method)}`)
+      throw new FaultRuleError(
+        'method',
+        method,
+        `a name or pattern that matches a known method${this.#suggestMethod(method)}`,
+      )
     const targets =
       isCommandOnly(rule) || rule.region !== undefined
         ? matchingMethods.filter(({ isCommand }) => isCommand)
         : matchingMethods
     if (targets.length === 0) {
       const reason = isCommandOnly(rule) ? `other calls cannot return ${rule.fault}` : 'other calls have no region'
-      throw new FaultRuleError('method', method, `a command of the store: ${reason}`)
+      throw new FaultRuleError('method', method, `a store command, because ${reason}`)
     }
     return new Set(targets.map(({ path }) => path))
   }

@@ -38,7 +38,7 @@ export function faultRoutes(faults: Faults): HttpRoute[] {
         path: `/faults/${action}`,
         handle({ query }) {
           const part = query.get('part') ?? 'node'
-          if (!isPart(part)) return errorResponse(400, 'part', part, '"store", "pd" or "node"')
+          if (!isFreezeTarget(part)) return errorResponse(400, 'part', part, '"store", "pd" or "node"')
           faults[action](part)
           return report()
         },
@@ -64,7 +64,7 @@ function addRules(faults: Faults, body: string): HttpResponse {
   }
 }
 
-function isPart(part: string): part is FreezeTarget {
+function isFreezeTarget(part: string): part is FreezeTarget {
   return part === 'store' || part === 'pd' || part === 'node'
 }
 

@@ -4,7 +4,7 @@ import type { FaultRule } from './fault-rule.ts'
 import { type ActiveFault, type CallFaultAction, type FaultableMethod, FaultTable } from './fault-table.ts'
 import { FreezeGate } from './freeze-gate.ts'
 
-/** The part of a node to freeze: the store, PD, or both (`node`). */
+/** The component of a node to freeze: the store, PD, or both (`node`). */
 export type FreezeTarget = 'store' | 'pd' | 'node'
 
 /** Injects faults into a node, for tests. With the same seed, the same calls get the same faults. */
@@ -93,15 +93,15 @@ export class NodeFaults implements Faults {
   }
 
   freeze(part: FreezeTarget = 'node'): void {
-    for (const name of partsOf(part)) this.gates[name].freeze()
+    for (const name of componentsOf(part)) this.gates[name].freeze()
   }
 
   thaw(part: FreezeTarget = 'node'): void {
-    for (const name of partsOf(part)) this.gates[name].thaw()
+    for (const name of componentsOf(part)) this.gates[name].thaw()
   }
 
   get frozen(): readonly ('store' | 'pd')[] {
-    return partsOf('node').filter((name) => this.gates[name].isFrozen)
+    return componentsOf('node').filter((name) => this.gates[name].isFrozen)
   }
 
   /** Wraps the Kv of the node, so that disk rules apply to it. Call it once. */
@@ -128,7 +128,7 @@ export class NodeFaults implements Faults {
   /** Stops injecting faults and thaws the node. Called when the node closes. */
   close(): void {
     this.#isClosed = true
-    for (const name of partsOf('node')) this.gates[name].close()
+    for (const name of componentsOf('node')) this.gates[name].close()
   }
 
   #record(fault: string, method: string): void {
@@ -137,7 +137,7 @@ export class NodeFaults implements Faults {
   }
 }
 
-function partsOf(part: FreezeTarget): readonly ('store' | 'pd')[] {
+function componentsOf(part: FreezeTarget): readonly ('store' | 'pd')[] {
   checkArgument('part', part, is.oneOf('store', 'pd', 'node'))
   return part === 'node' ? ['store', 'pd'] : [part]
 }

@@ -152,7 +152,7 @@ function contextOf(request: unknown): Context | undefined {
 function toRpcError(action: CallFaultAction): RpcStatusError {
   return action.fault === 'undetermined'
     ? new RpcStatusError(rpcStatus.unknown, `fault rule ${action.ruleId}: the outcome is undetermined`)
-    : new RpcStatusError(rpcStatus.unavailable, `fault rule ${action.ruleId}: the store is unavailable`)
+    : new RpcStatusError(rpcStatus.unavailable, `fault rule ${action.ruleId}: the server is unavailable`)
 }
 
 /** Never settles. The client waits until its own deadline, as when a response is lost. */

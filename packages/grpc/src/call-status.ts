@@ -40,7 +40,7 @@ const rpcStatusByHttpStatus: Readonly<Record<number, RpcStatusCode>> = {
 
 /** The error for a stream that the server reset (RST_STREAM) before sending a status. */
 export function errorFromResetCode(resetCode: number | undefined): RpcStatusError {
-  const message = `the stream was reset with code ${resetCode ?? 'unknown'}`
+  const message = `the stream was reset with HTTP/2 error code ${resetCode ?? 'unknown'}`
   switch (resetCode) {
     case constants.NGHTTP2_REFUSED_STREAM:
       return new RpcStatusError(rpcStatus.unavailable, message)

@@ -110,7 +110,8 @@ export class ChannelConnection {
       const waitMs = Math.min(maxReconnectDelayMs, minReconnectDelayMs * backoffFactor ** this.#failureCount)
       this.#failureCount++
       this.#lastFailure = error
-      // Add up to 20% jitter, so that the clients of a restarted store do not all reconnect at once.
+      // Shorten the wait by a random jitter of up to 20%, so that the clients of a restarted store do not all
+      // reconnect at once.
       this.#retryAt = this.#deps.clock.now() + waitMs * (0.8 + randomFraction(this.#deps.random) / 5)
       for (const each of attempt.waiters) each.onConnectError(this.#connectError())
     }

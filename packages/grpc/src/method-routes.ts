@@ -31,7 +31,7 @@ function createRoute(binding: MethodBinding, context: ServerContext): Route {
   const { method, style } = binding
   assert(
     (style === 'unary') === (method.kind === 'unary'),
-    `${method.path} is a ${method.kind} method, bound as ${style}`,
+    `${method.path} is a ${method.kind} method, but has a ${style} handler`,
   )
   if (binding.style === 'unary') return (call) => new ServerUnary(call, method, binding.handle, context).begin()
   return (call) => new ServerStream(call, method, binding.handle, context).begin()

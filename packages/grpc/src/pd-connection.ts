@@ -4,9 +4,9 @@ import {
   checkArgument,
   is,
   type Logger,
+  loggerCheck,
   type Random,
   type Rpc,
-  validLogger,
   withComponent,
 } from '@stratakv/core'
 import { PdClient, type PdClientOptions, PdUnavailableError, validEndpoints } from './pd-client.ts'
@@ -68,7 +68,7 @@ export class PdConnection {
   #startup: { readonly isCancelled: () => boolean; hasWarned: boolean } | undefined
 
   constructor(deps: AwaitPlacementDriverDeps, options: PdClientOptions) {
-    checkArgument('deps', deps, is.having({ logger: validLogger }))
+    checkArgument('deps', deps, is.having({ logger: loggerCheck }))
     const { rpc, clock, random } = deps
     const logger = withComponent(deps.logger, 'pd-client')
     this.client = new PdClient(

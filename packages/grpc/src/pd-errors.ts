@@ -69,7 +69,7 @@ export class PdCountError extends StrataError {
   readonly code = 'PD_CLIENT_COUNT'
   readonly count: number
   constructor(itemName: string, count: number, maxCount: number) {
-    super(`${itemName}: ${count} is not an integer from 1 to ${maxCount}`)
+    super(`the number of ${itemName} requested must be an integer from 1 to ${maxCount}, but is ${count}`)
     this.count = count
   }
 }

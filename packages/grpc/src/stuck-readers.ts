@@ -2,7 +2,10 @@ import type { Clock } from '@stratakv/core'
 import type { SharedPort } from './shared-port.ts'
 import type { UnreadResponses } from './unread-responses.ts'
 
-/** Interval between checks. A connection that blocks others is closed if it reads nothing during one interval. */
+/**
+ * Interval between checks. A connection in `UnreadResponses.blockingConnections` is closed if its client reads nothing
+ * during one interval.
+ */
 const checkIntervalMs = 10_000
 
 /**

@@ -218,7 +218,7 @@ export class TsoClient {
     if (cursor < this.#lastTimestamp) {
       // A timestamp that goes backward would break transaction ordering, so the callers get an error instead.
       const error = new PdProtocolError(
-        `timestamps went backward: received ${count} ending at ${last} after ${this.#lastTimestamp}`,
+        `timestamps went backward: PD returned a batch of ${count} ending at ${last}, but had already returned ${this.#lastTimestamp}`,
       )
       for (const waiter of batch.waiters) settle(waiter, () => waiter.reject(error))
       this.#onFailure(error)

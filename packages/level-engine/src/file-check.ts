@@ -132,7 +132,8 @@ function parseBlockHandles(block: Uint8Array, { offset }: BlockHandle): BlockHan
   if (block.length < 4) throw new BlockCorruptionError(offset, 'index block is too short')
   const view = new DataView(block.buffer, block.byteOffset, block.byteLength)
   const restartsStart = block.length - 4 - 4 * view.getUint32(block.length - 4, true)
-  if (restartsStart < 0) throw new BlockCorruptionError(offset, 'index block has too many restarts')
+  if (restartsStart < 0)
+    throw new BlockCorruptionError(offset, 'index block is too short for its number of restart points')
   const cursor = new BlockCursor(block.subarray(0, restartsStart), offset)
   const handles: BlockHandle[] = []
   while (!cursor.isAtEnd) {

@@ -12,8 +12,8 @@ const fieldTag = {
   nextFileNumber: 3,
   lastSequence: 4,
   compactPointer: 5,
-  deletedTable: 6,
-  newTable: 7,
+  deletedFile: 6,
+  newFile: 7,
   previousLogNumber: 9,
 } as const
 
@@ -72,10 +72,10 @@ export class LevelTables {
           record.varint()
           record.skip(record.varint())
           break
-        case fieldTag.deletedTable:
+        case fieldTag.deletedFile:
           this.#setFileSize(record.varint(), record.varint(), 0)
           break
-        case fieldTag.newTable:
+        case fieldTag.newFile:
           this.#setFileSize(record.varint(), record.varint(), record.varint())
           // Skip the smallest and the largest key.
           record.skip(record.varint())

@@ -309,7 +309,7 @@ export class CopyOnWriteTree {
     children[left] = target
     children.splice(left + 1, 1)
     branch.keys.splice(left + 1, 1)
-    assert(target.keys.length <= maxNodeSize, 'merged nodes must fit in one')
+    assert(target.keys.length <= maxNodeSize, 'merged node must not exceed the maximum node size')
   }
 
   #shrinkRoot(): void {

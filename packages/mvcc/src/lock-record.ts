@@ -138,7 +138,7 @@ export function encodeLock(lock: Lock): Uint8Array {
   writer.varint(lock.startTs)
   writer.varintNumber(lock.ttlMs)
   if (lock.shortValue !== undefined) {
-    assert(lock.shortValue.length <= maxShortValueBytes, 'a short value is at most 255 bytes')
+    assert(lock.shortValue.length <= maxShortValueBytes, 'short value must be at most 255 bytes')
     writer.byte(shortValueTag)
     writer.byte(lock.shortValue.length)
     writer.bytes(lock.shortValue)

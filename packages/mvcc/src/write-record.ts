@@ -121,7 +121,7 @@ export function encodeWrite(write: Write): Uint8Array {
   writer.byte(kindBytes[write.kind])
   writer.varint(write.startTs)
   if (shortValue !== undefined) {
-    assert(shortValue.length <= maxShortValueBytes, 'a short value is at most 255 bytes')
+    assert(shortValue.length <= maxShortValueBytes, 'short value must be at most 255 bytes')
     writer.byte(shortValueTag)
     writer.byte(shortValue.length)
     writer.bytes(shortValue)

@@ -54,8 +54,8 @@ export function customSchedulerType(scheduler: Scheduler): SchedulerType {
 }
 
 /**
- * Contains the failures of a custom scheduler. Built-in schedulers are not guarded like this, so that their bugs fail
- * tests instead of being hidden in a status.
+ * Runs a custom scheduler, catching its errors and reporting them in its status. Built-in schedulers are not guarded
+ * like this, so that their bugs fail tests instead of being hidden in a status.
  */
 class CustomSchedulerInstance implements SchedulerInstance {
   readonly name: string
@@ -75,7 +75,8 @@ class CustomSchedulerInstance implements SchedulerInstance {
   }
 
   plan(view: ClusterView, context: ScheduleContext): ScheduleResult {
-    // Without a fixed interval, every operator of another scheduler would make an idle scheduler scan the cluster.
+    // Without a fixed interval, an idle scheduler would rescan the cluster whenever another scheduler's operator
+    // finishes.
     const idle = { plans: [], nextRunMs: this.#intervalMs, hasFixedInterval: true }
     try {
       const avoided = view.stores.filter((store) =>
@@ -112,7 +113,11 @@ class CustomSchedulerInstance implements SchedulerInstance {
       const { state } = plan
       const { region } = state
       // This check also stops an endless iterator whose plans are all skipped.
-      if (regionIds.has(region.id)) throw new InvalidArgumentError('plan', `is the second one for region ${region.id}`)
+      if (regionIds.has(region.id))
+        throw new InvalidArgumentError(
+          'plan',
+          `is the second one for region ${region.id} in this run; only one is allowed`,
+        )
       regionIds.add(region.id)
       if (view.hasOperator(region.id) || !view.hasLeaderStream(state) || isSchedulingDenied(region, view.labels))
         continue

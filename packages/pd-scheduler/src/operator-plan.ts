@@ -71,7 +71,7 @@ export function buildSteps(plan: OperatorPlan, newIds: readonly PeerId[], useJoi
   for (const peer of removedPeers) if (!isVoter(peer)) steps.push({ type: 'remove-peer', peer: toStepPeer(peer) })
 
   const newPeerStores = storesNeedingPeers(plan)
-  assert(newPeerStores.length === newIds.length, 'every new peer has its id')
+  assert(newPeerStores.length === newIds.length, 'there is one id for each new peer')
   const added = newPeerStores.map((storeId, index): StepPeer => ({ id: newIds[index]!, storeId }))
   for (const peer of added) steps.push({ type: 'add-learner', peer })
   const promoted = [

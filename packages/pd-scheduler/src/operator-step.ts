@@ -109,7 +109,7 @@ export function checkStep(step: OperatorStep, state: RegionState): string | unde
       return leader?.storeId === step.peer.storeId ? `the peer on store ${step.peer.storeId} is the leader` : undefined
     case 'transfer-leader': {
       const target = peerOn(region, step.to)
-      if (target === undefined) return `store ${step.to} has no peer`
+      if (target === undefined) return `store ${step.to} has no peer of the region`
       return isVoter(target) ? undefined : `the peer on store ${step.to} is not a voter`
     }
     case 'enter-joint': {
@@ -249,8 +249,8 @@ function sameRange(left: Region, right: Region): boolean {
   return equalBytes(left.startKey, right.startKey) && equalBytes(left.endKey, right.endKey)
 }
 
-function covers(region: Region, part: Region): boolean {
-  if (compareBytes(region.startKey, part.startKey) > 0) return false
+function covers(region: Region, inner: Region): boolean {
+  if (compareBytes(region.startKey, inner.startKey) > 0) return false
   if (region.endKey.length === 0) return true
-  return part.endKey.length > 0 && compareBytes(part.endKey, region.endKey) <= 0
+  return inner.endKey.length > 0 && compareBytes(inner.endKey, region.endKey) <= 0
 }

@@ -15,7 +15,7 @@ import {
 } from './pd-option.ts'
 
 /** Number of replicas that a region should have by default (PD's `max-replicas`). */
-export const defaultMaxPeerCount = 3
+const defaultMaxPeerCount = 3
 
 /**
  * PD's config options, with PD's names and defaults. This table is the single source for the configuration file, the
@@ -158,12 +158,12 @@ export const pdOptions = {
     'schedule.region-score-formula-version',
     'v2',
     ['v1', 'v2'],
-    'The region score formula used to balance replicas. "v2" always takes free space into account, "v1" only when little is left.',
+    'The region score formula, used to choose the store for a new replica during repairs. "v2" always takes free space into account, "v1" only when little is left.',
   ),
   tolerantSizeRatio: numberOption(
     'schedule.tolerant-size-ratio',
     0,
-    'Stores are balanced only when they differ by more than this fraction of their mean load. 0 = 2%.',
+    'Stores are balanced only when they differ by more than this fraction of their mean load. 0 = 2%. With leader-balance = "tikv-6.1", leader balancing reads it as a number of regions instead, as in PD.',
   ),
   enableJointConsensus: booleanOption(
     'schedule.enable-joint-consensus',

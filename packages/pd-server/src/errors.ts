@@ -209,7 +209,7 @@ export class InvalidSafePointError extends StrataError {
   readonly requested: Timestamp
   readonly bound: Timestamp
   constructor(requested: Timestamp, bound: Timestamp, reason: string) {
-    super(`${reason}: requested ${requested}, bound is ${bound}`)
+    super(`${reason}: requested ${requested}, but the limit is ${bound}`)
     this.requested = requested
     this.bound = bound
   }

@@ -173,7 +173,8 @@ export class GcSafePoints {
       const now = this.#unixSeconds()
       const staged = this.#copyUnexpired(now)
       if (ttlSeconds <= 0n) {
-        if (serviceId === gcWorkerServiceId) throw new InvalidServiceError(serviceId, 'it cannot be removed')
+        if (serviceId === gcWorkerServiceId)
+          throw new InvalidServiceError(serviceId, 'its safe point cannot be removed')
         staged.delete(serviceId)
       }
       if (!staged.has(gcWorkerServiceId)) {
@@ -350,13 +351,13 @@ export class GcSafePoints {
 }
 
 function checkServiceId(id: string): void {
-  if (id === '') throw new InvalidServiceError(id, 'its name is empty')
-  if (id.length > maxServiceIdLength) throw new PdLimitError('length of a service name', maxServiceIdLength, id.length)
+  if (id === '') throw new InvalidServiceError(id, 'the id must not be empty')
+  if (id.length > maxServiceIdLength) throw new PdLimitError('length of a service id', maxServiceIdLength, id.length)
 }
 
 function checkBarrierId(id: string): void {
   checkServiceId(id)
-  if (id === gcWorkerServiceId) throw new InvalidServiceError(id, 'the name is reserved for the GC worker')
+  if (id === gcWorkerServiceId) throw new InvalidServiceError(id, 'the id is reserved for the GC worker')
 }
 
 /**

@@ -118,7 +118,7 @@ export type {
   PlacementDriverDeps,
   PlacementDriverOptions,
 } from './placement-driver.ts'
-export { ReplicationReporter, type ReplicationReporterDeps } from './replication-log.ts'
+export { ReplicationReporter, type ReplicationReporterDeps } from './replication-reporter.ts'
 export type { Coordinator } from './schedule/coordinator.ts'
 export type { HeartbeatStream, HeartbeatStreams } from './schedule/heartbeat-streams.ts'
 export type { OverriddenOption, PersistOptions } from './schedule/persist-options.ts'

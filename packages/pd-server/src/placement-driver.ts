@@ -472,7 +472,7 @@ export class EmbeddedPlacementDriver implements PlacementDriver {
     this.#checkOpen()
     this.checkBootstrapped()
     this.#cluster.liveStore(report.storeId)
-    this.#cluster.stores.report(report, this.clock.unixMs())
+    this.#cluster.stores.recordHeartbeat(report, this.clock.unixMs())
     // Check all offline stores on any store's heartbeat, because a dead store sends no heartbeats itself.
     if (this.#cluster.emptyOfflineStores().length > 0)
       await this.#runSerialized(() => this.#cluster.tombstoneEmptyStores())

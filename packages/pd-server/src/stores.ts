@@ -66,7 +66,7 @@ export class StoresInfo {
   }
 
   /** @returns false when the store is unknown */
-  report(stats: StoreHeartbeatStats, unixMs: number): boolean {
+  recordHeartbeat(stats: StoreHeartbeatStats, unixMs: number): boolean {
     const existing = this.#records.get(stats.storeId)
     if (existing === undefined) return false
     this.#records.set(stats.storeId, { ...existing, stats, lastHeartbeatMs: unixMs })
@@ -88,7 +88,7 @@ export class StoresInfo {
     if (clusterVersion !== undefined && !isCompatibleVersion(clusterVersion, version)) {
       throw new InvalidStoreError(
         incoming.id,
-        `version "${incoming.version}" is older than the cluster's ${releaseSeries(clusterVersion)}`,
+        `version "${incoming.version}" is older than the cluster version ${releaseSeries(clusterVersion)}`,
       )
     }
     for (const { meta, isDestroyed } of this.#records.values()) {
@@ -120,7 +120,9 @@ export class StoresInfo {
   }
 }
 
-/** Port 0 is not an address yet: the store registers again once it listens. */
+/**
+ * The store's addresses, except those with port 0: such a store is not listening yet, and registers again once it is.
+ */
 function addressesOf({ address, peerAddress }: StoreMeta): string[] {
   return (peerAddress === '' ? [address] : [address, peerAddress]).filter((each) => !each.endsWith(':0'))
 }

@@ -62,5 +62,5 @@ measure('get', (index) => {
 })
 measure('remove', (index) => locksOf(index).beginRemoval([keys[index]!])?.finish())
 measure('get in a region without locks', (index) => {
-  if (locksOf(index).get(keys[index]!) !== undefined) throw new Error('a lock was left')
+  if (locksOf(index).get(keys[index]!) !== undefined) throw new Error('a lock remains after its removal')
 })

@@ -75,7 +75,7 @@ export class LeaderStream {
     const { client, errors, onDeadlock } = this.#deps
     const resetCount = this.#resetCount
     errors.add(1, 'reconnect_leader')
-    // Declared before the call, because the stream may end, and `onEnd` read this variable, before `connect` resolves.
+    // Declared before the call, because `onEnd` reads this variable and may run before `connect` resolves.
     let stream: DeadlockStream | undefined
     stream = await client.connect({
       onDeadlock,

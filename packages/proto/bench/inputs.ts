@@ -10,7 +10,7 @@ export interface BenchInput {
   readonly bytes: Uint8Array
 }
 
-const batchSizeHistogram = 64
+const batchSize = 64
 const keyBytes = 16
 const valueBytes = 1024
 
@@ -72,19 +72,19 @@ function regionResponse(): GetRegionResponse {
 }
 
 export function benchInputs(): BenchInput[] {
-  const ids = Array.from({ length: batchSizeHistogram }, (_, at) => 100_000 + at)
+  const ids = Array.from({ length: batchSize }, (_, at) => 100_000 + at)
   const requests = ids.map((id) => ({ cmd: { case: 'rawGet' as const, value: rawGet(id) } }))
   const responses = ids.map((id) => ({
     cmd: { case: 'rawGet' as const, value: RawGetResponse.create({ value: bytesOf(valueBytes, id) }) },
   }))
   return [
     {
-      name: `BatchCommandsRequest, ${batchSizeHistogram} RawGet, ${keyBytes} B keys`,
+      name: `BatchCommandsRequest, ${batchSize} RawGet, ${keyBytes} B keys`,
       type: 'tikvpb.BatchCommandsRequest',
       bytes: BatchCommandsRequest.encode(BatchCommandsRequest.create({ requests, requestIds: ids })),
     },
     {
-      name: `BatchCommandsResponse, ${batchSizeHistogram} RawGet, ${valueBytes} B values`,
+      name: `BatchCommandsResponse, ${batchSize} RawGet, ${valueBytes} B values`,
       type: 'tikvpb.BatchCommandsResponse',
       bytes: BatchCommandsResponse.encode(BatchCommandsResponse.create({ responses, requestIds: ids })),
     },

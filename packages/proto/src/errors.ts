@@ -35,7 +35,7 @@ export class ProtoDecodeError extends StrataError {
   readonly offset: number
 
   constructor(messageType: string, reason: DecodeErrorReason, offset: number) {
-    super(`${messageType}: ${reason} at byte ${offset}`)
+    super(`cannot decode ${messageType}: ${reason} at byte ${offset}`)
     this.messageType = messageType
     this.reason = reason
     this.offset = offset
@@ -51,7 +51,7 @@ export class ProtoEncodeError extends StrataError {
   readonly value: unknown
 
   constructor(expectedType: string, value: unknown) {
-    super(`${String(value)} is not a ${expectedType}`)
+    super(`${String(value)} cannot be encoded as a protobuf ${expectedType}`)
     this.value = value
   }
 }

@@ -7,12 +7,15 @@ import { StrataError } from '@stratakv/core'
  */
 const groupMarkerKey = Uint8Array.of(0x5f, 0x5f, 0x01)
 
-/** The position of a batch in its group. Stored as the index in `groupParts`. */
-export type GroupPart = 'begin' | 'middle' | 'end'
-const groupParts: readonly GroupPart[] = ['begin', 'middle', 'end']
+/** The position of a batch in its group. Stored as the index in `groupPositions`. */
+export type AtomicGroupPosition = 'begin' | 'middle' | 'end'
+const groupPositions: readonly AtomicGroupPosition[] = ['begin', 'middle', 'end']
 
-export function encodeGroupMarker(part: GroupPart): { readonly key: Uint8Array; readonly value: Uint8Array } {
-  return { key: groupMarkerKey, value: Uint8Array.of(groupParts.indexOf(part)) }
+export function encodeGroupMarker(position: AtomicGroupPosition): {
+  readonly key: Uint8Array
+  readonly value: Uint8Array
+} {
+  return { key: groupMarkerKey, value: Uint8Array.of(groupPositions.indexOf(position)) }
 }
 
 export function isGroupMarker(key: Uint8Array): boolean {
@@ -20,8 +23,8 @@ export function isGroupMarker(key: Uint8Array): boolean {
 }
 
 /** Returns `undefined` if the value is invalid. */
-export function decodeGroupPart(value: Uint8Array): GroupPart | undefined {
-  return value.length === 1 ? groupParts[value[0]!] : undefined
+export function decodeGroupPosition(value: Uint8Array): AtomicGroupPosition | undefined {
+  return value.length === 1 ? groupPositions[value[0]!] : undefined
 }
 
 /** A caller tried to store a value under the key reserved for atomic group markers. */

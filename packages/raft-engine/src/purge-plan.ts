@@ -22,9 +22,9 @@ export interface PurgeCandidate {
 }
 
 export interface PurgeWatermarks {
-  /** Regions with live data in files below this sequence are candidates for forced log compaction. */
+  /** Regions with live data in files below this sequence number are candidates for forced log compaction. */
   readonly compactSeq: number
-  /** Live data in files up to this sequence is rewritten, so that those files can be purged. */
+  /** Live data in files up to this sequence number is rewritten, so that those files can be purged. */
   readonly rewriteSeq: number
 }
 

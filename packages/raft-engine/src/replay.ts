@@ -1,5 +1,5 @@
 import { type LogIndex, RaftLogCorruptionError, type RegionId } from '@stratakv/core'
-import { decodeGroupPart, type GroupPart, isGroupMarker } from './atomic-group.ts'
+import { type AtomicGroupPosition, decodeGroupPosition, isGroupMarker } from './atomic-group.ts'
 import type { ScannedBatch } from './batch-scan.ts'
 import type { BlockLocation } from './entry-locations.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
@@ -96,7 +96,7 @@ export class LogReplayer {
 /** Finds the marker of an atomic group and ignores everything else. */
 class GroupMarkerFinder implements LogItemVisitor {
   groupId: number | undefined
-  part: GroupPart | undefined
+  part: AtomicGroupPosition | undefined
 
   reset(): void {
     this.groupId = undefined
@@ -106,7 +106,7 @@ class GroupMarkerFinder implements LogItemVisitor {
   put(regionId: RegionId, key: Uint8Array, value: Uint8Array): void {
     if (!isGroupMarker(key)) return
     this.groupId = regionId
-    this.part = decodeGroupPart(value)
+    this.part = decodeGroupPosition(value)
   }
 
   entries(): void {}

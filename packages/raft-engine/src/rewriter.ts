@@ -1,5 +1,5 @@
 import { type Clock, KiB } from '@stratakv/core'
-import { encodeGroupMarker, type GroupPart } from './atomic-group.ts'
+import { type AtomicGroupPosition, encodeGroupMarker } from './atomic-group.ts'
 import type { BlockReader } from './block-reader.ts'
 import type { BlockLocation } from './entry-locations.ts'
 import { batchHeaderBytes } from './format/batch-header.ts'
@@ -210,7 +210,7 @@ export class Rewriter {
 
   async #writeParts(
     plans: readonly RewritePlan[],
-    group: { readonly groupId: number; readonly position: GroupPart } | undefined,
+    group: { readonly groupId: number; readonly position: AtomicGroupPosition } | undefined,
   ): Promise<WrittenPart[]> {
     const { clock, files, metrics } = this.#deps
     const started = clock.now()

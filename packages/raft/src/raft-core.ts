@@ -135,7 +135,7 @@ export class RaftCore {
     const message = newMessage(type, to, this.id, this.#termOf(type, fields), fields)
     if (needsPersistence(type)) this.messagesAfterAppend.push(message)
     else {
-      assert(to !== this.id, 'a node sends only append and vote responses to itself')
+      assert(to !== this.id, 'a node may send only append and vote responses to itself')
       this.messages.push(message)
     }
   }
@@ -194,7 +194,7 @@ export class RaftCore {
     // they are applied.
     this.pendingConfIndex = this.log.lastIndex
     const isAccepted = this.appendProposals([{ type: 'normal', data: noBytes, context: noBytes }])
-    assert(isAccepted, 'an empty entry is always accepted')
+    assert(isAccepted, 'a new leader must accept its own empty entry')
     this.expeditedIndex = this.log.lastIndex
     this.info(() => `${this.name} became leader at term ${this.term}`)
   }

@@ -126,11 +126,11 @@ export function sanitizeRaftOptions(options: RaftOptions, logger: RaftLogger = n
     needsSnapshot: options.needsSnapshot ?? false,
     logger,
   }
-  assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id is a positive safe integer')
-  assert(sanitized.heartbeatTicks > 0, 'heartbeatTicks is greater than 0')
-  assert(sanitized.electionTicks > sanitized.heartbeatTicks, 'electionTicks is greater than heartbeatTicks')
-  assert(sanitized.maxInflightCount > 0, 'maxInflightCount is greater than 0')
-  assert(sanitized.maxInflightBytes > 0, 'maxInflightBytes is greater than 0')
+  assert(Number.isSafeInteger(sanitized.id) && sanitized.id > 0, 'a node id must be a positive safe integer')
+  assert(sanitized.heartbeatTicks > 0, 'heartbeatTicks must be greater than 0')
+  assert(sanitized.electionTicks > sanitized.heartbeatTicks, 'electionTicks must be greater than heartbeatTicks')
+  assert(sanitized.maxInflightCount > 0, 'maxInflightCount must be greater than 0')
+  assert(sanitized.maxInflightBytes > 0, 'maxInflightBytes must be greater than 0')
   assert(!sanitized.avoidSplitVotes || sanitized.preVote, 'avoidSplitVotes needs preVote')
   assert(sanitized.reads === 'safe' || sanitized.checkQuorum, 'lease reads need checkQuorum')
   return sanitized

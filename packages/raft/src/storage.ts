@@ -37,7 +37,7 @@ export class RaftCompactedError extends StrataError {
 export class RaftUnavailableError extends StrataError {
   readonly code = 'RAFT_UNAVAILABLE'
   constructor(index: LogIndex, lastIndex: LogIndex) {
-    super(`entry ${index} is not available, the log ends at ${lastIndex}`)
+    super(`entry ${index} is not in memory or is beyond the end of the log (last index ${lastIndex})`)
   }
 }
 

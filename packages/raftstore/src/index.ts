@@ -65,7 +65,7 @@ export {
   type RaftStoreOptions,
   type RegionView,
 } from './store/raft-store-options.ts'
-export { type MemberStatus, type ReplicaStatus, replicaStatus } from './store/replica-status.ts'
+export { type PeerProgressStatus, type ReplicaStatus, replicaStatus } from './store/replica-status.ts'
 export { StoreTransport, type StoreTransportEvents } from './store/store-transport.ts'
 export {
   joinCluster,

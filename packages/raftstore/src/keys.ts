@@ -89,7 +89,7 @@ export function dataEndKey(logicalEnd: Uint8Array): Uint8Array {
 /** Strips the data prefix from a physical key (TiKV's `origin_key`). Returns a view of the same bytes. */
 export function logicalKey(physical: Uint8Array): Uint8Array {
   checkBytes('physical', physical)
-  assert(physical[0] === dataPrefix, 'data keys begin with z')
+  assert(physical[0] === dataPrefix, 'a data key must begin with z')
   return physical.subarray(1)
 }
 

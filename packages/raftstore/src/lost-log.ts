@@ -84,7 +84,7 @@ export async function resetLostLog(store: OfflineStore, log: LostLog): Promise<v
   checkArgument('log', log, lostLogCheck)
   const { engine, logEngine } = store
   const { regionId, canReset } = log
-  assert(canReset, 'a lost log is reset only if that discards no further data')
+  assert(canReset, 'cannot reset a lost log: the region has other peers, is merging, or may have unapplied entries')
   const record = (await loadRegionRecords(engine)).find(({ region }) => region.id === regionId)!
   const applied = await appliedPosition(engine, record)
   const { index } = applied

@@ -85,7 +85,7 @@ export class RegionSnapshot implements KvSnapshot {
   appliedIndex(): MaybePromise<LogIndex> {
     const key = applyStateKey(this.region.id)
     return chain(this.#engineSnapshot.get('raft', key), (record) => {
-      assert(record !== undefined, 'a region that can be read has an apply state')
+      assert(record !== undefined, 'a readable region must have an apply state')
       return decodeApplyState(key, record).applied.index
     })
   }

@@ -62,7 +62,8 @@ export function decodeStoreIdent(key: Uint8Array, record: Uint8Array): StoreIden
   checkBytes('key', key)
   checkBytes('record', record)
   const ident = decodeRecord(key, () => StoreIdent.decode(record))
-  if (ident.storeId === 0 || ident.clusterId === 0n) throw new StateRecordError(key, 'store ident without ids')
+  if (ident.storeId === 0 || ident.clusterId === 0n)
+    throw new StateRecordError(key, 'the store ident lacks a store id or cluster id')
   return { clusterId: ident.clusterId, storeId: ident.storeId }
 }
 
@@ -189,7 +190,7 @@ export function decodeApplyState(
   if (appliedIndex < truncated.index || commitIndex < appliedIndex) {
     throw new StateRecordError(
       key,
-      `applied ${appliedIndex} is outside of the log from ${truncated.index} to ${commitIndex}`,
+      `applied index ${appliedIndex} is not between truncated index ${truncated.index} and commit index ${commitIndex}`,
     )
   }
   // The record stores the term of the commit index, but not that of the applied index. If the two indexes differ, the
@@ -237,7 +238,7 @@ export function decodePeerId(record: Uint8Array): number {
 
 function checkRegion(key: Uint8Array, message: metapb.Region): Region {
   if (message.id === 0 || message.regionEpoch === undefined || message.peers.length === 0) {
-    throw new StateRecordError(key, 'region without id, epoch or peers')
+    throw new StateRecordError(key, 'the region lacks an id, an epoch or peers')
   }
   return decodeRecord(key, () => regionFromMessage(message))
 }

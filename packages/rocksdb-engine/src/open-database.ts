@@ -108,7 +108,7 @@ export async function checkFormat(db: RocksdbDatabase, path: string): Promise<bo
   if (!equalBytes(storedFormat, formatValue)) {
     throw createCorruptionError(
       path,
-      `its format is ${[...storedFormat].join(' ')}, but this engine supports only ${formatValue.join(' ')}`,
+      `its format marker has the bytes ${[...storedFormat].join(' ')}, but this engine supports only ${formatValue.join(' ')}`,
     )
   }
   return false

@@ -196,7 +196,7 @@ describe('a corrupt database', () => {
   it('is rejected if its format is newer', async () => {
     await writeTables()
     await writeRaw(Uint8Array.of(0, 1), Uint8Array.of(0x52, 2))
-    expect(String(await caught(() => openRocksdbEngine({ path })))).toContain('its format is 82 2')
+    expect(String(await caught(() => openRocksdbEngine({ path })))).toContain('its format marker has the bytes 82 2')
   })
 
   it('is rejected if it is a LevelDB database, which stays readable by LevelDB', async () => {

@@ -1,5 +1,5 @@
 import { type HttpRoute, jsonResponse, type Peer, type RoutedRequest, textResponse } from '@stratakv/core'
-import { type MemberStatus, type ReplicaStatus, replicaStatus } from '@stratakv/raftstore'
+import { type PeerProgressStatus, type ReplicaStatus, replicaStatus } from '@stratakv/raftstore'
 import type { Store } from '@stratakv/server'
 
 /**
@@ -35,10 +35,10 @@ const progressNames = {
   probe: 'Probe',
   replicate: 'Replicate',
   snapshot: 'Snapshot',
-} as const satisfies Record<MemberStatus['state'], string>
+} as const satisfies Record<PeerProgressStatus['state'], string>
 
 function regionReport(status: ReplicaStatus) {
-  const { region, peer, leader, role, hardState, progress, merging, members, isHibernating } = status
+  const { region, peer, leader, role, hardState, progress, merging, peers, isHibernating } = status
   const { applied, truncated } = progress
   return {
     id: region.id,
@@ -53,8 +53,8 @@ function regionReport(status: ReplicaStatus) {
       hard_state: { term: hardState.term, vote: hardState.vote, commit: hardState.commit },
       soft_state: { leader_id: leader?.id ?? 0, raft_state: raftStateNames[role] },
       applied: applied.index,
-      voters: progressReport(members.filter(({ isLearner }) => !isLearner)),
-      learners: progressReport(members.filter(({ isLearner }) => isLearner)),
+      voters: progressReport(peers.filter(({ isLearner }) => !isLearner)),
+      learners: progressReport(peers.filter(({ isLearner }) => isLearner)),
     },
     raft_apply: {
       applied_index: applied.index,
@@ -65,7 +65,7 @@ function regionReport(status: ReplicaStatus) {
   }
 }
 
-function progressReport(members: readonly MemberStatus[]) {
+function progressReport(members: readonly PeerProgressStatus[]) {
   return Object.fromEntries(
     members.map((member) => [
       member.peerId,

@@ -91,7 +91,10 @@ export interface WriteCommand<R> {
    * array may change between rounds: see `WriteResult.continue`.
    */
   readonly latchKeys: readonly Uint8Array[]
-  /** The client's first key, not encoded, for `WriteAdmission.admit`. Releases and GC commands omit it. */
+  /**
+   * The client's first key, not encoded, for `WriteAdmission.admit`. GC commands and commands whose `purpose` is
+   * `release` omit it.
+   */
   readonly firstKey?: Uint8Array | undefined
   /** Estimated size of the write. It counts against `storage.scheduler-pending-write-threshold` while the command is in flight. */
   readonly writeBytes: number

@@ -9,12 +9,12 @@ import {
   type Histogram,
   is,
   type Logger,
+  loggerCheck,
   type PlacementDriver,
   physicalMs,
   type Telemetry,
   type Timer,
   type Timestamp,
-  validLogger,
 } from '@stratakv/core'
 
 /** Result of resolving the locks up to a timestamp. */
@@ -98,7 +98,7 @@ export class GcCoordinator {
         clock: is.clock,
         placementDriver: is.placementDriver,
         records: is.optional(is.implementing('ClusterRecords', 'read')),
-        logger: validLogger,
+        logger: loggerCheck,
         telemetry: is.telemetry,
         isGcLeader: is.function,
         resolveLocksBefore: is.function,

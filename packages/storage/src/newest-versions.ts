@@ -122,12 +122,12 @@ class NewestVersionsCursor implements EngineIterator {
   }
 
   get key(): Uint8Array {
-    assert(this.#key !== undefined, 'the iterator is valid')
+    assert(this.#key !== undefined, 'cannot read the key of an invalid iterator')
     return this.#key
   }
 
   get value(): Uint8Array {
-    assert(this.#key !== undefined, 'the iterator is valid')
+    assert(this.#key !== undefined, 'cannot read the value of an invalid iterator')
     return this.#value
   }
 
@@ -189,7 +189,7 @@ class NewestVersionsCursor implements EngineIterator {
   /** Makes this version the current entry. */
   #setCurrent(versionKey: Uint8Array, value: Uint8Array): MaybePromise<boolean> {
     return chain(this.#readValue === undefined ? value : this.#readValue(versionKey), (found) => {
-      assert(found !== undefined, 'a snapshot has a value for each of its keys')
+      assert(found !== undefined, 'the snapshot has no value for a key that its iterator returned')
       this.#key = keyOf(versionKey)
       this.#value = found
       return true

@@ -39,7 +39,9 @@ export interface ReadContext extends RequestContext {
   readonly committedLocks?: readonly Timestamp[]
 }
 
-/** All keys in the requests of this file are raw (not encoded). Do not modify them until the call has completed. */
+/**
+ * Keys in this and the other transactional requests are not encoded. Do not modify them until the call has completed.
+ */
 export interface GetRequest {
   readonly context: ReadContext
   readonly key: Uint8Array

@@ -80,7 +80,9 @@ export interface StorageDeps {
   readonly checksum: Checksum
   readonly telemetry: Telemetry
   readonly placementDriver: Pick<PlacementDriver, 'timestamps'>
-  /** Deletes `[start, end)` (logical keys) from the engine of this store only, without Raft. */
+  /**
+   * Deletes `[start, end)` (encoded keys, without the data prefix) from the engine of this store only, without Raft.
+   */
   destroyRange(cf: ColumnFamily, start: Uint8Array, end: Uint8Array): Promise<void>
   /**
    * Memory quota for the results of scans and batch gets, at least `maxResultBytes`. While it is exhausted, reads with
@@ -147,7 +149,10 @@ export const defaultStorageOptions: StorageOptions = {
 
 /** Properties of a client's request that apply to any write command. */
 export interface ExecuteContext extends Omit<RequestContext, 'kv'> {
-  /** The client's raw keys, to be checked against the API version. TiKV does this for prewrites and pessimistic locks only. */
+  /**
+   * The keys as the client sent them, to be checked against the API version. TiKV does this for prewrites and
+   * pessimistic locks only.
+   */
   readonly keysToCheck?: readonly Uint8Array[]
 }
 

@@ -55,7 +55,8 @@ export function parseSizeFlag(
 /** Parses a duration into seconds, rounded up. @throws FlagValueError */
 export function parseSecondsFlag(flag: string, text: string): number {
   const durationMs = parseDuration(text)
-  if (durationMs === undefined || durationMs < 1000) throw new FlagValueError(flag, text, 'a duration such as 1h')
+  if (durationMs === undefined || durationMs < 1000)
+    throw new FlagValueError(flag, text, 'a duration of at least 1s, such as 1h')
   return Math.ceil(durationMs / 1000)
 }
 

@@ -27,7 +27,7 @@ export function drainCommand(): Command {
       new Option('--until-back', 'wait until the store has been restarted and has caught up').conflicts('wait'),
     )
     .addOption(new Option('--undo', 'cancel the drain without a restart').conflicts(['wait', 'untilBack']))
-    .option('--timeout <duration>', 'maximum time to wait; the drain is canceled on timeout', '10m')
+    .option('--timeout <duration>', 'maximum time to wait; with --wait, a timeout cancels the drain', '10m')
     .option('--for <duration>', 'end the drain after this time, even if the store has not restarted', '30m')
     .option('--ca-path <file>', 'CA certificate file for TLS')
     .option('--cert-path <file>', 'client certificate file for mutual TLS')

@@ -42,7 +42,11 @@ const stateCommands = [
   ['enable', 'ENABLED', 'Enable a disabled keyspace.'],
   ['disable', 'DISABLED', 'Reject new clients of a keyspace. Connected clients are not affected.'],
   ['archive', 'ARCHIVED', 'Archive a disabled keyspace. This cannot be undone, and does not delete its data.'],
-  ['tombstone', 'TOMBSTONE', 'Mark an archived keyspace as deleted. Its name and ID are never reused.'],
+  [
+    'tombstone',
+    'TOMBSTONE',
+    'Mark an archived keyspace as removed. Does not delete its data. Its name and ID are never reused.',
+  ],
 ] as const
 
 /** `stratakv keyspace` lists and manages the keyspaces of a cluster. */

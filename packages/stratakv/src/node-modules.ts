@@ -10,7 +10,9 @@ import { Option } from 'commander'
 /** What a plugin adds to a node. It is the default export of the plugin's file. */
 export type Plugin = Pick<StorageNodeOptions, 'parts' | 'schedulers' | 'modules'>
 
-/** A plugin cannot be loaded, or does not fit the command. */
+/**
+ * A plugin cannot be loaded, conflicts with another plugin, or provides something that the command does not support.
+ */
 export class PluginError extends StrataError {
   readonly code = 'STRATAKV_PLUGIN'
   constructor(path: string, reason: string, options?: ErrorOptions) {

@@ -67,7 +67,7 @@ function runPlayground(flags: PlaygroundFlags): Promise<void> {
   return withErrorReporting(async () => {
     const storeCount = parseIntegerFlag('--stores', flags.stores, 1, maxStoreCount)
     if (flags.memory && flags.dir !== undefined) {
-      throw new FlagValueError('--dir', flags.dir, 'no directory when --memory is set')
+      throw new FlagValueError('--dir', flags.dir, 'either --dir or --memory, not both')
     }
     const faults = parseFaultFlags(flags)
     const isCluster = storeCount > 1 || flags.processes === true

@@ -107,7 +107,10 @@ export async function runCluster(options: RunClusterOptions): Promise<void> {
   logger.info('shut down cleanly')
 }
 
-/** @param firstNode the node that profiles this process, unless this is the first one */
+/**
+ * @param firstNode the first store started in this process, whose profiler the new store shares; undefined for that
+ * first store
+ */
 async function startInProcess(
   options: StorageNodeOptions,
   firstNode: StorageNode | undefined,

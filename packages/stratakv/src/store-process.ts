@@ -7,7 +7,9 @@ import { standardModules } from './node-modules.ts'
 class StoreProcessError extends StrataError {
   readonly code = 'STRATAKV_STORE_PROCESS'
   constructor(dataDir: string, exitStatus: string) {
-    super(`the store process for ${dataDir} exited with ${exitStatus} before it was ready; see its output above`)
+    super(
+      `the store process for ${dataDir} exited (exit code or signal: ${exitStatus}) before it was ready; see its output above`,
+    )
   }
 }
 

@@ -81,7 +81,7 @@ describe('a playground', () => {
     expect(await rejection('--base-port', '70000')).toContain('for --base-port: expected an integer from 0 to 65533')
     expect(await rejection('--stores', '3', '--base-port', '65530')).toContain('from 0 to 65529')
     expect(await rejection('--memory', '--dir', directory)).toContain(
-      'for --dir: expected no directory when --memory is set',
+      'for --dir: expected either --dir or --memory, not both',
     )
     expect(await rejection('--memory', '--faults', '--fault-seed', '-1')).toContain(
       'for --fault-seed: expected an integer',

@@ -83,7 +83,7 @@ function* garbageReads({ history, byId }: Analysis): Iterable<Anomaly> {
         type: 'garbage-read',
         txns: [duplicateId, ...readerIds(observed)],
         key,
-        detail: `${duplicateId} appears too often`,
+        detail: `transaction ${duplicateId} appears in the list more often than it appended to it`,
       }
     }
     const unknownId = list.find((id) => !byId.get(id)?.appends.has(key))
@@ -92,7 +92,7 @@ function* garbageReads({ history, byId }: Analysis): Iterable<Anomaly> {
         type: 'garbage-read',
         txns: [unknownId, ...readerIds(observed)],
         key,
-        detail: `${unknownId} never wrote it`,
+        detail: `transaction ${unknownId} appears in the list but never appended to it`,
       }
     }
   }
@@ -165,7 +165,7 @@ function* lostUpdates({ committedTxns }: Analysis): Iterable<Anomaly> {
           type: 'lost-update',
           txns: [other, id],
           key,
-          detail: `both read version ${read.at(-1) ?? 'empty'}`,
+          detail: `both transactions wrote the key after reading version ${read.at(-1) ?? 'empty'}`,
         }
     }
   }
@@ -202,7 +202,7 @@ function* timestampAnomalies({ committedTxns, byId, versionOrders }: Analysis): 
       if (txn?.commitTs === undefined || txn === previous) continue
       if (previous?.commitTs !== undefined && previous.commitTs >= txn.commitTs) {
         const type = previous.commitTs === txn.commitTs ? 'wrong-timestamp' : 'wrong-commit-order'
-        const detail = `${previous.commitTs} is listed before ${txn.commitTs}`
+        const detail = `the write committed at ${previous.commitTs} is listed before the write committed at ${txn.commitTs}`
         yield { type, txns: [previous.id, id], key, detail }
       }
       previous = txn
@@ -221,7 +221,7 @@ function* wrongSnapshots({ history, byId, versionOrders }: Analysis): Iterable<A
       for (const id of versionOrders.get(key) ?? []) {
         const commitTs = byId.get(id)?.commitTs
         if (commitTs === undefined || seen.has(id) === commitTs <= reader.startTs) continue
-        const detail = `read at ${reader.startTs}, ${seen.has(id) ? 'with' : 'without'} what was committed at ${commitTs}`
+        const detail = `the read at ${reader.startTs} ${seen.has(id) ? 'saw' : 'missed'} the write committed at ${commitTs}`
         yield { type: 'wrong-snapshot', txns: [id, reader.id], key, detail }
       }
     }

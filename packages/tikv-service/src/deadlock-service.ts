@@ -17,7 +17,12 @@ export function deadlockService(
   return [
     streaming(deadlockMethods.detect, (stream) => {
       const rejectNotLeader = () =>
-        stream.fail(new RpcStatusError(rpcStatus.failedPrecondition, 'this store does not lead the first region'))
+        stream.fail(
+          new RpcStatusError(
+            rpcStatus.failedPrecondition,
+            'this store is not the deadlock detector leader: it does not lead the first region',
+          ),
+        )
       stream.onHalfClose(() => stream.end())
       stream.onDrain(() => {})
       let hasEnded = false
@@ -31,7 +36,7 @@ export function deadlockService(
         const request = requestFromMessage(message)
         if (request === undefined) {
           hasEnded = true
-          const detail = `deadlock request of type ${message.tp} is not supported: send an entry, a known type and no replace_locks_by_keys`
+          const detail = `invalid deadlock request (type ${message.tp}): it must have an entry and a known type, and must not set replace_locks_by_keys`
           stream.fail(new RpcStatusError(rpcStatus.invalidArgument, detail))
           return
         }

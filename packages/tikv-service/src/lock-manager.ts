@@ -17,7 +17,7 @@ import {
 import { createDeadlockClient } from './deadlock-client.ts'
 import { deadlockService } from './deadlock-service.ts'
 
-/** What a {@link LockManager} uses. The caller owns all of it. */
+/** Dependencies of a {@link LockManager}. The caller owns them. */
 export interface LockManagerDeps {
   readonly clock: Clock
   readonly telemetry: Telemetry

@@ -10,6 +10,7 @@ import {
   type Gauge,
   is,
   type Logger,
+  loggerCheck,
   type MethodBinding,
   MiB,
   type PlacementDriver,
@@ -19,7 +20,6 @@ import {
   type Telemetry,
   type Timer,
   type Timestamp,
-  validLogger,
 } from '@stratakv/core'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
 import type { Storage } from '@stratakv/storage'
@@ -55,7 +55,7 @@ const depsCheck = is.having<ResolvedTsManagerDeps>({
   storage: is.implementing('Storage', 'execute'),
   clock: is.clock,
   telemetry: is.telemetry,
-  logger: validLogger,
+  logger: loggerCheck,
   placementDriver: is.placementDriver,
   rpc: is.optional(is.rpc),
   isEnabled: is.boolean,

@@ -6,13 +6,13 @@ import {
   is,
   isPromise,
   type Logger,
+  loggerCheck,
   type MethodBinding,
   type MethodDefinition,
   RegionError,
   streaming,
   type Telemetry,
   unary,
-  validLogger,
 } from '@stratakv/core'
 import { tikvMethods } from '@stratakv/proto'
 import type { Context } from '@stratakv/proto/kvrpcpb'
@@ -77,7 +77,7 @@ const depsCheck = is.having<TikvServiceDeps>({
   storage: is.implementing('Storage', 'execute', 'get'),
   clock: is.clock,
   telemetry: is.telemetry,
-  logger: validLogger,
+  logger: loggerCheck,
   splitRegion: is.function,
   readIndex: is.function,
   raw: is.optional(is.implementing('RawRequestHandler', 'get', 'put')),

@@ -15,7 +15,7 @@ export function applyPlantedBug(file: string, source: string, bug: PlantedBug): 
     const parts = changed.split(find)
     if (parts.length !== 2) {
       throw new Error(
-        `cannot plant ${bug.name}: "${find}" is in ${file} ${parts.length - 1} times; update sim/src/bugs/planted-bugs.ts`,
+        `cannot plant ${bug.name}: "${find}" occurs in ${file} ${parts.length - 1} times, expected once; update sim/src/bugs/planted-bugs.ts`,
       )
     }
     changed = parts.join(replacement)

@@ -227,7 +227,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     name: 'locks-left-behind',
     summary: "a leader transfer or merge drops the leader's in-memory pessimistic locks",
     file: 'pessimistic-lock/src/lock-table.ts',
-    find: 'const writes = buildLockWrites(state.entries).map(write)',
+    find: 'const writes = buildLockWrites(state.entries, maxWriteBytes).map(write)',
     replacement: 'const writes = []',
     seedOptions: { features: ['held-locks'], only: true },
   },

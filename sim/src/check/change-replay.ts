@@ -45,7 +45,9 @@ export class ChangeReplay {
     for (const { key, value, timestamp } of changes) {
       const name = decodeUtf8(key)
       if (timestamp <= this.#checkpoint)
-        this.violations.push(`a change of ${name} at ${timestamp} arrived after the checkpoint ${this.#checkpoint}`)
+        this.violations.push(
+          `a change of ${name} at ${timestamp} arrived although the checkpoint had already reached ${this.#checkpoint}`,
+        )
       else if (timestamp < previousTs)
         this.violations.push(`a change of ${name} at ${timestamp} arrived after one at ${previousTs}`)
       previousTs = timestamp

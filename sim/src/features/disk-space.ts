@@ -35,8 +35,8 @@ export const diskSpaceFeature: Feature = {
         fault('disk full', () => {
           pickLeaderStore(context).disk.behavior.availableBytes = randomBelow(random, reserveBytes)
         }),
-        // With so little headroom, a store soon rejects writes because its own count of bytes written exceeds the
-        // headroom. It accepts writes again after each disk usage update.
+        // With so little headroom, the bytes that a store has written since its last disk usage update soon exceed the
+        // headroom, and it rejects writes until the next update.
         fault('disks nearly full', () => {
           for (const { disk } of context.cluster.machines)
             disk.behavior.availableBytes = reserveBytes + randomBelow(random, KiB(8))

@@ -194,7 +194,7 @@ export class AbandonedTransactionsWorkload implements Workload {
       const description = `${mode} transaction ${startTs} has commits [${first}] on ${keys[0]} and [${second}] on ${keys[1]}`
       if (first.length > 1 || `${first}` !== `${second}`) return [`not atomic: ${description}`]
       return outcome === (first.length === 0 ? 'committed' : 'uncommitted')
-        ? [`should be ${outcome}: ${description}`]
+        ? [`expected the transaction to be ${outcome}, but ${description}`]
         : []
     })
   }

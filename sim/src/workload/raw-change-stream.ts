@@ -94,7 +94,8 @@ export class RawChangeStreamWorkload implements Workload {
     const { checkpoint, values } = this.#replay
     for (const [key, value] of values) {
       const before = this.#seen.get(key) ?? 0
-      if (Number(value) < before) this.#violations.push(`${key} went back from write ${before} to ${value}`)
+      if (Number(value) < before)
+        this.#violations.push(`${key} is out of order in the stream: write ${before} arrived before write ${value}`)
       this.#seen.set(key, Number(value))
     }
     const isReached = ({ timestamp }: AcknowledgedWrite) => timestamp <= checkpoint

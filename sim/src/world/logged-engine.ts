@@ -200,7 +200,9 @@ class LoggedEngine implements KvEngine {
 
   #checkNotPoisoned(): void {
     if (this.#poisonCause !== undefined) {
-      throw new EnginePoisonedError('an earlier write failed half-way', { cause: this.#poisonCause })
+      throw new EnginePoisonedError('an earlier write or sync of the write-ahead log failed', {
+        cause: this.#poisonCause,
+      })
     }
   }
 }

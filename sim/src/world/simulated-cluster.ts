@@ -29,7 +29,10 @@ export interface SimulatedClusterOptions extends StoreTuning {
   /** Number of PD members. With 1, PD is standalone and does not use Raft. */
   readonly pdCount: number
   readonly config: ConfigInput
-  /** Overrides `config`, regardless of the order of the features. */
+  /**
+   * Settings with very small limits. They override `config`, regardless of the order in which simulator features are
+   * applied.
+   */
   readonly tinyConfig?: ConfigInput
   readonly placement: Partial<PdConfig>
   /** Maximum clock drift of a machine: 0.01 is one percent. */

@@ -268,7 +268,7 @@ class SimulatedStream<Req, Res> implements RpcCallStream<Req, Res> {
 
   #abort(): void {
     if (this.#isEnded) return
-    this.#end(unavailable('the stream broke'))
+    this.#end(unavailable('the stream was reset after a message was lost'))
     this.#inner.cancel()
   }
 

@@ -144,7 +144,9 @@ export class StoreMachine {
     const { host, address, disk } = this
     const random = this.#deps.random.fork(`start ${++this.#startCount}`)
     const fileSystem = disk.createFileSystem(clock)
-    /** Opens a connection that breaks when the process is killed. A process that is already dead gets no further. */
+    /**
+     * Opens a connection that is closed when the process is killed. Never resolves if the process was already killed.
+     */
     const connect = async <T extends { close(): unknown }>(open: () => T): Promise<T> => {
       if (clock.isKilled) return new Promise(() => {})
       const connection = open()

@@ -21,7 +21,7 @@ import { verifyBackupFiles } from './verify-backup.ts'
 /** The manifest of a complete backup, with the count, size and checksum of all its pairs. */
 export interface BackupSummary extends Manifest, PairChecksum {}
 
-/** Options of {@link verifyBackup}, which backup and restore also have. */
+/** Options of {@link verifyBackup}. {@link backUpCluster} and {@link restoreCluster} accept them too. */
 export interface VerifyOptions {
   /** Called at most once a second, and at the end of each phase. */
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined

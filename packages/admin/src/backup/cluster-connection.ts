@@ -14,7 +14,10 @@ export interface RemoteCluster {
   readonly security?: ChannelSecurityOptions | undefined
 }
 
-/** A remote cluster, or a `StorageNode` of this process. A node stands for its whole cluster, and is left open. */
+/**
+ * A remote cluster, or a `StorageNode` of this process. A node gives access to its whole cluster, and is not closed
+ * afterwards.
+ */
 export type ClusterAccess = RemoteCluster | { readonly store: Store }
 
 /** Options that describe how the cluster stores its data. */

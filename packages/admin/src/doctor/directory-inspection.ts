@@ -114,7 +114,10 @@ export class DirectoryInspection {
     }
   }
 
-  /** Whether the subdirectories suggest a custom engine. A part that wraps the default engine also has `engine/`. */
+  /**
+   * True if `engine/` exists and `kv/` is empty or missing. `engine/` alone does not imply a custom engine, because a
+   * part that wraps the default engine has it too.
+   */
   async #looksCustom(): Promise<boolean> {
     const { fs } = this.#deps
     const hasCustom = (await fs.stat(`${this.#path}/${customEngineDirectory}`)) !== undefined
@@ -196,7 +199,7 @@ export class DirectoryInspection {
       severity: 'info',
       code: 'NOT_CHECKED',
       location,
-      detail: `the data ${marker === undefined ? 'appears to be' : 'is'} in a custom engine, so these were not checked: its files, the store and region records, the MVCC records, and whether the Raft log reaches the applied data`,
+      detail: `the data ${marker === undefined ? 'appears to be' : 'is'} in a custom engine, so these were not checked: its files, the store and region records, the MVCC records, and whether the Raft log reaches the applied index`,
       advice: "check the files with the engine's own tools",
     })
     return {}
@@ -216,7 +219,7 @@ export class DirectoryInspection {
       onProgress?.({ phase: 'files', done, total }),
     )
     for (const { name, offset, detail, isTail } of corrupted) {
-      const findingFields = { location: `${location}/${name}`, detail: `at byte ${offset} ${detail}` }
+      const findingFields = { location: `${location}/${name}`, detail: `at byte ${offset}: ${detail}` }
       if (isTail && name.endsWith('.log')) {
         const advice =
           'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
@@ -278,7 +281,7 @@ export class DirectoryInspection {
       severity: 'error',
       code: 'CLUSTER_MISMATCH',
       location: this.#path,
-      detail: `cluster ids: ${text}`,
+      detail: `cluster ID mismatch: ${text}`,
     } as const
     if (pd !== undefined && kv !== undefined && pd !== kv) {
       const mismatched = marker === pd ? 'kv/' : marker === kv ? 'pd/' : 'one of them'

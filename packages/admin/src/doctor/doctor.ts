@@ -19,7 +19,10 @@ import { repairDirectory } from './repair.ts'
 export interface DoctorOptions {
   /** Backs up the affected files, applies the available repairs, and inspects the directory again. Default: false. */
   readonly repair?: boolean | undefined
-  /** Directory for temporary copies of the engine's log and of the Raft log. Default: the system's. */
+  /**
+   * Directory for temporary copies of the engine's write-ahead log and of the Raft log. Default: the system's temporary
+   * directory.
+   */
   readonly tempDirectory?: string | undefined
   /** Called after each file, and after every ten thousand records. */
   readonly onProgress?: ((progress: DoctorProgress) => void) | undefined

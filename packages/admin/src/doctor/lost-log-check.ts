@@ -54,7 +54,7 @@ export async function checkLostLogs(
         severity: 'error',
         code: 'RAFT_LOG_LOST',
         location,
-        detail: `region ${regionId}: the Raft log ends before entry ${appliedIndex}, which the data already contains, so the node cannot start`,
+        detail: `region ${regionId}: the Raft log ends before the applied index ${appliedIndex}, so the node cannot start`,
         advice: canReset ? skipLostLogAdvice : restoreLogAdvice,
         ...(canReset ? { repair: 'skip-lost-log' } : {}),
       })
@@ -100,9 +100,7 @@ export async function skipLostLogs(
       for (const lostLog of await findLostLogs({ engine, logEngine })) {
         if (!lostLog.canReset) continue
         await resetLostLog({ engine, logEngine }, lostLog)
-        actions.push(
-          `region ${lostLog.regionId} resumes after entry ${lostLog.appliedIndex}, the last one that its data contains`,
-        )
+        actions.push(`region ${lostLog.regionId} resumes after its applied index ${lostLog.appliedIndex}`)
       }
       return [...actions, `the old files are in ${engineBackupPath} and ${logBackupPath}`]
     } finally {

@@ -221,7 +221,7 @@ function missingValueFinding(key: Uint8Array, startTs: bigint, referrer: string)
     severity: 'error',
     code: 'VALUE_MISSING',
     location: locationOf('default', key),
-    detail: `a ${referrer} refers to a value written at ${startTs}, and this value is missing`,
+    detail: `a ${referrer} refers to a value written at ${startTs} (start_ts), but this value is missing`,
     advice: restoreAdvice,
   }
 }

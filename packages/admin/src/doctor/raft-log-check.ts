@@ -11,7 +11,7 @@ import {
 import type { FindingList } from './finding.ts'
 
 export const restoreLogAdvice =
-  'restore it from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
+  'restore the Raft log from a copy taken after the last clean shutdown. Without one, restore a backup into a new data directory or, if there are other replicas, start the store empty and let it replicate from them'
 
 /** Checks the Raft log that the marker file lists. Reports corruption as findings. */
 export async function checkRaftLog(
@@ -47,7 +47,7 @@ export async function checkRaftLog(
 
 function skipCustomLog(location: string, findings: FindingList): void {
   const detail =
-    'the Raft log is a custom part, so these were not checked: its files, and whether it reaches the applied data'
+    'the Raft log is a custom part, so these were not checked: its files, and whether it reaches the applied index'
   findings.add({
     severity: 'info',
     code: 'NOT_CHECKED',
@@ -66,7 +66,7 @@ async function checkRaftEngine(fileSystem: FileSystem, location: string, finding
         : severity === 'warning'
           ? 'no action needed after a crash or power failure: the truncated part was never acknowledged. Otherwise the disk has lost data: restore a backup'
           : `${restoreLogAdvice}; \`stratakv raft-engine repair\` makes the log readable by dropping the corrupted parts`
-    findings.add({ severity, code: 'RAFT_LOG', location: path, detail: `at byte ${offset} ${detail}`, advice })
+    findings.add({ severity, code: 'RAFT_LOG', location: path, detail: `at byte ${offset}: ${detail}`, advice })
   }
 }
 
@@ -76,7 +76,7 @@ async function checkRaftDb(checksum: Checksum, location: string, findings: Findi
       severity: isTail && name.endsWith('.log') ? 'warning' : 'error',
       code: 'RAFT_LOG',
       location: `${location}/${name}`,
-      detail: `at byte ${offset} ${detail}`,
+      detail: `at byte ${offset}: ${detail}`,
       advice: restoreLogAdvice,
     })
   }

@@ -87,7 +87,7 @@ export class MigrationController {
   }
 
   /**
-   * Checks that every store has the module, unless the migration is past `preparing`. Changes nothing.
+   * Checks that every store has the `api-migration` module, unless the migration is past `preparing`. Changes nothing.
    * @throws MigrationRejectedError naming each store that lacks it
    */
   async checkStores(): Promise<void> {

@@ -262,15 +262,15 @@ export class ChangeFeed implements SubscriptionOwner {
   }
 
   #subscribe(span: Span, routes: readonly RegionWithLeader[]): void {
-    const { parts, rest } = splitRangeByRegion(span.keys, routes)
-    const spans = parts.map(({ keys }): Span => ({ ...span, keys, scope: span.scope?.fork() }))
+    const { subranges, rest } = splitRangeByRegion(span.keys, routes)
+    const spans = subranges.map(({ keys }): Span => ({ ...span, keys, scope: span.scope?.fork() }))
     const remainingSpans = rest === undefined ? [] : [{ ...span, keys: rest }]
     this.merger.replace([span], [...spans, ...remainingSpans])
-    for (const [index, { route }] of parts.entries()) this.#subscribeToRegion(spans[index]!, route)
+    for (const [index, { route }] of subranges.entries()) this.#subscribeToRegion(spans[index]!, route)
     // If PD returned some regions, fetch the next page of regions immediately. Otherwise PD does not know the region
     // yet, so back off first.
     for (const remainingSpan of remainingSpans)
-      void this.#locateAndSubscribe(remainingSpan, parts.length > 0 ? undefined : regionMissRetry())
+      void this.#locateAndSubscribe(remainingSpan, subranges.length > 0 ? undefined : regionMissRetry())
   }
 
   /**

@@ -26,21 +26,21 @@ export interface RoutedRange {
 export function splitRangeByRegion(
   keys: KeyRange,
   routes: readonly RegionWithLeader[],
-): { readonly parts: readonly RoutedRange[]; readonly rest: KeyRange | undefined } {
-  const parts: RoutedRange[] = []
+): { readonly subranges: readonly RoutedRange[]; readonly rest: KeyRange | undefined } {
+  const subranges: RoutedRange[] = []
   let rest = keys
   for (;;) {
     const { start, end } = rest
     const route = routes.find(
       ({ region }) => compareBytes(region.startKey, start) <= 0 && isBeforeEnd(start, region.endKey),
     )
-    if (route === undefined) return { parts, rest }
+    if (route === undefined) return { subranges, rest }
     const { endKey } = route.region
     if (endKey.length === 0 || (end.length > 0 && compareBytes(end, endKey) <= 0)) {
-      parts.push({ keys: rest, route })
-      return { parts, rest: undefined }
+      subranges.push({ keys: rest, route })
+      return { subranges, rest: undefined }
     }
-    parts.push({ keys: { start, end: endKey }, route })
+    subranges.push({ keys: { start, end: endKey }, route })
     rest = { start: endKey, end }
   }
 }

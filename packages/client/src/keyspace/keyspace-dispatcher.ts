@@ -124,6 +124,6 @@ class ClippedRegion implements Region {
 
 function requireCodec<Req extends RegionRequest, Res extends RegionResponse>(command: RegionCommand<Req, Res>) {
   const commandCodec = commandCodecFor(command.method)
-  assert(commandCodec !== undefined, 'every command sent in a keyspace must have a key translation')
+  assert(commandCodec !== undefined, 'every command sent in a keyspace must have a command codec')
   return commandCodec
 }

@@ -48,7 +48,9 @@ export interface SchedulerStatus {
   readonly seconds_left?: number
 }
 
-/** The number of running operators of one kind. */
+/**
+ * The number of running operators with the same `reason`, which is PD's operator description, such as `balance-leader`.
+ */
 export interface OperatorCount {
   readonly reason: string
   readonly count: number

@@ -135,7 +135,7 @@ export class TransactionFinishedError extends ClientError {
   readonly startTs: Timestamp
   readonly state: 'committing' | 'committed' | 'undetermined' | 'rolled-back'
   constructor(startTs: Timestamp, state: TransactionFinishedError['state']) {
-    super(`transaction ${startTs} is no longer active: it is ${state}`)
+    super(`transaction ${startTs} is no longer active: its state is ${state}`)
     this.startTs = startTs
     this.state = state
   }

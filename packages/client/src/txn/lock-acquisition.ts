@@ -73,7 +73,7 @@ export class LockAcquisition {
    * Locks all keys. The mutations need no values. Inserted keys must not exist.
    *
    * @throws KeyLockedError if the wait times out; DeadlockError, WriteConflictError, KeyExistsError,
-   * TransactionRolledBackError, KeyRejectedError, and the errors of requests
+   * TransactionRolledBackError, KeyRejectedError, and the errors of RegionRequests
    */
   async run(scope: CallScope, keys: readonly Mutation[]): Promise<void> {
     const batches = await this.#splitIntoBatches(scope, keys)

@@ -195,7 +195,7 @@ export class LockResolver {
     }
   }
 
-  /** Caches a final status that another part of this client has determined. */
+  /** Caches a final status that the caller already knows, e.g. because it committed the transaction. */
   cacheStatus(startTs: Timestamp, status: FinalTxnStatus): void {
     this.#cacheIfFinal(startTs, status)
   }

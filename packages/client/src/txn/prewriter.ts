@@ -89,7 +89,8 @@ export class Prewriter {
 
   /**
    * @throws WriteConflictError, KeyExistsError, TransactionRolledBackError, KeyRejectedError, UndeterminedCommitError,
-   * and the errors of requests. After any error except UndeterminedCommitError, the transaction can no longer commit.
+   * and the errors of RegionRequests. After any error except UndeterminedCommitError, the transaction can no longer
+   * commit.
    */
   async run(scope: CallScope): Promise<PrewriteResult> {
     const { mutations } = this.#plan

@@ -81,7 +81,10 @@ export function Plot(props: PlotProps) {
   )
 }
 
-/** Returns a function that resolves a CSS color, such as `var(--accent)`, in the current theme. A canvas cannot. */
+/**
+ * Returns a function that resolves a CSS color, such as `var(--accent)`, in the current theme. Needed because a canvas
+ * does not resolve CSS variables.
+ */
 export function cssColor(color: string): (chart: uPlot) => string {
   return ({ root }) => {
     root.style.color = color

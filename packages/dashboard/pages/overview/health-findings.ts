@@ -4,7 +4,7 @@ import type { StoreHistory } from '../data/store-histories.ts'
 import type { StoreResponse } from '../data/store-responses.ts'
 import type { StoredProfile } from '../profiles/stored-profile.ts'
 
-/** A health finding for the operator, with a recommended action. */
+/** A cluster health issue, with a recommended action. */
 export interface HealthFinding {
   /**
    * `danger`: clients or data are already affected. `warning`: they may be affected soon. `note`: a temporary or
@@ -85,7 +85,7 @@ function checkStores({ stores }: ClusterStatus): HealthFinding[] {
       const impact =
         leader_count === 0
           ? 'Its leaders have moved to other stores.'
-          : `${pluralize(leader_count, 'region')} led by it still without a new leader: those keys may be unavailable.`
+          : `${pluralize(leader_count, 'region')} that it led may be unavailable until a new leader is elected.`
       return [
         {
           severity: leader_count === 0 ? 'warning' : 'danger',
@@ -97,7 +97,7 @@ function checkStores({ stores }: ClusterStatus): HealthFinding[] {
       ]
     }
     if (state === 'Offline') {
-      const message = `Store ${id} is being removed. ${pluralize(store.region_count, 'region')} still have a replica there.`
+      const message = `Store ${id} is being removed. It still has replicas of ${pluralize(store.region_count, 'region')}.`
       return [
         {
           severity: 'note',

@@ -40,7 +40,7 @@ export function describeBox(kind: ValueKind, node: FlameNode, root: FlameNode): 
     `${formatPercent(fraction)} of the profile`,
     `${formatValue(kind, total)}${unit}`,
     node === root ? '' : `self ${formatValue(kind, self)}`,
-    totalBefore === undefined ? '' : `${formatValue(kind, totalBefore)} in the other profile`,
+    totalBefore === undefined ? '' : `${formatValue(kind, totalBefore)} in the baseline profile`,
     isNoise ? 'the difference may be noise' : '',
   ]
   return `${boxTitle(kind, node)}: ${parts.filter((part) => part !== '').join(', ')}`

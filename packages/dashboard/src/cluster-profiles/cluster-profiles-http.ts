@@ -101,7 +101,7 @@ async function handleDownload(cluster: ClusterAccess, { query, signal }: HttpReq
       error === '' && (filter === undefined || (kind === filter.kind && store.address === filter.address)),
   )
   if (targets.length === 0)
-    throw new Error('no profiles are stored for this time: group_profiles lists the available times')
+    throw new Error('no profiles are stored for this time: GET group_profiles lists the available times')
   const { createProfileArchive } = await import('./profile-archive.ts')
   const body = await createProfileArchive(fetchProfiles(cluster, targets, signal))
   const headers = { 'content-disposition': `attachment; filename="profiles-${range.begin}.zip"` }

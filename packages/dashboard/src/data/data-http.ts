@@ -126,7 +126,7 @@ const valueBody = v.pipe(
 
 function parseValue(body: string): Uint8Array {
   const { success, output } = v.safeParse(valueBody, body)
-  if (!success) throw new DataRequestError('send a JSON object such as {"value": "00ff"}')
+  if (!success) throw new DataRequestError('the body must be JSON with a hex value, such as {"value": "00ff"}')
   return fromHex(output.value)
 }
 

@@ -1,4 +1,4 @@
-import { type Clock, checkArgument, type Instant, is, type Logger, type Timer, validLogger } from '@stratakv/core'
+import { type Clock, checkArgument, type Instant, is, type Logger, loggerCheck, type Timer } from '@stratakv/core'
 import type { RecordedFlowAction } from './flow-controller.ts'
 
 /**
@@ -17,7 +17,7 @@ export class ThrottleLogger {
 
   constructor(clock: Clock, logger: Logger) {
     checkArgument('clock', clock, is.clock)
-    checkArgument('logger', logger, validLogger)
+    checkArgument('logger', logger, loggerCheck)
     this.#clock = clock
     this.#logger = logger
   }

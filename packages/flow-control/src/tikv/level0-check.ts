@@ -21,7 +21,7 @@ export class Level0Check {
   readonly #flow: WriteFlow
   readonly #fileCountWindows = new BacklogWindows({ capacity: 20 })
   /**
-   * The rate at which the limit starts the next time it is activated. 0 until this check has removed a limit for the
+   * The initial value of the rate limit the next time it is activated. 0 until this check has removed a limit for the
    * first time.
    */
   #nextBytesPerSecond = 0
@@ -42,7 +42,12 @@ export class Level0Check {
     if (throttlingTree !== undefined && throttlingTree !== tree) {
       const { max } = this.#fileCountWindows.windowFor(throttlingTree)
       if (count <= max + switchTreeMarginFiles) return []
-      actions.push(this.#limit.switchTree(tree, `${count} files at level 0, and at most ${max} in ${throttlingTree}`))
+      actions.push(
+        this.#limit.switchTree(
+          tree,
+          `${count} files at level 0, more than the recent maximum of ${max} in CF ${throttlingTree}`,
+        ),
+      )
     }
     if (!this.#limit.isMemtableTriggered) actions.push(...this.#adjust(tree, count, threshold))
     return actions

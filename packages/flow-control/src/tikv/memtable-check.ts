@@ -39,7 +39,7 @@ export class MemtableCheck {
     const { average } = window
     const isOverThreshold = average > threshold
     const counts = `${count} now, ${before} before, ${Number(average.toFixed(2))} on average`
-    const cause = `full memtables: ${counts}, ${threshold} allowed`
+    const cause = `immutable memtables: ${counts}, threshold ${threshold}`
     if (!limit.isActive) {
       this.#stepsDown.delete(tree)
       return isOverThreshold ? limit.activate('memtable_init', tree, this.#flow.p90BytesPerSecond, cause) : []

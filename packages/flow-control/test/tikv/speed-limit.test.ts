@@ -32,7 +32,7 @@ describe('the speed limit of tikv-6.1', () => {
       actions: [
         {
           action: 'memtable_init',
-          cause: 'full memtables: 6 now, 6 before, 5.25 on average, 5 allowed',
+          cause: 'immutable memtables: 6 now, 6 before, 5.25 on average, threshold 5',
           cf: 'default',
         },
       ],
@@ -40,7 +40,7 @@ describe('the speed limit of tikv-6.1', () => {
     const { limits, actions } = engine.flush(1)
     expect(limits.bytesPerSecond).toBe(unlimited)
     expect(actions).toEqual([
-      { action: 'release', cause: 'full memtables: 1 now, 6 before, 4.4 on average, 5 allowed', cf: 'default' },
+      { action: 'release', cause: 'immutable memtables: 1 now, 6 before, 4.4 on average, threshold 5', cf: 'default' },
     ])
   })
 
@@ -71,7 +71,7 @@ describe('the speed limit of tikv-6.1', () => {
     // Each flush is one of level 0 too, and takes a fifth away after the step.
     const first = engine.flush(9)
     expect(first.actions.map(({ cause }) => cause)).toEqual([
-      'full memtables: 9 now, 0 before, 3 on average, 2 allowed',
+      'immutable memtables: 9 now, 0 before, 3 on average, threshold 2',
       '101 files at level 0, more than 20',
     ])
     expect(first.limits.bytesPerSecond).toBe(MiB(9) * 0.8)
@@ -110,7 +110,11 @@ describe('the speed limit of tikv-6.1', () => {
     expect(actionNames(engine.setBacklog({ level0Files: 29 }, 'write'))).toEqual([])
     const { actions } = engine.setBacklog({ level0Files: 30 }, 'write')
     expect(actions).toEqual([
-      { action: 'change_throttle_cf', cause: '30 files at level 0, and at most 25 in default', cf: 'write' },
+      {
+        action: 'change_throttle_cf',
+        cause: '30 files at level 0, more than the recent maximum of 25 in CF default',
+        cf: 'write',
+      },
       { action: 'down', cause: '30 files at level 0, more than 20', cf: 'write' },
     ])
     expect(actionNames(engine.setBacklog({ level0Files: 1 }))).toEqual([])

@@ -279,7 +279,10 @@ export class GrpcTransport implements Transport {
   /** @throws RpcStatusError */
   #validateHandshake(handshake: Handshake): TransportReceiver {
     if (this.#isClosed || this.#receiver === undefined) {
-      throw new RpcStatusError(rpcStatus.unavailable, `store ${this.storeId} is not open`)
+      throw new RpcStatusError(
+        rpcStatus.unavailable,
+        `store ${this.storeId} is not accepting Raft messages: it is starting or stopping`,
+      )
     }
     checkHandshake({ clusterId: this.#clusterId, storeId: this.storeId }, handshake)
     return this.#receiver

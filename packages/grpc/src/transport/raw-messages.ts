@@ -72,7 +72,7 @@ function decodeFields(
 }
 
 function malformedMessageError(detail: string): RpcStatusError {
-  return new RpcStatusError(rpcStatus.internal, `malformed store message: ${detail}`)
+  return new RpcStatusError(rpcStatus.internal, `malformed Raft message batch or snapshot chunk: ${detail}`)
 }
 
 const bytesCodec: MessageCodec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes }
@@ -90,8 +90,8 @@ const batchCodec: MessageCodec<readonly Uint8Array[]> = {
 }
 
 /**
- * `raft_serverpb.SnapshotChunk`. The first chunk has only `message`, the header. The others have only `data`.
- * The last has neither: see {@link endOfSnapshot}.
+ * `raft_serverpb.SnapshotChunk`. The first chunk has only `message`, the header. The last has neither field: see
+ * {@link endOfSnapshot}. The chunks in between have only `data`.
  */
 export interface RawSnapshotChunk {
   readonly message?: Uint8Array

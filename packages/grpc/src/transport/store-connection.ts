@@ -37,7 +37,10 @@ export interface StoreConnectionOptions {
   readonly maxBackoffMs: number
 }
 
-/** Minimum backoff for a store that sends to us but cannot be reached, for example because its address is wrong. */
+/**
+ * Backoff for a store from which a message has just arrived. It is not 0, because such a store may still be
+ * unreachable, for example if its address is wrong.
+ */
 const minRetryIntervalMs = 100
 
 type BatchStream = RpcCallStream<readonly Uint8Array[], Uint8Array>

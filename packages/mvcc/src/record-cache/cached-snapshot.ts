@@ -237,7 +237,7 @@ class CachedVersionsCursor implements EngineIterator {
 
   #current(): Pick<EngineIterator, 'key' | 'value'> {
     this.#checkOpen()
-    assert(this.valid, 'the iterator is valid')
+    assert(this.valid, 'iterator must be valid')
     return this.#record ?? this.#engineCursor!
   }
 

@@ -65,13 +65,13 @@ export class IndexCursor implements EngineIterator {
 
   get key(): Uint8Array {
     this.#checkOpen()
-    assert(this.valid, 'the iterator is valid')
+    assert(this.valid, 'iterator must be valid')
     return this.#cachedKey ?? this.#engineCursor!.key
   }
 
   get value(): Uint8Array {
     this.#checkOpen()
-    assert(this.valid, 'the iterator is valid')
+    assert(this.valid, 'iterator must be valid')
     return emptyBytes
   }
 

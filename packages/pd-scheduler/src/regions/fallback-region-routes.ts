@@ -39,7 +39,7 @@ export class FallbackRegionRoutes implements RegionRoutes {
   onRegionsReplaced(region: Region, replaced: readonly RegionState[]): void {
     if (replaced.length === 0 && this.#uncovered.count === 0) return
     const overlapping = this.#uncovered.scan(region.startKey, region.endKey, 0)
-    for (const part of overlapping) this.#uncovered.remove(part)
+    for (const entry of overlapping) this.#uncovered.remove(entry)
     for (const state of [...overlapping, ...replaced]) {
       for (const gap of gapsWithin(this.#reported, state.region)) {
         this.#uncovered.replace({ ...state, region: { ...state.region, ...gap } })

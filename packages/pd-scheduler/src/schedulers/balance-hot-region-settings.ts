@@ -16,7 +16,7 @@ export interface HotRegionSettings {
 
 const nonNegative = v.message(v.pipe(v.number(), v.minValue(0)), '{field} should be a non-negative number')
 const number = (defaultValue: number) => v.nullish(nonNegative, defaultValue)
-/** With a ratio of 1 or more, the next operator could undo a move. */
+/** The ratio must be below 1. Otherwise the next operator could undo a move. */
 const ratio = (defaultValue: number) => v.pipe(number(defaultValue), v.ltValue(1, '{field} should be less than 1'))
 const flag = v.nullish(
   v.pipe(v.unknown(), v.transform(String), v.picklist(['true', 'false'], '{field} should be true or false')),

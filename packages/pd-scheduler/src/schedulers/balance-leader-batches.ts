@@ -87,7 +87,7 @@ function planBatch(view: ClusterView, random: Random, options: BatchOptions): Op
   const { maxCount, attemptLimits } = options
   const plans: OperatorPlan[] = []
   const batch = new Batch(view, random, options.ranges, plans)
-  const sides = [
+  const directions = [
     {
       stores: view.stores.filter(canBeLeaderSource),
       sign: -1,
@@ -99,18 +99,18 @@ function planBatch(view: ClusterView, random: Random, options: BatchOptions): Op
       find: (store: StoreView) => batch.transferLeaderIn(store),
     },
   ]
-  while (plans.length < maxCount && sides.some(({ stores }) => stores.length > 0)) {
-    for (const side of sides) {
+  while (plans.length < maxCount && directions.some(({ stores }) => stores.length > 0)) {
+    for (const direction of directions) {
       if (plans.length === maxCount) break
       // Each planned transfer changes the loads, so sort again.
-      side.stores.sort((left, right) => side.sign * (batch.loads.score(left) - batch.loads.score(right)))
-      const store = side.stores[0]
+      direction.stores.sort((left, right) => direction.sign * (batch.loads.score(left) - batch.loads.score(right)))
+      const store = direction.stores[0]
       if (store === undefined) continue
       const attemptLimit = attemptLimits.get(store.id) ?? maxAttempts
       let plan: OperatorPlan | undefined
-      for (let attempt = 0; attempt < attemptLimit && plan === undefined; attempt++) plan = side.find(store)
+      for (let attempt = 0; attempt < attemptLimit && plan === undefined; attempt++) plan = direction.find(store)
       attemptLimits.set(store.id, plan === undefined ? Math.max(1, attemptLimit >> 1) : maxAttempts)
-      if (plan === undefined) side.stores.shift()
+      if (plan === undefined) direction.stores.shift()
       else batch.add(plan)
     }
   }

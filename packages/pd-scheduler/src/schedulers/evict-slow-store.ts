@@ -4,8 +4,8 @@ import { createUnhealthyStoreEvictor, type EvictionPolicy } from '../unhealthy-s
 const name = 'evict-slow-store-scheduler'
 
 /**
- * Slow score thresholds, as in PD 6.1: a store's leaders are evicted at the maximum score, and the store counts as
- * recovered at the minimum score.
+ * Slow score thresholds, as in PD 6.1: a store's leaders are evicted at `evictScore`, unless another store has reached
+ * `suspectScore`. The store counts as recovered at `recoveredScore`.
  */
 const evictScore = 100
 const suspectScore = 80

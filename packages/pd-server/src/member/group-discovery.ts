@@ -38,7 +38,7 @@ function nextDiscoveryStep(
       .map(([memberAddress, response]) => `${memberAddress} belongs to cluster ${response.cluster}`)
       .join(', ')
     if (ownClusterId !== undefined) {
-      const reason = `${description}, and this node has standalone data of cluster ${ownClusterId}. Start all nodes but one with an empty data directory`
+      const reason = `${description}, and this node has standalone data of cluster ${ownClusterId}. Two clusters cannot be merged: only one node may have existing data, and the others must start with an empty data directory`
       return { type: 'conflict', reason }
     }
     if (membersWithCluster.some(([, response]) => response.cluster !== cluster)) {

@@ -3,7 +3,7 @@ import { checkArgument, is } from '@stratakv/core'
 import { isMember } from '../argument-checks.ts'
 import { logPdConfig } from '../pd-config-log.ts'
 import type { EmbeddedPlacementDriver } from '../placement-driver.ts'
-import { ReplicationReporter } from '../replication-log.ts'
+import { ReplicationReporter } from '../replication-reporter.ts'
 import type { PlacementDriverMember } from './placement-driver-member.ts'
 
 export interface PdMemberLoggerDeps {
@@ -47,7 +47,7 @@ export class PdMemberLogger {
     const { waitingFor, leader, members } = member
     if (waitingFor !== this.#waitingFor) {
       this.#waitingFor = waitingFor
-      if (waitingFor !== undefined) logger.info(`PD is waiting: ${waitingFor}`)
+      if (waitingFor !== undefined) logger.info(`PD is waiting for ${waitingFor}`)
     }
     const names = members.map(({ name, isVoter }) => (isVoter ? name : `${name} (catching up)`)).join(', ')
     if (names !== this.#memberNames) {

@@ -91,7 +91,7 @@ const defaultTickMs = 25
 const electionTicks = 40
 /**
  * Leader lease duration in ticks. It is 8 ticks shorter than the election timeout: one tick allows for tick
- * granularity, and the others tolerate a clock drift of up to 12.5%.
+ * granularity, and the other 7 tolerate a clock drift of up to 12.5%.
  */
 const leaseTicks = 32
 const discoveryTicks = 12

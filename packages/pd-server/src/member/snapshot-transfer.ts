@@ -77,7 +77,7 @@ export class IncomingSnapshots {
     if (part === 0) this.#incoming.set(from.id, { transferId, nextChunkIndex: 0, entries: new Map() })
     const incoming = this.#incoming.get(from.id)
     if (incoming?.transferId !== transferId || incoming.nextChunkIndex !== part) {
-      throw new RpcStatusError(rpcStatus.aborted, `snapshot part ${part} arrived out of order`)
+      throw new RpcStatusError(rpcStatus.aborted, `snapshot chunk ${part} arrived out of order`)
     }
     incoming.nextChunkIndex++
     for (const { key, value } of decodeRecord('a snapshot from another member', record)) {

@@ -43,7 +43,10 @@ export interface LiveClusterViewDeps {
    * {@link LiveClusterView.refresh} when the result changes.
    */
   isLeaderTransferPaused(id: StoreId): boolean
-  /** True if a custom scheduler keeps leaders off the store. The same refresh rule applies. */
+  /**
+   * True if a custom scheduler keeps leaders off the store. The owner of the view must call
+   * {@link LiveClusterView.refresh} when the result changes.
+   */
   isLeaderAvoided(id: StoreId): boolean
 }
 

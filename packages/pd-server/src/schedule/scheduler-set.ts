@@ -217,7 +217,8 @@ export class SchedulerSet {
     const type = this.#typeOf(name)
     try {
       const saved = this.#deps.values.json<PersistedScheduler>(metadataKeys.scheduler(name))
-      // The record of a removed custom scheduler is kept even if it is not supplied, in case it is supplied again.
+      // A removed custom scheduler keeps its record even while it is missing from `customSchedulers`, so that it stays
+      // removed if it is registered again.
       if (saved?.isRemoved) return undefined
       if (type === undefined) this.#problems.push(`the saved scheduler ${name} has an unknown type and is disabled`)
       return type?.create(saved?.settings ?? {})
@@ -256,7 +257,7 @@ export class SchedulerSet {
 
   async #persistAndApply(scheduler: SchedulerInstance): Promise<void> {
     const { name, settings } = scheduler
-    // An enabled custom scheduler has no record, so nothing is left behind when it is no longer supplied.
+    // An enabled custom scheduler has no record, so nothing is left behind when it is dropped from `customSchedulers`.
     await this.#save(name, findBuiltInType(name) === undefined ? undefined : { isRemoved: false, settings })
     this.#install(scheduler)
   }

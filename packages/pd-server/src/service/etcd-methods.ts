@@ -107,7 +107,7 @@ function rangeOperation(request: RangeRequest): Extract<EtcdOperation, { kind: '
 
 function putOperation(request: PutRequest): EtcdOperation {
   rejectIf(request.lease !== 0n, 'leases')
-  rejectIf(request.ignoreValue || request.ignoreLease, 'putting without a value or lease')
+  rejectIf(request.ignoreValue || request.ignoreLease, 'ignore_value and ignore_lease')
   return { kind: 'put', key: request.key, value: request.value }
 }
 
@@ -122,7 +122,7 @@ function toOperation({ request }: RequestOp): EtcdOperation {
     case 'requestTxn':
       throw new InvalidEtcdRequestError('nested transactions are not supported')
     case undefined:
-      throw new InvalidEtcdRequestError('an operation is empty')
+      throw new InvalidEtcdRequestError('a transaction operation has no request')
   }
 }
 
@@ -148,7 +148,7 @@ function toComparison(compare: Compare): EtcdComparison {
   const target = compare.targetUnion
   rejectIf(
     target !== undefined && target.case !== comparisonTargets[compare.target],
-    `comparing target ${compare.target} with a ${target?.case}`,
+    `a comparison whose target (${compare.target}) does not match its operand (${target?.case})`,
   )
   switch (target?.case) {
     case 'version':

@@ -25,7 +25,7 @@ export function hotSpotRoutes(pd: EmbeddedPlacementDriver): Route[] {
       }
     }),
     { method: 'GET', path: '/hotspot/stores', handle: () => storeRates(pd) },
-    // No history is kept: hot-regions-reserved-days is documented as having no effect.
+    // No history is kept, so `hot-regions-reserved-days` has no effect.
     { method: 'GET', path: '/hotspot/regions/history', handle: () => ({ history_hot_region: [] }) },
   ]
 }

@@ -22,11 +22,11 @@ export function healthRoutes(pd: EmbeddedPlacementDriver): Route[] {
  */
 export function memberRoutes(pd: EmbeddedPlacementDriver): Route[] {
   /**
-   * A standalone PD has no other member to transfer leadership to. Upstream PD rejects a resign request in that case
-   * too.
+   * A standalone PD cannot transfer leadership or remove its only member. Upstream PD also rejects a resign request if
+   * there is no other member.
    */
   const reject = () => {
-    throw new HttpError(500, 'no other PD member can become the leader')
+    throw new HttpError(500, 'this is the only PD member, so it cannot transfer leadership or be removed')
   }
   return [
     {

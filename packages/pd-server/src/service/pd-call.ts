@@ -90,7 +90,7 @@ export function checkForwarding(pd: EmbeddedPlacementDriver, call: RpcCall): voi
   if (host === undefined || host === '') return
   const requestedHost = withoutScheme(host)
   if (pd.clientUrls.some((url) => withoutScheme(url) === requestedHost)) return
-  throw new RpcStatusError(rpcStatus.unavailable, `not leader: ${host} is not a member of this cluster`)
+  throw new RpcStatusError(rpcStatus.unavailable, `not leader: forwarding to ${host} is not supported`)
 }
 
 /** @throws RpcStatusError */

@@ -67,14 +67,14 @@ export class ProfileMerger {
 
   /** Call once, after adding at least one profile. */
   result(): Profile {
-    assert(this.#period !== undefined, 'at least one profile was added')
+    assert(this.#period !== undefined, 'at least one profile must be added before merging')
     return this.#builder.build(coveredTimes(this.#times), this.#period)
   }
 
   /** Like {@link ProfileMerger.result}, but in parts for {@link encodeParts}. @param divisor divides all values */
   parts(divisor = 1): Iterable<Profile> {
     checkArgument('divisor', divisor, is.anyNumber)
-    assert(this.#period !== undefined, 'at least one profile was added')
+    assert(this.#period !== undefined, 'at least one profile must be added before merging')
     return this.#builder.parts(coveredTimes(this.#times), this.#period, divisor)
   }
 }

@@ -60,7 +60,7 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
       id,
       frames.map((frame) => {
         const functionInfo = toFunctionInfo(frame)
-        return { codeFunction: functionInfo, key: functionKey(functionInfo) }
+        return { functionInfo, key: functionKey(functionInfo) }
       }),
     ]),
   )
@@ -70,10 +70,10 @@ export function stackTree(profile: Profile, type: string, divisor = 1): StackTre
     let node = root
     node.total += value
     for (const id of locationId.toReversed()) {
-      for (const { codeFunction, key } of functions.get(Number(id)) ?? []) {
+      for (const { functionInfo, key } of functions.get(Number(id)) ?? []) {
         let callee = node.callees.get(key)
         if (callee === undefined) {
-          callee = { ...codeFunction, self: 0, total: 0, callees: new Map() }
+          callee = { ...functionInfo, self: 0, total: 0, callees: new Map() }
           node.callees.set(key, callee)
         }
         node = callee

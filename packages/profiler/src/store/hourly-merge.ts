@@ -71,7 +71,7 @@ export async function mergeOldestHour(
   // Store an entry even if no profile was readable. Otherwise the same hour would be retried forever.
   if (count === 0) {
     await store.put(
-      { ...entry, state: 'failed', reason: 'no profile of the hour can be read' },
+      { ...entry, state: 'failed', reason: 'none of the profiles of this hour could be read' },
       new Uint8Array(),
       'merged',
     )

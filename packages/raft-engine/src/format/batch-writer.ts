@@ -130,7 +130,10 @@ export class LogBatchWriter {
   addEntries(regionId: RegionId, firstIndex: LogIndex, payloads: readonly Uint8Array[]): void {
     this.#assertOpen(regionId)
     if (payloads.length === 0) return
-    assert(isIndex(firstIndex) && isIndex(firstIndex + (payloads.length - 1)), 'indexes are safe integers')
+    assert(
+      isIndex(firstIndex) && isIndex(firstIndex + (payloads.length - 1)),
+      'log indexes must be non-negative safe integers',
+    )
     let bytes = 0
     for (const payload of payloads) bytes += payload.length
     const entriesBytes = this.#entriesBytes + bytes
@@ -160,7 +163,7 @@ export class LogBatchWriter {
   /** Adds a command that drops the entries below `index`. @throws RaftLogBatchTooLargeError */
   addCompact(regionId: RegionId, index: LogIndex): void {
     this.#assertOpen(regionId)
-    assert(isIndex(index), 'indexes are safe integers')
+    assert(isIndex(index), 'log index must be a non-negative safe integer')
     this.#reserve(this.#entriesBytes, BatchItems.maxEntriesItemBytes(0))
     this.#items.addCompact(regionId, index)
   }

@@ -98,7 +98,7 @@ function regionKey(regionId: RegionId, suffix: number, lengthBytes: number): Uin
 
 /** Big-endian, so that keys sort like their numbers. Written in two halves, because a `bigint` is ten times slower. */
 function putUint64(target: Uint8Array, at: number, value: number): void {
-  assert(Number.isSafeInteger(value) && value >= 0, 'ids and indexes are safe integers')
+  assert(Number.isSafeInteger(value) && value >= 0, 'region ids and log indexes must be non-negative safe integers')
   putUint32(target, at, Math.floor(value / 2 ** 32))
   putUint32(target, at + 4, value >>> 0)
 }

@@ -27,7 +27,7 @@ export type LogFindingSeverity = 'error' | 'warning' | 'info'
  * - `batch`: a batch in the middle of the log is corrupt.
  * - `tail`: there are bytes after the last batch of a queue.
  * - `entries`: the entries of a batch are corrupt.
- * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence is duplicated.
+ * - `skipped`: a file is not part of the log, because it precedes a sequence gap or its sequence number is duplicated.
  * - `hole`: entries of a region are missing.
  */
 export type LogFindingCode = 'header' | 'batch' | 'tail' | 'entries' | 'skipped' | 'hole'
@@ -116,7 +116,7 @@ class LogChecker {
       'skipped',
       path,
       0,
-      `${queue} file ${seq} is not part of the log: a later file is missing, or a sequence is duplicated`,
+      `${queue} file ${seq} is not part of the log: a later file is missing, or two files have the same sequence number`,
     )
   }
 
@@ -215,7 +215,13 @@ class LogChecker {
     const description = `${error.errorKind}: ${error.detail}`
     const tail = await examineTail(this.#deps, scan, offset)
     if (tail.kind === 'batches') {
-      this.#addFinding('error', 'batch', path, offset, `${description}; the next batch is at ${tail.resumesAt}`)
+      this.#addFinding(
+        'error',
+        'batch',
+        path,
+        offset,
+        `${description}; the next valid batch is at offset ${tail.resumesAt}`,
+      )
       return tail.resumesAt
     }
     if (!isLast) {
@@ -236,7 +242,7 @@ class LogChecker {
       )
     } else {
       const explanation = tail.kind === 'zeros' ? 'were never written' : 'are stale data in a recycled file'
-      this.#addFinding('info', 'tail', path, offset, `${remainingBytes} bytes ${explanation}`)
+      this.#addFinding('info', 'tail', path, offset, `the last ${remainingBytes} bytes ${explanation}`)
     }
     return undefined
   }

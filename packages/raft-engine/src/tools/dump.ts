@@ -1,5 +1,5 @@
 import { checkArgument, is, type LogIndex, type RegionId } from '@stratakv/core'
-import type { GroupPart } from '../atomic-group.ts'
+import type { AtomicGroupPosition } from '../atomic-group.ts'
 import type { BatchCompression } from '../format/batch-header.ts'
 import type { FormatVersion } from '../format/file-header.ts'
 import type { LogQueue } from '../format/file-name.ts'
@@ -55,7 +55,7 @@ export type DumpRecord =
    * The batch belongs to an atomic group, which recovery applies completely or not at all. `groupId` is not a region
    * id.
    */
-  | (DumpLocation & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: GroupPart })
+  | (DumpLocation & { readonly type: 'atomic-group'; readonly groupId: number; readonly part: AtomicGroupPosition })
   /** A corrupt header, batch or entries block. After a corrupt header or batch, the rest of the file is skipped. */
   | (DumpLocation & { readonly type: 'corruption'; readonly errorKind: string; readonly detail: string })
 

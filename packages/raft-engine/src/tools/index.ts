@@ -5,7 +5,7 @@
  * @packageDocumentation
  */
 
-export type { GroupPart } from '../atomic-group.ts'
+export type { AtomicGroupPosition } from '../atomic-group.ts'
 export type { BatchCompression } from '../format/batch-header.ts'
 export {
   checkLog,

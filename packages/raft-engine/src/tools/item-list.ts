@@ -1,5 +1,5 @@
 import type { LogIndex, RegionId } from '@stratakv/core'
-import { decodeGroupPart, type GroupPart, isGroupMarker } from '../atomic-group.ts'
+import { type AtomicGroupPosition, decodeGroupPosition, isGroupMarker } from '../atomic-group.ts'
 import type { LogItemVisitor } from '../format/log-items.ts'
 
 /** An item of a batch. Keys and values are views of the batch's bytes. */
@@ -58,8 +58,8 @@ export const noopVisitor: LogItemVisitor = { entries() {}, clean() {}, compact()
  * If the item is an atomic group marker, returns the batch's position in the group. A marker's region id is the group
  * id.
  */
-export function decodeGroupMarkerItem(item: LogItem): GroupPart | undefined {
-  return item.type === 'put' && isGroupMarker(item.key) ? decodeGroupPart(item.value) : undefined
+export function decodeGroupMarkerItem(item: LogItem): AtomicGroupPosition | undefined {
+  return item.type === 'put' && isGroupMarker(item.key) ? decodeGroupPosition(item.value) : undefined
 }
 
 /**

@@ -14,8 +14,8 @@ export interface LogListing {
   /** The files that recovery reads: in each queue, those after the last gap. Rewrite files come first; each queue is in order. */
   readonly files: readonly LogFile[]
   /**
-   * Files before a sequence gap or a duplicated sequence. The cause is a lost file, or a crash during recycling. The
-   * Rust engine ignores these files. This engine rejects the log, except in `tolerate-any-corruption` mode.
+   * Files before a sequence gap or a duplicated sequence number. The cause is a lost file, or a crash during recycling.
+   * The Rust engine ignores these files. This engine rejects the log, except in `tolerate-any-corruption` mode.
    */
   readonly skipped: readonly LogFile[]
   /** Total size of `files`. */

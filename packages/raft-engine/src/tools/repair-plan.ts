@@ -42,7 +42,7 @@ export interface RepairPlan {
   /** Files to change, in recovery order. */
   readonly files: readonly FileRepair[]
   /**
-   * Files to move out of the log (renamed to `.bak`), because they precede a sequence gap or their sequence is
+   * Files to move out of the log (renamed to `.bak`), because they precede a sequence gap or their sequence number is
    * duplicated.
    */
   readonly quarantined: readonly LogFile[]

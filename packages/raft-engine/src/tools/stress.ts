@@ -391,7 +391,7 @@ function assertOptions(options: ResolvedOptions): void {
   if (batchRegionCount > minRegionsPerWriter) {
     throw new StressOptionsError(
       'batchRegionCount',
-      `${batchRegionCount} regions in a batch, but a writer may have only ${minRegionsPerWriter}`,
+      `${batchRegionCount} regions in a batch, but some writers own only ${minRegionsPerWriter} (regions divided by writers)`,
     )
   }
 }

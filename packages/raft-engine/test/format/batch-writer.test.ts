@@ -185,7 +185,7 @@ describe('a batch writer', () => {
     writer.begin()
     for (const wrong of [-1, 1.5, 2 ** 53, Number.NaN]) {
       expect(() => writer.addClean(wrong)).toThrow('region id')
-      expect(() => writer.addCompact(1, wrong)).toThrow('indexes')
+      expect(() => writer.addCompact(1, wrong)).toThrow('log index')
       expect(() => writer.addEntries(1, wrong, [new Uint8Array(1)])).toThrow('indexes')
     }
     expect(() => writer.addEntries(1, Number.MAX_SAFE_INTEGER, [new Uint8Array(1), new Uint8Array(1)])).toThrow(

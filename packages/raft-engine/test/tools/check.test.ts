@@ -112,7 +112,7 @@ describe('checkLog', () => {
       { severity: 'error', code: 'batch', path: pathOf(second), offset: offsets[0] },
       { severity: 'error', code: 'hole', path: pathOf(second), offset: offsets[2] },
     ])
-    expect(report.findings[0]!.detail).toContain(`next batch is at ${offsets[1]}`)
+    expect(report.findings[0]!.detail).toContain(`next valid batch is at offset ${offsets[1]}`)
     expect(report.holes).toEqual([
       { regionId: 1, lastGoodIndex: 3, nextIndex: 6, path: pathOf(second), offset: offsets[2] },
     ])

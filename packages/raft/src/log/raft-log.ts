@@ -211,7 +211,7 @@ export class RaftLog {
   appliedTo(index: LogIndex, bytes: number): void {
     assert(
       index >= this.#applied && index <= this.#committed,
-      'entries are applied in order, and only when they are committed',
+      'the applied index must not decrease or exceed the commit index',
     )
     this.#applied = index
     this.#applying = Math.max(this.#applying, index)

@@ -12,8 +12,8 @@ export interface SoftState {
 }
 
 /**
- * The work that the application must do: persist, then send, then apply. Each `RawNode` subclass documents which
- * of these steps may overlap.
+ * The work that the application must do: persist, then send, then apply. With `SyncNode` the steps are sequential.
+ * `AsyncStorageNode` and `AsyncReadyNode` allow sending and applying while earlier writes are still being persisted.
  */
 export interface Ready {
   /** Undefined when it has not changed. */

@@ -42,7 +42,7 @@ export class Progress {
 
   constructor(fields: Pick<Progress, 'match' | 'next' | 'isRecentlyActive' | 'isLearner' | 'inflights'>) {
     checkArgument('fields', fields, fieldsCheck)
-    assert(fields.match < fields.next, 'match is less than next')
+    assert(fields.match < fields.next, 'match must be less than next')
     this.match = fields.match
     this.next = fields.next
     this.isRecentlyActive = fields.isRecentlyActive

@@ -30,7 +30,8 @@ export function messageToProto(message: Message): eraftpb.Message {
   checkArgument('message', message, is.anyObject)
   const { type, to, from, term, logTerm, index, entries, commit, snapshot, reject, rejectHint, context } = message
   const msgType = protoTypes[type as PeerMessageType]
-  if (msgType === undefined) throw new RaftCodecError(`message type ${type} is local to a node`)
+  if (msgType === undefined)
+    throw new RaftCodecError(`message type ${type} is local to a node and has no wire encoding`)
   return eraftpb.Message.create({
     msgType,
     to,

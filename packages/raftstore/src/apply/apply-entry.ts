@@ -147,7 +147,7 @@ export function applyEntry(
       })
     case 'split':
       return catchRejection(stateAfter, () => {
-        const { derived, created } = splitRegion(state.region, body.parts, body.rightDerive)
+        const { derived, created } = splitRegion(state.region, body.requests, body.rightDerive)
         const mutations = [
           regionStateMutation(derived),
           ...created

@@ -28,10 +28,10 @@ export type CommandBody =
    */
   | { readonly type: 'change-peers'; readonly changes: readonly PeerConfChange[] }
   /**
-   * `parts` has one element for each new region, ordered by key. The original region keeps the last range if
+   * `requests` has one element for each new region, ordered by key. The original region keeps the last range if
    * `rightDerive` is set, otherwise the first.
    */
-  | { readonly type: 'split'; readonly parts: readonly SplitRequest[]; readonly rightDerive: boolean }
+  | { readonly type: 'split'; readonly requests: readonly SplitRequest[]; readonly rightDerive: boolean }
   /** Prepares to merge the region into `target`. Every replica of the region has the entries before `minIndex`. */
   | { readonly type: 'prepare-merge'; readonly minIndex: LogIndex; readonly target: Region }
   /**

@@ -30,12 +30,15 @@ export function checkCommand(region: Region, command: RegionCommand, limits: Com
     changePeers(region, body.changes)
     return
   }
-  for (const { id } of splitRegion(region, body.parts, body.rightDerive).created) {
+  for (const { id } of splitRegion(region, body.requests, body.rightDerive).created) {
     if (limits.isKnownRegion(id)) throw new SplitError(region, `region ${id} exists already; check PD's id allocator`)
   }
   const { length } = encodeCommand(command)
   if (length > limits.maxEntryBytes) {
-    throw new SplitError(region, `a split of ${length} bytes exceeds raftstore.raft-entry-max-size; use fewer keys`)
+    throw new SplitError(
+      region,
+      `the split command (${length} bytes) exceeds raftstore.raft-entry-max-size; use fewer split keys`,
+    )
   }
 }
 

@@ -2,7 +2,7 @@
 const firstBucketMs = 0.1
 /** Ratio between consecutive bucket bounds, and thus the maximum factor by which a percentile is overestimated. */
 const bucketGrowthFactor = 1.2
-/** Number of buckets. The last bound is about two minutes, and longer waits are counted in the last bucket. */
+/** Number of buckets. The last bound is about two minutes, and higher latencies are counted in the last bucket. */
 const bucketCount = 78
 
 /** A histogram of the time from proposal to commit, over all writes of a store. */
@@ -10,9 +10,9 @@ export class CommitLatencyHistogram {
   readonly #counts = new Uint32Array(bucketCount)
   #count = 0
 
-  add(waitMs: number): void {
+  add(latencyMs: number): void {
     const bucket =
-      waitMs <= firstBucketMs ? 0 : Math.ceil(Math.log(waitMs / firstBucketMs) / Math.log(bucketGrowthFactor))
+      latencyMs <= firstBucketMs ? 0 : Math.ceil(Math.log(latencyMs / firstBucketMs) / Math.log(bucketGrowthFactor))
     this.#counts[Math.min(bucket, bucketCount - 1)]!++
     this.#count++
   }

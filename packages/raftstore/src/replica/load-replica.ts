@@ -156,5 +156,8 @@ export function findRemovedPeer({ region, entries }: LoadedReplica, storeId: Sto
     const removal = body.changes.find(({ type, peer }) => type === 'remove-node' && peer.storeId === storeId)
     if (removal !== undefined) return removal.peer
   }
-  throw new StateRecordError(regionStateKey(region.id), `store ${storeId} is not among its peers`)
+  throw new StateRecordError(
+    regionStateKey(region.id),
+    `the region has no peer on store ${storeId}, and its Raft log has no entry that removed one`,
+  )
 }

@@ -1,7 +1,7 @@
 import type { LogIndex } from '@stratakv/core'
 import type { ApplyProgress, MergeState } from '../region-state.ts'
 import type { PeerStorage } from './peer-storage.ts'
-import type { ReplicaMembers } from './replica-members.ts'
+import type { PeerTracker } from './peer-tracker.ts'
 
 export interface LogGcOptions {
   /**
@@ -26,7 +26,7 @@ export interface LogGcState {
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
   readonly applied: LogIndex
-  /** Every member has the log up to this index. */
+  /** Every peer has the log up to this index. */
   readonly replicated: LogIndex
   readonly cachedBytes: number
   /** Number of consecutive GC rounds that skipped compaction because of `threshold`. */
@@ -58,9 +58,9 @@ interface PeerProgress {
 }
 
 /** The last entry that may be evicted from the entry cache: it is applied, and every active peer has it. */
-function evictableIndex(applied: LogIndex, members: Iterable<PeerProgress>): LogIndex {
+function evictableIndex(applied: LogIndex, peers: Iterable<PeerProgress>): LogIndex {
   let index = applied
-  for (const { match, isRecentlyActive } of members) if (isRecentlyActive) index = Math.min(index, match)
+  for (const { match, isRecentlyActive } of peers) if (isRecentlyActive) index = Math.min(index, match)
   return index
 }
 
@@ -75,7 +75,7 @@ export interface LogGcContext {
   readonly log: PeerStorage
   readonly progress: ApplyProgress
   readonly merging: MergeState | undefined
-  readonly members: Pick<ReplicaMembers, 'otherPeersProgress'>
+  readonly peerTracker: Pick<PeerTracker, 'otherPeersProgress'>
 }
 
 /**
@@ -92,8 +92,8 @@ export class RaftLogGc {
 
   /** Evicts cached entries that are applied and that every active peer has. */
   evict(): void {
-    const { isLeader, log, progress, merging, members } = this.#replica
-    const evictable = evictableIndex(progress.applied.index, isLeader ? members.otherPeersProgress : [])
+    const { isLeader, log, progress, merging, peerTracker } = this.#replica
+    const evictable = evictableIndex(progress.applied.index, isLeader ? peerTracker.otherPeersProgress : [])
     // A prepared merge still needs the entries from `minIndex` on.
     log.evictTo(Math.min(evictable, (merging?.minIndex ?? Number.POSITIVE_INFINITY) - 1))
   }
@@ -111,11 +111,11 @@ export class RaftLogGc {
    * a CompactLog.
    */
   nextCompactIndex(options: LogGcOptions): LogIndex | undefined {
-    const { log, progress, members } = this.#replica
+    const { log, progress, peerTracker } = this.#replica
     const applied = progress.applied.index
     const firstIndex = log.firstIndex()
     const lastIndex = log.lastIndex()
-    const replicated = members.otherPeersProgress.reduce((least, { match }) => Math.min(least, match), lastIndex)
+    const replicated = peerTracker.otherPeersProgress.reduce((least, { match }) => Math.min(least, match), lastIndex)
     const { cachedBytes } = log
     const skippedRounds = this.#skippedRounds++
     const compactIndex = computeCompactIndex(

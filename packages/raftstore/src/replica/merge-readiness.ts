@@ -21,7 +21,7 @@ export interface MergeContext {
   readonly region: Region
   readonly target: Region
   /** The replication progress of the other peers, as tracked by the leader. */
-  readonly members: readonly Pick<Readonly<Progress>, 'match' | 'committed' | 'state'>[]
+  readonly otherPeersProgress: readonly Pick<Readonly<Progress>, 'match' | 'committed' | 'state'>[]
   readonly committed: LogIndex
   readonly lastIndex: LogIndex
   /** The leader's own log is durable up to this index. */
@@ -39,16 +39,16 @@ export interface MergeContext {
  * @throws MergeError
  */
 function computeMergeMinIndex(context: MergeContext, limits: MergeLimits): LogIndex {
-  const { region, target, members, committed, lastIndex, persisted, log } = context
+  const { region, target, otherPeersProgress, committed, lastIndex, persisted, log } = context
   const reject = (detail: string): never => {
     throw new MergeError(region, `cannot merge now: ${detail}`)
   }
   if (isJointRegion(region) || isJointRegion(target)) reject('the source or the target is in a joint configuration')
   if (!areAdjacent(region, target)) reject(`region ${target.id} is not adjacent`)
   if (!haveSameStores(region, target)) reject(`region ${target.id} has its peers on different stores`)
-  const minMatched = Math.min(persisted, ...members.map(({ match }) => match))
-  const minCommitted = Math.min(committed, ...members.map((member) => member.committed))
-  if (minMatched === 0 || members.some(({ state }) => state === 'snapshot'))
+  const minMatched = Math.min(persisted, ...otherPeersProgress.map(({ match }) => match))
+  const minCommitted = Math.min(committed, ...otherPeersProgress.map((peer) => peer.committed))
+  if (minMatched === 0 || otherPeersProgress.some(({ state }) => state === 'snapshot'))
     reject('a replica is waiting for a snapshot')
   // An in-flight snapshot could replace the source's data and log while the merge is being committed.
   if (minMatched < context.sentSnapshotIndex) reject('a snapshot may be in flight')
@@ -107,13 +107,13 @@ export function buildPrepareMerge(replica: Replica, target: Region, limits: Merg
   if (!replica.isLeader) throw new NotLeaderError(regionId, replica.leader)
   if (merging !== undefined) throw new MergingModeError(regionId)
   replica.flushProposals()
-  const members = [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
+  const otherPeersProgress = [...node.progress].filter(([id]) => id !== meta.id).map(([, progress]) => progress)
   const { committed, lastIndex, persisted } = node.status
   const context = {
     sentSnapshotIndex: replica.sentSnapshotIndex,
     region,
     target,
-    members,
+    otherPeersProgress,
     committed,
     lastIndex,
     persisted,

@@ -24,7 +24,7 @@ export class TermRuns {
   /** Returns the term of a log entry, or of the last truncated entry. */
   at(index: LogIndex): Term {
     const runs = this.#runs
-    assert(index >= runs[0]!.from, 'the term of a compacted entry is never requested')
+    assert(index >= runs[0]!.from, 'cannot look up the term of a compacted entry')
     // A log has few runs, and most lookups are for its newest entries.
     for (let at = runs.length - 1; ; at--) if (runs[at]!.from <= index) return runs[at]!.term
   }
@@ -150,7 +150,10 @@ export class PeerStorage implements RaftStorage {
   append(entries: readonly Entry[]): void {
     const first = entries[0]
     if (first === undefined) return
-    assert(first.index <= this.#lastIndex + 1 && first.index > this.#truncated, 'a log has no holes')
+    assert(
+      first.index <= this.#lastIndex + 1 && first.index > this.#truncated,
+      'appended entries must start after the truncated index and leave no gap',
+    )
     this.#truncateFrom(first.index)
     for (const entry of entries) {
       if (this.#terms.at(this.#lastIndex) !== entry.term) this.#terms.set(entry.index, entry.term)
@@ -163,7 +166,7 @@ export class PeerStorage implements RaftStorage {
   /** Drops the entries up to and including `position`. */
   compactTo({ index }: LogPosition): void {
     if (index <= this.#truncated) return
-    assert(index <= this.#lastIndex, 'a log is not compacted beyond its last index')
+    assert(index <= this.#lastIndex, 'cannot compact a log beyond its last index')
     this.#terms.compactTo(index)
     this.#truncated = index
     this.evictTo(index)
@@ -196,7 +199,10 @@ export class PeerStorage implements RaftStorage {
       // This branch runs only if an evicted entry is replaced, which takes a bug elsewhere: only applied entries are
       // evicted, and Raft replaces only uncommitted ones. An empty cache is then restarted at `index`; any other cache
       // fails the assertion.
-      assert(this.#cache.length === 0 || index >= this.#cacheFirstIndex, 'entries that are replaced are in memory')
+      assert(
+        this.#cache.length === 0 || index >= this.#cacheFirstIndex,
+        'cannot replace entries that were evicted from the entry cache',
+      )
       this.#cacheFirstIndex = index
     }
     for (const { data } of this.#cache.splice(index - this.#cacheFirstIndex)) this.#cacheBytes -= data.length

@@ -100,7 +100,7 @@ export interface ProposerDeps {
   readonly clock: Clock
   readonly regionId: RegionId
   /** Shared by all replicas of the store. */
-  readonly waitHistogram: CommitLatencyHistogram
+  readonly commitLatencies: CommitLatencyHistogram
   /** Returns an error if the region cannot accept the command now, otherwise `undefined`. */
   readonly checkProposal: (command: RegionCommand) => Error | undefined
 }
@@ -191,9 +191,9 @@ export class Proposer {
   markCommitted(last: LogPosition): Instant | undefined {
     // Followers have no proposals and can skip reading the clock.
     if (this.#proposals.count === 0) return undefined
-    const { clock, waitHistogram } = this.#deps
+    const { clock, commitLatencies } = this.#deps
     const now = clock.now()
-    return this.#proposals.markCommitted(last, (proposedAt) => waitHistogram.add(now - proposedAt))
+    return this.#proposals.markCommitted(last, (proposedAt) => commitLatencies.add(now - proposedAt))
   }
 
   /**

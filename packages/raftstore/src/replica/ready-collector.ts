@@ -5,7 +5,7 @@ import { encodePeerId, peerIdKey } from '../state-records.ts'
 import { readyToLogChanges } from './log-changes.ts'
 import { type SenderContext, toPeerMessage } from './outgoing-message.ts'
 import type { PeerStorage } from './peer-storage.ts'
-import type { ReplicaMembers } from './replica-members.ts'
+import type { PeerTracker } from './peer-tracker.ts'
 import type { ReplicaReady } from './replica-options.ts'
 import type { ReplicaReads } from './replica-reads.ts'
 import { UnpersistedReadies } from './unpersisted-readies.ts'
@@ -16,7 +16,7 @@ export interface ReadyContext extends SenderContext {
   readonly hardState: HardState
   readonly log: PeerStorage
   readonly node: AsyncReadyNode
-  readonly members: ReplicaMembers
+  readonly peerTracker: PeerTracker
 }
 
 export interface ReadyCollectorDeps {
@@ -126,7 +126,7 @@ export class ReadyCollector {
   #peerMessages(messages: readonly Message[]): PeerMessage[] {
     const peerMessages: PeerMessage[] = []
     for (const message of messages) {
-      const to = this.#replica.members.byId(message.to)
+      const to = this.#replica.peerTracker.byId(message.to)
       // The receiver was just removed, or is not known to this replica yet.
       if (to === undefined) continue
       if (message.snapshot !== undefined)

@@ -21,8 +21,8 @@ export interface LeaderIdleState {
 }
 
 /**
- * True when a leader has nothing to send to any member. (TiKV components/raftstore/src/store/hibernate_state.rs and peer.rs,
- * check_before_tick.)
+ * True when a leader has nothing to send to any peer. (TiKV components/raftstore/src/store/hibernate_state.rs and
+ * peer.rs, check_before_tick.)
  */
 export function canLeaderHibernate({ lastIndex, committed, applied, matches, hasWork }: LeaderIdleState): boolean {
   return !hasWork && committed === lastIndex && applied === lastIndex && matches.every((match) => match === lastIndex)
@@ -120,9 +120,9 @@ export class HibernateState {
    * Records that a peer has agreed to hibernate. Returns true if all `others` have agreed and the request is still
    * pending.
    */
-  onHibernateResponse(member: PeerId, others: readonly PeerId[]): boolean {
+  onHibernateResponse(peerId: PeerId, others: readonly PeerId[]): boolean {
     if (!this.#isRequestPending) return false
-    this.#agreedPeers.add(member)
+    this.#agreedPeers.add(peerId)
     return others.every((id) => this.#agreedPeers.has(id))
   }
 

@@ -29,7 +29,7 @@ export interface ReadContext extends SenderContext {
   readonly leaderTerm: Term | undefined
   readonly hasAppliedCurrentTerm: boolean
   readonly leader: Peer | undefined
-  readonly members: { byId(id: PeerId): Peer | undefined }
+  readonly peerTracker: { byId(id: PeerId): Peer | undefined }
   readonly stopped: RegionError | undefined
   readonly progress: ApplyProgress
   readonly node: Pick<AsyncReadyNode, 'status' | 'readIndex' | 'lastIndex' | 'expediteCommit'>
@@ -56,7 +56,7 @@ export class ReplicaReads {
   readonly #maxFollowerWaitMs: number
   readonly #pending: PendingReads
   #ticks = 0
-  /** The time until which followers may serve reads with a read index from this leader. */
+  /** The time until which followers may still be serving reads with a read index from this leader. */
   #followersReadUntil: Instant = Number.NEGATIVE_INFINITY
 
   constructor(
@@ -207,8 +207,8 @@ export class ReplicaReads {
     const canReadLocally = this.canReadLocally(now)
     if (!canReadLocally || this.#lease.needsRenewal(now)) this.#requestLeaseRenewal()
     if (!canReadLocally) return { ...message, entries }
-    const { node, meta, term, members } = this.#replica
-    const to = members.byId(message.from)
+    const { node, meta, term, peerTracker } = this.#replica
+    const to = peerTracker.byId(message.from)
     const index = node.status.committed
     if (to !== undefined) {
       node.expediteCommit(index)

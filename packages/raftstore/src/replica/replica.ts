@@ -36,10 +36,10 @@ import { Handover } from './handover.ts'
 import type { LoadedReplica } from './load-replica.ts'
 import { type LogGcOptions, RaftLogGc } from './log-gc.ts'
 import { PeerStorage } from './peer-storage.ts'
+import { PeerTracker } from './peer-tracker.ts'
 import { Proposer } from './proposer.ts'
 import { ReadyCollector } from './ready-collector.ts'
 import { ReplicaHibernation } from './replica-hibernation.ts'
-import { ReplicaMembers } from './replica-members.ts'
 import type { ReplicaDeps, ReplicaOptions, ReplicaReady } from './replica-options.ts'
 import { ReplicaReads } from './replica-reads.ts'
 import { Waiters } from './waiters.ts'
@@ -60,7 +60,7 @@ export class Replica {
   readonly #deps: ReplicaDeps
   readonly #proposer: Proposer
   readonly #handover: Handover
-  readonly members: ReplicaMembers
+  readonly peerTracker: PeerTracker
   readonly reads: ReplicaReads
   readonly hibernation: ReplicaHibernation
   #leaderTerm: Term | undefined
@@ -113,7 +113,7 @@ export class Replica {
       onApplied: deps.onApplied,
     }
     this.#deps = deps
-    this.members = new ReplicaMembers(this, deps)
+    this.peerTracker = new PeerTracker(this, deps)
     this.hibernation = new ReplicaHibernation(this, deps, options)
     const confState = confStateOfRegion(region)
     this.#voteGuard = new RestartVoteGuard(isRestart && !isSoleVoter(region, meta) ? options.electionTicks : 0)
@@ -130,10 +130,10 @@ export class Replica {
       },
     )
     this.node = createRaftNode(meta.id, { applied: progress.applied.index, needsSnapshot }, this.log, deps, options)
-    const { clock, confChangeCodec, commitLatencyHistogram: waitHistogram } = deps
+    const { clock, confChangeCodec, commitLatencyHistogram: commitLatencies } = deps
     const checkProposal = (command: RegionCommand) => this.#checkProposal(command)
     this.#proposer = new Proposer(
-      { node: this.node, clock, confChangeCodec, regionId: region.id, waitHistogram, checkProposal },
+      { node: this.node, clock, confChangeCodec, regionId: region.id, commitLatencies, checkProposal },
       options,
     )
     this.reads = new ReplicaReads(this, this.#proposer, deps, options)
@@ -217,7 +217,7 @@ export class Replica {
   }
 
   get leader(): Peer | undefined {
-    return this.members.byId(this.node.leader)
+    return this.peerTracker.byId(this.node.leader)
   }
 
   /** True while the replica ignores ticks because the region is idle. */
@@ -251,7 +251,7 @@ export class Replica {
   step({ from, message }: PeerMessage): void {
     if (!this.#voteGuard.allows(message)) return
     if (message.type === 'propose' && !isForwardable(message.entries)) return
-    this.members.recordMessage(from)
+    this.peerTracker.recordMessage(from)
     // A late heartbeat response must not wake up a hibernating region.
     if (message.type !== 'heartbeat-response') this.hibernation.onActivity(from.id)
     const isReadIndex = message.type === 'read-index' && this.isLeader
@@ -269,7 +269,7 @@ export class Replica {
       const index = this.node.status.committed
       if (index > this.progress.applied.index) this.#deferredTransfer = { message, index }
     }
-    if (this.isLeader) this.members.onResponse(from.id)
+    if (this.isLeader) this.peerTracker.onResponse(from.id)
     this.#deps.notifyReady()
   }
 
@@ -342,12 +342,12 @@ export class Replica {
 
   /** Leader only: the peers that have sent nothing for `downMs`. */
   downPeers(downMs: number): DownPeer[] {
-    return this.members.downPeers(downMs, Math.max(this.#leaderSince, this.hibernation.wokenAt))
+    return this.peerTracker.downPeers(downMs, Math.max(this.#leaderSince, this.hibernation.wokenAt))
   }
 
   /** Leader only: the peers that need a snapshot, because the log no longer has their next entry. */
   get pendingPeers(): Peer[] {
-    return this.members.pending
+    return this.peerTracker.pending
   }
 
   /**
@@ -391,7 +391,7 @@ export class Replica {
    * store. If it is a follower whose leader is on that store, it wakes up.
    */
   reportUnreachable(storeId: StoreId): void {
-    const unreachablePeers = this.members.onStoreUnreachable(storeId)
+    const unreachablePeers = this.peerTracker.onStoreUnreachable(storeId)
     if (!this.isLeader) {
       if (this.leader?.storeId === storeId) this.hibernation.wakeUp()
       return

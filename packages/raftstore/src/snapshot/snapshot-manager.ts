@@ -120,9 +120,9 @@ export class SnapshotManager {
     const { snapshot } = message
     if (snapshot === undefined) throw new SnapshotRejectedError(regionId, 'the message contains no snapshot')
     const region = decodeSnapshotData(snapshot.data)
-    if (region.id !== regionId) throw new SnapshotRejectedError(regionId, `it belongs to region ${region.id}`)
+    if (region.id !== regionId) throw new SnapshotRejectedError(regionId, `the snapshot belongs to region ${region.id}`)
     if (!region.peers.some(({ id, storeId }) => id === to.id && storeId === to.storeId)) {
-      throw new SnapshotRejectedError(regionId, `peer ${to.id} is not among its peers`)
+      throw new SnapshotRejectedError(regionId, `the receiving peer ${to.id} is not among the snapshot's peers`)
     }
     this.#checkOverlap(region)
     if (this.#receiving.has(regionId))

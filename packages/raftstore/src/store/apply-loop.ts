@@ -168,14 +168,14 @@ export class ApplyLoop {
     const pending = [...this.#inFlight, ...this.#staged, ...this.#queue]
     const last = pending.findLast((task) => target === undefined || task.target === target)
     if (last === undefined) return
-    while (!this.#isFailed && this.#oldestPendingNumber <= last.sequence) {
+    while (!this.#isFailed && this.#oldestPendingSequence <= last.sequence) {
       this.flush()
       await this.#waitForCurrentBatch()
     }
   }
 
   /** Sequence number of the oldest task that is not yet in the engine. */
-  get #oldestPendingNumber(): number {
+  get #oldestPendingSequence(): number {
     return (this.#inFlight[0] ?? this.#staged[0] ?? this.#queue[0])?.sequence ?? Number.POSITIVE_INFINITY
   }
 
@@ -193,7 +193,7 @@ export class ApplyLoop {
    * caller's `while` loop would spin and starve the event loop.
    */
   #waitForCurrentBatch(): Promise<void> {
-    assert(this.#isRunning, 'a batch is in flight while a caller waits for the apply loop')
+    assert(this.#isRunning, 'a batch must be in flight while a caller waits for the apply loop')
     return this.#currentBatch.catch(() => {})
   }
 

@@ -22,7 +22,7 @@ import type { RaftStoreOptions } from './raft-store-options.ts'
 import type { RegionObservers } from './region-observers.ts'
 import type { ReplicaTable } from './replica-table.ts'
 
-/** The parts of a store that its replicas need. */
+/** The components of a store that its replicas need. */
 export interface StoreContext {
   readonly clock: Clock
   readonly random: Random

@@ -58,7 +58,7 @@ function pickTransferee(replica: Replica, now: Instant, roundRobinIndex: number)
   const { node, region, meta } = replica
   const voters = region.peers
     .filter(({ id, role }) => role === 'voter' && id !== meta.id && isReplicating(replica, id))
-    .map(({ id }) => ({ id, since: replica.members.reachableSince(id), match: node.progress.get(id)!.match }))
+    .map(({ id }) => ({ id, since: replica.peerTracker.reachableSince(id), match: node.progress.get(id)!.match }))
   const caughtUp = voters.filter(({ match }) => node.lastIndex - match <= maxLogLag)
   const stable = caughtUp.filter(({ since }) => now - since >= stableUptimeMs)
   if (stable.length > 0) return stable[roundRobinIndex % stable.length]!.id

@@ -29,7 +29,7 @@ interface Batch {
   readonly changes: RaftLogChange[]
   readonly onDurable: (() => void)[]
   isWritten: boolean
-  /** Positions in `changes` at which another write to the engine begins. */
+  /** Positions in `changes` at which another write to the log engine begins. */
   readonly splitPoints: number[]
   /** Size of the entries after the last split point. */
   bytes: number

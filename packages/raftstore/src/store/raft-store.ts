@@ -426,7 +426,7 @@ export class RaftStore {
    * its region loses quorum if another store fails in the meantime.
    */
   broadcastWakeUp(): void {
-    for (const replica of this.replicas.values()) if (!replica.isLeader) replica.members.wakeUpLeader()
+    for (const replica of this.replicas.values()) if (!replica.isLeader) replica.peerTracker.wakeUpLeader()
   }
 
   /** Transfers the leadership of every region that this store leads to other stores. The store keeps running. */

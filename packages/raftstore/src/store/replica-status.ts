@@ -14,10 +14,10 @@ export interface ReplicaStatus extends ReplicaView {
   readonly hardState: HardState
   readonly progress: ApplyProgress
   /** The replication progress of all peers, including this one. Empty unless this replica is the leader. */
-  readonly members: readonly MemberStatus[]
+  readonly peers: readonly PeerProgressStatus[]
 }
 
-export interface MemberStatus {
+export interface PeerProgressStatus {
   readonly peerId: PeerId
   readonly isLearner: boolean
   /** The peer's log matches the leader's up to this index. */
@@ -42,9 +42,9 @@ export function replicaStatus(store: RaftStore, regionId: RegionId): ReplicaStat
   const replica = replicas.get(regionId)
   if (replica === undefined || !replica.hasData) return undefined
   const { isHibernating, merging, hardState, progress, node, isLeader } = replica
-  const members = Array.from(isLeader ? node.progress : [], ([peerId, member]): MemberStatus => {
-    const { isLearner, match, next, state, isPaused, pendingSnapshot, isRecentlyActive } = member
+  const peers = Array.from(isLeader ? node.progress : [], ([peerId, peerProgress]): PeerProgressStatus => {
+    const { isLearner, match, next, state, isPaused, pendingSnapshot, isRecentlyActive } = peerProgress
     return { peerId, isLearner, match, next, state, isPaused, pendingSnapshot, isRecentlyActive }
   })
-  return { ...replicaView(replica, clock.now()), isHibernating, merging, role: node.role, hardState, progress, members }
+  return { ...replicaView(replica, clock.now()), isHibernating, merging, role: node.role, hardState, progress, peers }
 }

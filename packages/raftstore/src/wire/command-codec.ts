@@ -102,7 +102,7 @@ function toAdmin(body: Exclude<CommandBody, { readonly type: 'write' }>): raftCm
       return raftCmd.AdminRequest.create({
         cmdType: AdminCmdType.BatchSplit,
         splits: raftCmd.BatchSplitRequest.create({
-          requests: body.parts.map(({ splitKey, regionId, peerIds }) =>
+          requests: body.requests.map(({ splitKey, regionId, peerIds }) =>
             raftCmd.SplitRequest.create({ splitKey, newRegionId: regionId, newPeerIds: [...peerIds] }),
           ),
           rightDerive: body.rightDerive,
@@ -155,7 +155,7 @@ function fromAdmin(request: raftCmd.AdminRequest): CommandBody {
     return { type: 'change-peers', changes: (changePeerV2?.changes ?? []).map(fromChangePeer) }
   }
   if (cmdType === AdminCmdType.BatchSplit && splits !== undefined) {
-    return { type: 'split', parts: splits.requests.map(fromSplit), rightDerive: splits.rightDerive }
+    return { type: 'split', requests: splits.requests.map(fromSplit), rightDerive: splits.rightDerive }
   }
   if (cmdType === AdminCmdType.PrepareMerge && prepareMerge !== undefined) {
     return { type: 'prepare-merge', minIndex: prepareMerge.minIndex, target: requireRegion(prepareMerge.target) }

@@ -1,9 +1,9 @@
 import { StrataError } from '@stratakv/core'
 
-/** A Raft log entry does not contain a valid command. */
+/** The command in a Raft log entry, or the metadata of a Raft snapshot, is invalid. */
 export class CommandDecodeError extends StrataError {
   readonly code = 'RAFTSTORE_COMMAND_RECORD'
   constructor(detail: string, options?: ErrorOptions) {
-    super(`cannot decode a command in the Raft log: ${detail}`, options)
+    super(`cannot decode a Raft command or snapshot: ${detail}`, options)
   }
 }

@@ -89,7 +89,8 @@ function parseExtraKind({ type }: ExtraMessage): ExtraMessageKind {
 }
 
 function validatePeer(peer: Peer): Peer {
-  if (peer.id === 0 || peer.storeId === 0) throw new PeerMessageError('a peer has no id')
+  if (peer.id === 0 || peer.storeId === 0)
+    throw new PeerMessageError('the sender or the receiver has no peer id or no store id')
   return peer
 }
 

@@ -22,17 +22,17 @@ export interface ReadIndexResult {
 
 /**
  * Wire format of ReadIndex contexts, which are sent in Raft's `read-index` messages, and of results, which are sent in
- * `read-index-response`. Both start with the request id as an 8-byte float. A sequence of parts follows, each with a
+ * `read-index-response`. Both start with the request id as an 8-byte float. A sequence of frames follows, each with a
  * 9-byte header that holds its kind, the position of its read, and the length of its body. Numbers are big-endian.
- * - A context has a part of kind `read` for each read. Its body is a kvrpcpb.ReadIndexRequest.
- * - A result has a part of kind `rejection` for each rejected read.
+ * - A context has a frame of kind `read` for each read. Its body is a kvrpcpb.ReadIndexRequest.
+ * - A result has a frame of kind `rejection` for each rejected read.
  */
-const partKinds = { read: 0x72, rejection: 0x6c } as const
+const frameKinds = { read: 0x72, rejection: 0x6c } as const
 
 const idBytes = 8
 const headerBytes = 9
 
-interface Part {
+interface Frame {
   readonly kind: number
   readonly position: number
   readonly body: Uint8Array
@@ -46,7 +46,7 @@ export function encodeReadIndexContext({ id, reads }: ReadIndexContext): Uint8Ar
         startTs: readTs,
         ranges: ranges.map(({ start, end }) => ({ startKey: start, endKey: end })),
       })
-      return { kind: partKinds.read, position, body: ReadIndexRequest.encode(request) }
+      return { kind: frameKinds.read, position, body: ReadIndexRequest.encode(request) }
     }),
   )
 }
@@ -55,7 +55,7 @@ export function encodeReadIndexContext({ id, reads }: ReadIndexContext): Uint8Ar
 export function decodeReadIndexContext(bytes: Uint8Array): ReadIndexContext | undefined {
   try {
     const record = decode(bytes)
-    const reads = record?.parts.map(({ body }): ReplicaRead => {
+    const reads = record?.frames.map(({ body }): ReplicaRead => {
       const { startTs, ranges } = ReadIndexRequest.decode(body)
       return { readTs: startTs, ranges: ranges.map(({ startKey, endKey }) => ({ start: startKey, end: endKey })) }
     })
@@ -68,7 +68,7 @@ export function decodeReadIndexContext(bytes: Uint8Array): ReadIndexContext | un
 export function encodeReadIndexResult({ id, rejected }: ReadIndexResult): Uint8Array {
   return encode(
     id,
-    rejected.map(({ position, rejection }) => ({ kind: partKinds.rejection, position, body: rejection })),
+    rejected.map(({ position, rejection }) => ({ kind: frameKinds.rejection, position, body: rejection })),
   )
 }
 
@@ -79,15 +79,15 @@ export function encodeReadIndexResult({ id, rejected }: ReadIndexResult): Uint8A
 export function decodeReadIndexResult(bytes: Uint8Array): ReadIndexResult | undefined {
   const record = decode(bytes)
   if (record === undefined) return undefined
-  const rejected = record.parts.filter(({ kind }) => kind === partKinds.rejection)
+  const rejected = record.frames.filter(({ kind }) => kind === frameKinds.rejection)
   return { id: record.id, rejected: rejected.map(({ position, body }) => ({ position, rejection: body })) }
 }
 
-function encode(id: number, parts: readonly Part[]): Uint8Array {
+function encode(id: number, frames: readonly Frame[]): Uint8Array {
   const idHeader = new Uint8Array(idBytes)
   new DataView(idHeader.buffer).setFloat64(0, id)
-  if (parts.length === 0) return idHeader
-  const pieces = parts.flatMap(({ kind, position, body }) => {
+  if (frames.length === 0) return idHeader
+  const chunks = frames.flatMap(({ kind, position, body }) => {
     const header = new Uint8Array(headerBytes)
     const view = new DataView(header.buffer)
     view.setUint8(0, kind)
@@ -95,24 +95,24 @@ function encode(id: number, parts: readonly Part[]): Uint8Array {
     view.setUint32(5, body.length)
     return [header, body]
   })
-  return concatBytes(idHeader, ...pieces)
+  return concatBytes(idHeader, ...chunks)
 }
 
-function decode(bytes: Uint8Array): { readonly id: number; readonly parts: readonly Part[] } | undefined {
+function decode(bytes: Uint8Array): { readonly id: number; readonly frames: readonly Frame[] } | undefined {
   if (bytes.length < idBytes) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
-  const parts: Part[] = []
+  const frames: Frame[] = []
   let at = idBytes
   while (at < bytes.length) {
     if (at + headerBytes > bytes.length) return undefined
     const end = at + headerBytes + view.getUint32(at + 5)
     if (end > bytes.length) return undefined
-    parts.push({
+    frames.push({
       kind: view.getUint8(at),
       position: view.getUint32(at + 1),
       body: bytes.subarray(at + headerBytes, end),
     })
     at = end
   }
-  return { id: view.getFloat64(0), parts }
+  return { id: view.getFloat64(0), frames }
 }

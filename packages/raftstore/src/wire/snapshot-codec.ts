@@ -14,6 +14,7 @@ export function encodeSnapshotData(region: Region): Uint8Array {
 /** @throws CommandDecodeError, DecodeError */
 export function decodeSnapshotData(data: Uint8Array): Region {
   const { region } = RaftSnapshotData.decode(data)
-  if (region === undefined || region.id === 0) throw new CommandDecodeError('snapshot data without a region')
+  if (region === undefined || region.id === 0)
+    throw new CommandDecodeError('the metadata of a Raft snapshot has no region')
   return regionFromMessage(region)
 }

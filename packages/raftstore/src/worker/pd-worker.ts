@@ -222,7 +222,7 @@ export class PdWorker {
     const downPeers = replica.downPeers(this.#options.maxPeerDownMs)
     // PD advances an operator only when all peers are healthy, and regular heartbeats are a minute apart. So send an
     // extra heartbeat as soon as a down or pending peer recovers.
-    replica.members.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
+    replica.peerTracker.watchUnhealthy([...pendingPeers, ...downPeers.map(({ peer }) => peer)], () =>
       this.#scheduleImmediateHeartbeat(region),
     )
     return {
@@ -280,7 +280,7 @@ export class PdWorker {
    */
   async #changePeers(replica: Replica, changes: readonly PeerConfChange[]): Promise<void> {
     const { clock } = this.#deps
-    const { region, meta, members } = replica
+    const { region, meta, peerTracker } = replica
     const newRegion = changePeers(region, changes)
     if (!newRegion.peers.some(({ id, role }) => id === meta.id && role !== 'learner')) {
       throw new PeerChangeError(region, `peer ${meta.id} is the leader; transfer the leadership first`)
@@ -290,8 +290,8 @@ export class PdWorker {
     // exist yet.
     const isExempt = (id: PeerId) => isSoleVoter(region, meta) && !region.peers.some((peer) => peer.id === id)
     const hasQuorum = () =>
-      formsQuorum(newRegion, ({ id }) => isExempt(id) || members.isHealthy(id, startedAt - responsiveWindowMs))
-    if (!hasQuorum()) for (const { id } of members.others) replica.hibernation.wakeUpPeer(id)
+      formsQuorum(newRegion, ({ id }) => isExempt(id) || peerTracker.isHealthy(id, startedAt - responsiveWindowMs))
+    if (!hasQuorum()) for (const { id } of peerTracker.others) replica.hibernation.wakeUpPeer(id)
     while (!hasQuorum()) {
       if (this.#isClosed || clock.now() >= startedAt + maxCatchUpMs) {
         throw new PeerChangeError(region, 'the responsive voters would not be a quorum after the change')
@@ -358,9 +358,12 @@ export class PdWorker {
     })
     try {
       const ids = await Promise.race([placementDriver.askSplit(region, keys.length), closed])
-      const parts = keys.map((splitKey, index) => ({ splitKey, ...ids[index]! }))
-      await replica.propose({ epoch: region.epoch, body: { type: 'split', parts, rightDerive: true } })
-      const { created, derived } = splitRegion(region, parts, true)
+      const splitRequests = keys.map((splitKey, index) => ({ splitKey, ...ids[index]! }))
+      await replica.propose({
+        epoch: region.epoch,
+        body: { type: 'split', requests: splitRequests, rightDerive: true },
+      })
+      const { created, derived } = splitRegion(region, splitRequests, true)
       return [...created, derived]
     } finally {
       this.#inFlightSplits.delete(region.id)

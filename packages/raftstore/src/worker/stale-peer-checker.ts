@@ -56,12 +56,12 @@ export class StalePeerChecker {
     const { store, clock, onError } = this.#deps
     const now = clock.now()
     const leaderless = [...store.replicas.values()].filter(
-      (replica) => !replica.members.hasLiveLeader(this.#options.checkIntervalMs),
+      (replica) => !replica.peerTracker.hasLiveLeader(this.#options.checkIntervalMs),
     )
     this.#leaderlessSince = new Map(
       leaderless.map(({ regionId }) => [regionId, this.#leaderlessSince.get(regionId) ?? now]),
     )
-    for (const replica of leaderless) replica.members.wakeUpAll()
+    for (const replica of leaderless) replica.peerTracker.wakeUpAll()
     for (const [regionId, since] of this.#leaderlessSince) {
       if (this.#isClosed || now - since < this.#options.maxLeaderMissingMs) continue
       try {

@@ -6,11 +6,11 @@ import {
   type KvEngine,
   type Logger,
   type LoopDelayMonitor,
+  loggerCheck,
   type PlacementDriver,
   type StoreStats,
   type Telemetry,
   type Timer,
-  validLogger,
 } from '@stratakv/core'
 import type { DiskSpaceGuard } from '../disk-space-guard.ts'
 import type { KvFlow, RaftKv } from '../raft-kv.ts'
@@ -59,7 +59,7 @@ const depsCheck = is.having<StoreHeartbeaterDeps>({
   diskSpace: is.optional(is.function),
   logAvailableBytes: is.optional(is.function),
   openLoopDelay: is.optional(is.function),
-  logger: validLogger,
+  logger: loggerCheck,
   pdLog: is.implementing('PdErrorLog', 'recordFailure', 'recordSuccess'),
 })
 const optionsCheck = is.object<StoreHeartbeaterOptions>({

@@ -107,8 +107,8 @@ export class ClusterChaos {
     } else if (kind === 1) {
       const splitKey = Uint8Array.of(0x61 + this.#below(8))
       const peerIds = region.peers.map(() => this.#nextId++)
-      const parts = [{ splitKey, regionId: this.#nextId++, peerIds }]
-      propose({ type: 'split', parts, rightDerive: this.#below(2) === 0 })
+      const requests = [{ splitKey, regionId: this.#nextId++, peerIds }]
+      propose({ type: 'split', requests, rightDerive: this.#below(2) === 0 })
     } else if (kind >= 5) this.#merge(leader)
     else {
       const changes = this.#peerChanges(region.peers, leader.meta)
@@ -146,9 +146,12 @@ export class ClusterChaos {
     const targetLeader = cluster.leaderOf(target.regionId)?.replica
     if (targetLeader === undefined) return
     const peerIds = targetLeader.region.peers.map(() => this.#nextId++)
-    const parts = [{ splitKey: Uint8Array.of(0x61 + this.#below(8), 1), regionId: this.#nextId++, peerIds }]
+    const requests = [{ splitKey: Uint8Array.of(0x61 + this.#below(8), 1), regionId: this.#nextId++, peerIds }]
     targetLeader
-      .propose({ epoch: targetLeader.region.epoch, body: { type: 'split', parts, rightDerive: this.#below(2) === 0 } })
+      .propose({
+        epoch: targetLeader.region.epoch,
+        body: { type: 'split', requests, rightDerive: this.#below(2) === 0 },
+      })
       .catch(() => {})
   }
 

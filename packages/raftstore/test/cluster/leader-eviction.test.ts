@@ -57,7 +57,7 @@ describe('a store that is about to close', () => {
       const regionId = 10 * (at + 1)
       return { splitKey: new TextEncoder().encode(key), regionId, peerIds: [1, 2, 3].map((id) => regionId + id) }
     })
-    const split = { type: 'split', parts, rightDerive: true } as const
+    const split = { type: 'split', requests: parts, rightDerive: true } as const
     await cluster.clock.settle(replica.propose({ epoch: replica.region.epoch, body: split }), 5000)
     await cluster.clock.advance(30_000)
     const regionIds = [1, ...parts.map(({ regionId }) => regionId)]

@@ -130,8 +130,11 @@ describe('PD with Raft stores', () => {
     const cut = async (regionId: number, key: string) => {
       const { replica } = cluster.leaderOf(regionId)!
       const [ids] = await pd.askSplit(replica.region, 1)
-      const parts = [{ splitKey: text(key), ...ids! }]
-      const split = replica.propose({ epoch: replica.region.epoch, body: { type: 'split', parts, rightDerive: true } })
+      const requests = [{ splitKey: text(key), ...ids! }]
+      const split = replica.propose({
+        epoch: replica.region.epoch,
+        body: { type: 'split', requests, rightDerive: true },
+      })
       await cluster.clock.settle(split, 5_000)
     }
     const write = async (regionId: number, key: string) => {

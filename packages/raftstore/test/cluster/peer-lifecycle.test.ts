@@ -473,7 +473,7 @@ describe('a removed peer', () => {
     await s.merge()
     await s.run()
     await s.cluster.startStore(4, { merge: { checkIntervalMs: 1e9, maxLogGap: 10, maxEntryBytes: 65_536 } })
-    s.replica(4)!.members.wakeUpAll()
+    s.replica(4)!.peerTracker.wakeUpAll()
     const held = s.holdSnapshots(4, 2)
     await s.add(learner(204), 2)
     await s.until(() => held.messages.length > 0)

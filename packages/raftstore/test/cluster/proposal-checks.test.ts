@@ -14,10 +14,10 @@ const addLearners = (...peers: unknown[]) => ({
   type: 'change-peers',
   changes: peers.map((peer) => ({ type: 'add-learner-node', peer })),
 })
-const split = (...parts: object[]) => ({
+const split = (...requests: object[]) => ({
   type: 'split',
   rightDerive: true,
-  parts: parts.map((part) => ({ splitKey: key, regionId: 2, peerIds: [201, 202, 203], ...part })),
+  requests: requests.map((request) => ({ splitKey: key, regionId: 2, peerIds: [201, 202, 203], ...request })),
 })
 
 describe('an invalid command', () => {
@@ -185,7 +185,7 @@ describe('a merge', () => {
     const { persisted } = leader.node.status
     s.on(1).engines.logDisk.latencyMs = 600
     leader.proposeOrForward({ epoch: leader.region.epoch, body: { type: 'write', changes: [] } })
-    await s.until(() => leader.members.otherPeersProgress.every(({ committed }) => committed > persisted))
+    await s.until(() => leader.peerTracker.otherPeersProgress.every(({ committed }) => committed > persisted))
     s.on(1)
       .store.mergeInto(1, s.leader(2).region)
       .catch(() => {})

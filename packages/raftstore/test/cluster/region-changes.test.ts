@@ -131,8 +131,8 @@ describe('a region that is split', () => {
     await write(cluster, 1, 'a', '1')
     await write(cluster, 1, 'x', '1')
     const before = cluster.leaderOf(1)!.replica.region
-    const parts = [{ splitKey: text('m'), regionId: 2, peerIds: [301, 302, 303] }]
-    await change(cluster, 1, { type: 'split', parts, rightDerive: true })
+    const requests = [{ splitKey: text('m'), regionId: 2, peerIds: [301, 302, 303] }]
+    await change(cluster, 1, { type: 'split', requests, rightDerive: true })
     await cluster.clock.advance(electionMs)
     for (const { store } of cluster.stores) {
       expect(regionAt(store, text('a'))!.id).toBe(2)
@@ -154,20 +154,20 @@ describe('a region that is split', () => {
     const leader = cluster.leaderOf(1)!.store
     // A split is synced before it takes effect.
     for (const { id, engines } of cluster.stores) if (id !== leader.id) engines.kvDisk.latencyMs = 100
-    const parts = Array.from({ length: 300 }, (_, at) => {
+    const requests = Array.from({ length: 300 }, (_, at) => {
       return {
         splitKey: text(`h${1000 + at}`),
         regionId: 2 + at,
         peerIds: [1, 2, 3].map((peer) => 1000 + 3 * at + peer),
       }
     })
-    await change(cluster, 1, { type: 'split', parts, rightDerive: true })
+    await change(cluster, 1, { type: 'split', requests, rightDerive: true })
     await cluster.clock.advance(10)
     expect(cluster.stores.map(({ store }) => store.replicas.get(2) !== undefined)).toEqual(
       cluster.stores.map(({ id }) => id === leader.id),
     )
     await cluster.clock.advance((electionTicks * baseTickMs) / 2)
-    for (const { regionId } of parts) expect(cluster.leaderOf(regionId)?.store.id).toBe(leader.id)
+    for (const { regionId } of requests) expect(cluster.leaderOf(regionId)?.store.id).toBe(leader.id)
     await write(cluster, 2, 'b', '2')
     await cluster.close()
   })

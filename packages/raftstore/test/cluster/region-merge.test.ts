@@ -16,8 +16,8 @@ async function startSplit(options: Partial<ClusterOptions> = {}): Promise<Simula
   const cluster = await SimulatedCluster.start(seededRandom(1), { storeCount: 3, voterCount: 3, ...options })
   await cluster.clock.advance(electionMs)
   await lead(cluster, source, 1)
-  const parts = [{ splitKey: text('m'), regionId: target, peerIds: [201, 202, 203] }]
-  await change(cluster, source, { type: 'split', parts, rightDerive: false })
+  const requests = [{ splitKey: text('m'), regionId: target, peerIds: [201, 202, 203] }]
+  await change(cluster, source, { type: 'split', requests, rightDerive: false })
   await cluster.clock.advance(electionMs)
   await lead(cluster, target, 1)
   await write(cluster, source, 'a', '1')
@@ -179,8 +179,8 @@ describe('two adjacent regions', () => {
     cluster.network.cut([3], [1, 2])
     await merge(cluster)
     await cluster.clock.advance(electionMs)
-    const parts = [{ splitKey: text('m'), regionId: 3, peerIds: [301, 302, 303] }]
-    await change(cluster, target, { type: 'split', parts, rightDerive: true })
+    const requests = [{ splitKey: text('m'), regionId: 3, peerIds: [301, 302, 303] }]
+    await change(cluster, target, { type: 'split', requests, rightDerive: true })
     await write(cluster, target, 'z', '3')
     await cluster.clock.advance(electionMs)
     const { index, term } = cluster.leaderOf(target)!.replica.progress.applied
@@ -202,9 +202,9 @@ describe('two adjacent regions', () => {
   it('roll back the merge if the target changes before committing it', async () => {
     const cluster = await startSplit()
     const { store, replica } = cluster.leaderOf(source)!
-    const parts = [{ splitKey: text('p'), regionId: 3, peerIds: [301, 302, 303] }]
+    const requests = [{ splitKey: text('p'), regionId: 3, peerIds: [301, 302, 303] }]
     const old = cluster.leaderOf(target)!.replica.region
-    const split = change(cluster, target, { type: 'split', parts, rightDerive: false })
+    const split = change(cluster, target, { type: 'split', requests, rightDerive: false })
     await store.store.mergeInto(source, old).catch(() => {})
     await split
     await cluster.clock.advance(2 * electionMs)

@@ -58,8 +58,8 @@ async function create(): Promise<RegionObserverFixture> {
     },
     async split(regionId, splitKey) {
       const { region } = replicaOf(regionId)
-      const parts = [{ splitKey, regionId: nextId++, peerIds: region.peers.map(() => nextId++) }]
-      await replicaOf(regionId).propose({ epoch: region.epoch, body: { type: 'split', parts, rightDerive: true } })
+      const requests = [{ splitKey, regionId: nextId++, peerIds: region.peers.map(() => nextId++) }]
+      await replicaOf(regionId).propose({ epoch: region.epoch, body: { type: 'split', requests, rightDerive: true } })
     },
     async merge(sourceId, targetId) {
       // All replicas have to know both regions first.

@@ -78,8 +78,8 @@ describe('an observer of a store', () => {
 
   it('is notified of the writes that its store catches up on during a merge', async () => {
     const { cluster, store, replica } = await startWithLeader()
-    const parts = [{ splitKey: text('m'), regionId: 2, peerIds: [201, 202, 203] }]
-    await change(cluster, 1, { type: 'split', parts, rightDerive: true })
+    const requests = [{ splitKey: text('m'), regionId: 2, peerIds: [201, 202, 203] }]
+    await change(cluster, 1, { type: 'split', requests, rightDerive: true })
     await cluster.clock.advance(electionMs)
     const away = cluster.stores.find(({ id }) => id !== store.id)!
     const events: string[] = []

@@ -125,8 +125,8 @@ describe('a follower read', () => {
     const [follower] = followers()
     const epoch = cluster.firstRegion.epoch
     const { replica } = cluster.leaderOf(1)!
-    const parts = [{ splitKey: Uint8Array.of(0x60), regionId: 2, peerIds: [201, 202, 203] }]
-    const split = replica.propose({ epoch, body: { type: 'split', parts, rightDerive: true } })
+    const requests = [{ splitKey: Uint8Array.of(0x60), regionId: 2, peerIds: [201, 202, 203] }]
+    const split = replica.propose({ epoch, body: { type: 'split', requests, rightDerive: true } })
     await cluster.clock.settle(split, 5_000)
     // The follower does not know that the split is committed, so it accepts the request.
     expect(follower!.store.replicas.get(1)!.region.epoch).toEqual(epoch)
@@ -136,9 +136,9 @@ describe('a follower read', () => {
   it('is rejected while the region is being merged', async () => {
     await start()
     const { replica } = cluster.leaderOf(1)!
-    const parts = [{ splitKey: Uint8Array.of(0x62), regionId: 2, peerIds: [201, 202, 203] }]
+    const requests = [{ splitKey: Uint8Array.of(0x62), regionId: 2, peerIds: [201, 202, 203] }]
     const { epoch } = cluster.firstRegion
-    await cluster.clock.settle(replica.propose({ epoch, body: { type: 'split', parts, rightDerive: true } }), 5_000)
+    await cluster.clock.settle(replica.propose({ epoch, body: { type: 'split', requests, rightDerive: true } }), 5_000)
     await cluster.clock.advance(electionMs)
     const { store, replica: source } = cluster.leaderOf(2)!
     await cluster.clock.settle(store.store.mergeInto(2, cluster.leaderOf(1)!.replica.region), 5_000)

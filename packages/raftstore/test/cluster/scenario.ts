@@ -79,7 +79,7 @@ export class Scenario {
   /** Moves the keys from `m` on into the new region 2, whose peer on store N has the id 200 + N. */
   async split(): Promise<void> {
     const peerIds = this.leader().region.peers.map(({ storeId }) => 200 + storeId)
-    await this.propose({ type: 'split', parts: [{ splitKey: text('m'), regionId: 2, peerIds }], rightDerive: false })
+    await this.propose({ type: 'split', requests: [{ splitKey: text('m'), regionId: 2, peerIds }], rightDerive: false })
     await this.run(500)
   }
 

@@ -125,7 +125,7 @@ export class ConfigSchema {
         this.#checkUnknownKey(key)
         const nearest = this.#nearestKey(key)
         const advice = nearest === undefined ? 'add the module that declares it' : `did you mean ${nearest}?`
-        throw new ConfigValueError(key, value, `a known key, but this key is unknown: ${advice}`)
+        throw new ConfigValueError(key, value, `this key to be unset, because it is unknown: ${advice}`)
       }
       if (value === undefined) continue
       // A duration is a number in `Config` but a string in the file, which is the format that `parse` expects.
@@ -186,7 +186,11 @@ export class ConfigSchema {
       const nearest = this.keys.has(intended) ? intended : this.#nearestKey(key)
       const advice = nearest === undefined ? 'remove it to run without that protection' : `did you mean ${nearest}?`
       // The value is left out of the message because it may be a credential.
-      throw new ConfigValueError(key, '******', `no value (this security setting is not implemented: ${advice})`)
+      throw new ConfigValueError(
+        key,
+        '******',
+        `this key to be unset, because this security setting is not implemented: ${advice}`,
+      )
     }
     for (const [name, pattern] of Object.entries(moduleKeyPatterns)) {
       if (pattern.test(key) && !this.#moduleNames.includes(name))

@@ -53,7 +53,7 @@ export async function applyJoinList(config: Config, machine = localMachineAddres
     throw new ConfigValueError(
       'server.addr',
       config['server.addr'],
-      'a port other than 0 for a node that is listed by name',
+      'a port other than 0 for a node that is listed by host name in embedded-pd.join',
     )
   }
   return {
@@ -95,7 +95,10 @@ async function findOwnAddress(config: Config, machine: MachineAddresses): Promis
     if (ips.some((ip) => machine.interfaceIps.has(ip) || isLoopback(withHost(ip, 0)))) localAddresses.push(address)
   }
   if (localAddresses.length === 0)
-    throw new JoinAddressError(join, `this machine has the addresses ${[...machine.interfaceIps].join(', ')}`)
+    throw new JoinAddressError(
+      join,
+      `none of them is local; this machine has the addresses ${[...machine.interfaceIps].join(', ')}`,
+    )
   // If several listed nodes are on this machine, the port identifies this node.
   const { port } = parseAddress(config['embedded-pd.addr'])!
   const [ownAddress, ...others] =

@@ -42,7 +42,7 @@ export function checkRelatedKeys(config: Config): void {
     throw new ConfigValueError(
       'embedded-pd.join',
       config['embedded-pd.join'],
-      'no value when pd.endpoints is set, because a node uses either an embedded or an external PD',
+      'this key to be unset when pd.endpoints is set, because a node uses either an embedded or an external PD',
     )
   }
 }

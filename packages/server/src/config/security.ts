@@ -65,6 +65,6 @@ function checkSecurityKeys(config: Config): void {
   }
   const names = config['security.cert-allowed-cn']
   if (names.length > 0 && config['security.ca-path'] === '') {
-    throw new ConfigValueError('security.cert-allowed-cn', names, 'no names unless security.ca-path is set')
+    throw new ConfigValueError('security.cert-allowed-cn', names, 'an empty list unless security.ca-path is set')
   }
 }

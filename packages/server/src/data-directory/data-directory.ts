@@ -166,7 +166,10 @@ export async function openDataDirectory(
     },
     setRequiredDirectories: (requiredDirectories) => updateMarker({ ...marker, parts: requiredDirectories }),
     bindToCluster(clusterId, requiredDirectories) {
-      assert(marker.clusterId === undefined || marker.clusterId === clusterId, 'the cluster id was validated earlier')
+      assert(
+        marker.clusterId === undefined || marker.clusterId === clusterId,
+        'the cluster id must match the one in the marker file',
+      )
       return updateMarker({ ...marker, clusterId, parts: requiredDirectories, lastOpenedBy: options.version })
     },
     release: () => lock.release(),

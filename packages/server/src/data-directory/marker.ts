@@ -91,7 +91,8 @@ export function decodeMarker(bytes: Uint8Array): MarkerReadResult {
   const hasClusterId = typeof clusterId === 'string' && /^\d{1,20}$/.test(clusterId)
   if (format >= 2 && clusterId !== null && !hasClusterId)
     return { kind: 'corrupted', reason: 'its cluster id is not a number' }
-  if (format >= 3 && !isStringArray(parts)) return { kind: 'corrupted', reason: 'its list of parts is invalid' }
+  if (format >= 3 && !isStringArray(parts))
+    return { kind: 'corrupted', reason: 'its "parts" field is not a list of directory names' }
   return {
     kind: 'marker',
     marker: {

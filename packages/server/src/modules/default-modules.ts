@@ -6,7 +6,10 @@ import type { Module } from './module.ts'
 import { checkModules } from './module-host.ts'
 import { resolvedTs } from './resolved-ts.ts'
 
-/** The modules of a node whose options name none: {@link resolvedTs}, {@link cdc}, {@link gc} and {@link drainWatcher}. */
+/**
+ * The modules that a node uses if its options specify none: {@link resolvedTs}, {@link cdc}, {@link gc} and
+ * {@link drainWatcher}.
+ */
 export function defaultModules(): Module[] {
   return [resolvedTs(), cdc(), gc(), drainWatcher()]
 }

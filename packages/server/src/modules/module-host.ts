@@ -234,7 +234,8 @@ export class ModuleHost {
         checkNoExtraArguments(1, extraArgs)
         checkArgument(`${owner}: ${name} hook`, hook, is.function)
         const hooks = this.#hooks.get(name)
-        if (hooks === undefined) throw new CompositionError(owner, `it called ${name} after these hooks had run`)
+        if (hooks === undefined)
+          throw new CompositionError(owner, `it called ${name} too late: the hooks of that kind have already run`)
         hooks.push({ owner, hook })
       }
     return {
@@ -250,7 +251,7 @@ export class ModuleHost {
         checkNoExtraArguments(1, extraArgs)
         checkArgument(`${owner}: methods`, methods, methodsCheck)
         if (!this.#hooks.has('beforeStart'))
-          throw new CompositionError(owner, 'it must call service in setup or in a beforeStart hook')
+          throw new CompositionError(owner, 'it must call service() in setup() or in a beforeStart hook')
         this.claimMethods(owner, methods)
         this.#methods.push(...methods)
       },
@@ -258,7 +259,7 @@ export class ModuleHost {
         checkNoExtraArguments(1, extraArgs)
         checkArgument(`${owner}: interceptors`, interceptors, is.record)
         checkArgument(`${owner}: interceptors`, interceptors, interceptorsCheck)
-        if (this.#isSetUp) throw new CompositionError(owner, 'it must call intercept in setup')
+        if (this.#isSetUp) throw new CompositionError(owner, 'it must call intercept() in setup()')
         this.#interceptors.push({ owner, interceptors })
       },
       beforeStart: addHook('beforeStart'),

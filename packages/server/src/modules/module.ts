@@ -99,7 +99,7 @@ export interface NodeContext<Values extends Config = Config> {
   readonly logger: Logger
   /** Creates metrics, which the status server exports at `/metrics`. */
   readonly telemetry: PrometheusTelemetry
-  /** An in-memory file system with `storage.engine = "memory"`. */
+  /** The node's file system. It is in memory if `storage.engine = "memory"`. */
   readonly fileSystem: FileSystem
   /**
    * Registers a function that releases a resource when the node closes or fails to open. The functions of the kernel,

@@ -31,7 +31,7 @@ export class DisposalStack {
    * Runs the steps one at a time, newest first, including those added meanwhile. Later steps run even when an earlier
    * one fails, because they release locks and sockets.
    *
-   * @throws the error of the first step that failed, after the last step has run. The others are logged.
+   * @throws the error of the first step that failed, after the last step has run. Later errors are logged.
    */
   async dispose(): Promise<void> {
     const failures: unknown[] = []

@@ -5,11 +5,11 @@ import {
   type HttpHandler,
   is,
   type Logger,
+  loggerCheck,
   type Rpc,
   silentLogger,
   systemClock,
   systemRandom,
-  validLogger,
 } from '@stratakv/core'
 import { grpcRpc } from '@stratakv/grpc/channel'
 import { createMemoryClusterRecords, createMemoryDisk } from '@stratakv/memory'
@@ -62,7 +62,7 @@ export const nodeOptionChecks = {
   config: is.record,
   modules: is.array,
   schedulers: schedulersCheck,
-  logger: validLogger,
+  logger: loggerCheck,
   signal: is.abortSignal,
   processMetrics: is.boolean,
 }

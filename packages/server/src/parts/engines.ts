@@ -37,7 +37,8 @@ export async function openEngines(kernel: Kernel, directory: DataDirectory | und
   const { engine, engineName } = await openEngine(kernel, directory)
   const { raftLog, name } = await openRaftLog(kernel, directory, checksum)
   const requiredDirectories = async (pdDirectories: readonly string[]) => {
-    const isUsed = async (part: string) => !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${part}`))
+    const isUsed = async (subdirectory: string) =>
+      !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${subdirectory}`))
     // A custom part may keep its files elsewhere.
     const hasLog = name !== customLogDirectory || (await isUsed(name))
     return [...((await isUsed(engineName)) ? [engineName] : []), ...pdDirectories, ...(hasLog ? [name] : [])]

@@ -55,7 +55,9 @@ async function migrateLog(
   } finally {
     await source.close()
   }
-  await directory.setRequiredDirectories(directory.requiredDirectories.map((part) => (part === from ? to : part)))
+  await directory.setRequiredDirectories(
+    directory.requiredDirectories.map((subdirectory) => (subdirectory === from ? to : subdirectory)),
+  )
   await removeUnusedLog(deps, directory, from)
 }
 

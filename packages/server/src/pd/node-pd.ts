@@ -61,8 +61,8 @@ export class MissingJoinConfigError extends StrataError {
 
 /** Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set. */
 export function openEmbeddedPd(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
-  const hasMembers = kernel.context.config.current['embedded-pd.join'].length > 0
-  return hasMembers ? openMember(kernel, ports, directory) : openSingleMember(kernel, ports, directory)
+  const isMultiMember = kernel.context.config.current['embedded-pd.join'].length > 0
+  return isMultiMember ? openMember(kernel, ports, directory) : openSingleMember(kernel, ports, directory)
 }
 
 /** A PD that is reached over the network. @param expectedId resolves to the cluster id, if it is known */

@@ -38,7 +38,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   /**
-   * Opens PD's metadata. One of several members also opens its port, but does not wait for the others.
+   * Opens PD's metadata. With `embedded-pd.join`, it also opens the PD port, but does not wait for the other members.
    *
    * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, ListenAddressInUseError,
    * FileLockedError, MetadataCorruptionError, FileIoError. On failure, everything is closed.
@@ -68,7 +68,10 @@ export class PlacementDriverNode implements AsyncDisposable {
     return this.#kernel.context.config.current
   }
 
-  /** Resolves with the cause when one of several members stops: its disk has failed, or it was removed. */
+  /**
+   * Resolves with the cause if this member's disk fails or it is removed from PD. Never resolves without
+   * `embedded-pd.join`.
+   */
   get failed(): Promise<Error> {
     return this.#pd.member?.failed ?? new Promise(() => {})
   }

@@ -49,6 +49,9 @@ import type { KeyFormat, Store } from './store.ts'
 /** The TiKV version reported to clients, which use it for feature detection. */
 export const tikvVersion = '6.1.0'
 
+/** Maximum size of one write that persists in-memory locks before a leader transfer or merge. */
+const maxHandoverWriteBytes = KiB(512)
+
 export interface StoreDeps extends Engines {
   readonly placementDriver: PlacementDriver
   readonly records: ClusterRecords | undefined
@@ -75,15 +78,15 @@ export interface OpenStore {
 export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenStore> {
   const { context, modules, stack, rpc } = kernel
   const { placementDriver, records, checksum } = deps
-  const member = await join(kernel, deps)
-  const replication = await openReplication(kernel, deps, member)
+  const joined = await join(kernel, deps)
+  const replication = await openReplication(kernel, deps, joined)
   const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
   // The PD worker starts later, but keeps reporting until the ports have closed.
   let pdWorker: PdWorker | undefined
   stack.defer(() => pdWorker?.close())
   stack.defer(deps.closePorts)
   limitShutdownTime(kernel, raftStore)
-  const { safePointGuard, ...commands } = await openCommands(kernel, deps, member, replication)
+  const { safePointGuard, ...commands } = await openCommands(kernel, deps, joined, replication)
   const { storage, keyFormat } = commands
 
   await raftStore.waitForSoleVoterLeaders()
@@ -91,19 +94,20 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
   // leaders share one TSO request to update `max_ts`.
   raftStore.observe(storage.observer)
   await Promise.all([storage.awaitMaxTsSync(), safePointGuard.start()])
-  if (recordCache && member.apiVersion.rawVersions) enableRawWriteCaching(recordCache, placementDriver)
+  if (recordCache && joined.apiVersion.rawVersions) enableRawWriteCaching(recordCache, placementDriver)
   const onError = (error: unknown, regionId?: number) =>
     pdLog.recordFailure('failed to report to PD', error, { regionId })
-  // A new worker reports all regions and runs PD's operators, so it waits for the modules unless one splits a region.
-  const startedPdWorker = () => {
+  // The PD worker reports all regions and runs PD's operators as soon as it is created. It is therefore created after
+  // the `beforeStart` hooks, or earlier if a hook splits a region.
+  const ensurePdWorker = () => {
     pdWorker ??= new PdWorker(
       { store: raftStore, placementDriver, clock: context.clock, onError },
-      member.workerOptions,
+      joined.workerOptions,
     )
     return pdWorker
   }
 
-  let { address } = member.description
+  let { address } = joined.description
   const client = stack.use(
     new EmbeddedClient({
       ...{ ...context, placementDriver, keyFormat, remoteRpc: rpc },
@@ -112,11 +116,11 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
     }),
   )
   const store: Store = {
-    ...member.identity,
+    ...joined.identity,
     ...commands,
     ...{ raftStore, raftKv, checksum, placementDriver, records, pdLog, rpc },
-    startTimestamp: member.description.startTimestamp,
-    apiVersion: member.apiVersion,
+    startTimestamp: joined.description.startTimestamp,
+    apiVersion: joined.apiVersion,
     engine: replication.engine,
     lockTable: replication.lockTable,
     get regions() {
@@ -134,14 +138,14 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
     keyspace: (name) => client.keyspace(name),
     createClient: (options) => client.create(options),
     observe: (observer) => raftStore.observe(observer),
-    split: (region, keys) => startedPdWorker().split(region, keys),
+    split: (region, keys) => ensurePdWorker().split(region, keys),
     gcSafePoint: () => safePointGuard.gcSafePoint(),
   }
   await modules.run('beforeStart', store)
   const methods = [...clientMethods(kernel, store, { isInProcess: false }), ...replication.methods]
   client.enable()
   // Once the regions are reported, PD can route clients to them.
-  await startedPdWorker().reportAll()
+  await ensurePdWorker().reportAll()
   await heartbeater.start()
 
   return {
@@ -149,7 +153,7 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
     methods,
     failed: replication.failed,
     async register(addresses) {
-      await placementDriver.putStore({ ...member.description, ...addresses, id: store.storeId })
+      await placementDriver.putStore({ ...joined.description, ...addresses, id: store.storeId })
       address = addresses.address
       raftStore.broadcastWakeUp()
     },
@@ -161,7 +165,7 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
   }
 }
 
-type Member = Awaited<ReturnType<typeof join>>
+type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
 async function join({ parts, context, modules }: Kernel, { engine, raftLog, placementDriver, records }: StoreDeps) {
@@ -184,7 +188,8 @@ async function join({ parts, context, modules }: Kernel, { engine, raftLog, plac
   }
   if (records && !migrated) await claimClusterApiVersion(engine, records, apiVersion.name)
   const { clusterId, storeId } = await joinCluster(engine, placementDriver, description, apiVersion.name, raftLog)
-  // A migration that began before the store was registered does not wait for it.
+  // Check again: a migration that began between the first check and the store's registration does not wait for this
+  // store.
   if (!migrationDeps.canMigrate) await checkMigration(migrationDeps, apiVersion)
   if (records) await publishClusterApiVersion(records, apiVersion.name)
   return { identity: { clusterId, storeId }, description, apiVersion, workerOptions }
@@ -193,7 +198,7 @@ async function join({ parts, context, modules }: Kernel, { engine, raftLog, plac
 type Replication = Awaited<ReturnType<typeof openReplication>>
 
 /** Opens the Raft layer, with its transport and its store heartbeats. */
-async function openReplication(kernel: Kernel, deps: StoreDeps, { identity, description, apiVersion }: Member) {
+async function openReplication(kernel: Kernel, deps: StoreDeps, { identity, description, apiVersion }: JoinedStore) {
   const { parts, context, modules, stack, budgets, rpc } = kernel
   const { clock, random, telemetry, fileSystem } = context
   const { placementDriver, directory } = deps
@@ -253,7 +258,7 @@ async function openReplication(kernel: Kernel, deps: StoreDeps, { identity, desc
     logger.error(message, { error: String(error) })
     return error
   })
-  const maxWriteBytes = Math.min(KiB(512), config['raftstore.raft-entry-max-size'] / 2)
+  const maxWriteBytes = Math.min(maxHandoverWriteBytes, config['raftstore.raft-entry-max-size'] / 2)
   const lockTable = await createPart(parts, 'lockTable', context, () =>
     createLockTable({ telemetry }, { maxWriteBytes }),
   )
@@ -298,7 +303,7 @@ function limitShutdownTime({ context, closing, stack }: Kernel, raftStore: RaftS
 }
 
 /** Opens the layer that executes transactional and raw commands. */
-async function openCommands(kernel: Kernel, deps: StoreDeps, { identity, apiVersion }: Member, raft: Replication) {
+async function openCommands(kernel: Kernel, deps: StoreDeps, { identity, apiVersion }: JoinedStore, raft: Replication) {
   const { parts, context, modules, stack, responseQuota, rpc } = kernel
   const { clock, telemetry, config } = context
   const { placementDriver, checksum } = deps

@@ -18,7 +18,7 @@ import { finalResult, resultWithReleasedLocks, txnCommand } from './txn-command.
 
 export interface CheckTxnStatusRequest {
   readonly context: RequestContext
-  /** Raw key. */
+  /** Unencoded user key. */
   readonly primary: Uint8Array
   /** Start timestamp of the transaction to check. */
   readonly lockTs: Timestamp
@@ -93,7 +93,7 @@ export function checkTxnStatusCommand(request: CheckTxnStatusRequest): WriteComm
 
 export interface CheckSecondaryLocksRequest {
   readonly context: RequestContext
-  /** Raw keys. */
+  /** Unencoded user keys. */
   readonly keys: readonly Uint8Array[]
   readonly startTs: Timestamp
 }
@@ -139,7 +139,7 @@ export function checkSecondaryLocksCommand(
 
 export interface TxnHeartbeatRequest {
   readonly context: RequestContext
-  /** Raw key. */
+  /** Unencoded user key. */
   readonly primary: Uint8Array
   readonly startTs: Timestamp
   readonly adviseLockTtlMs: number

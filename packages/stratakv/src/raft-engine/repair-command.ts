@@ -69,7 +69,8 @@ function formatRepair({ files, quarantined, unresolved }: RepairPlan, report: Re
       actions.map((action) => `${file.path} at ${action.offset}: ${formatAction(action)}`),
     ),
     ...quarantined.map(
-      ({ path }) => `${path}: rename the file (the next file is missing, or its sequence number is duplicated)`,
+      ({ path }) =>
+        `${path}: rename to .bak to exclude it from the log (a later file is missing, or its sequence number is duplicated)`,
     ),
     ...unresolved.map(formatHole),
     ...(report?.changed ?? []).map(({ path, backup }) => `modified ${path}, original saved as ${backup}`),

@@ -8,6 +8,7 @@ import {
   type Gauge,
   is,
   type Logger,
+  loggerCheck,
   type MethodBinding,
   type PlacementDriver,
   physicalMs,
@@ -16,7 +17,6 @@ import {
   type StrataError,
   type Telemetry,
   type Timestamp,
-  validLogger,
 } from '@stratakv/core'
 import type { PdErrorLog } from '@stratakv/grpc'
 import type { RaftKv, RaftStore } from '@stratakv/raftstore'
@@ -63,7 +63,7 @@ export interface CdcServiceOptions {
 const depsCheck = is.having<CdcServiceDeps>({
   clock: is.clock,
   telemetry: is.telemetry,
-  logger: validLogger,
+  logger: loggerCheck,
   clusterId: is.uint64,
   apiVersion: is.function,
   placementDriver: is.implementing('PlacementDriver', 'gcSafePoint'),
@@ -125,7 +125,7 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
     for (const { region, resolvedTs } of regions) capture.resolve(region.id, resolvedTs)
     metrics.update(capture.regionIds, (regionId) => resolvedTimestamps.resolvedTsOf(regionId))
   })
-  const onSubscriptionEnded = (regionId: RegionId, error: StrataError, peer: string) => {
+  const onSubscriptionError = (regionId: RegionId, error: StrataError, peer: string) => {
     // Region errors are not logged: they are routine, and clients retry after them.
     if (error instanceof RegionError) return
     logger.warn('CDC subscription terminated', { regionId, peer, error: String(error) })
@@ -137,7 +137,7 @@ export function openCdcService(deps: CdcServiceDeps, options: CdcServiceOptions)
       apiVersion,
       capture,
       memoryQuota,
-      onSubscriptionError: onSubscriptionEnded,
+      onSubscriptionError,
       onResolvedTsRequested: () => advancer.expedite(),
     }),
     close() {

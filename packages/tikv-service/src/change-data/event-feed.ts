@@ -74,7 +74,7 @@ export class EventFeed {
   readonly #deps: EventFeedDeps
   readonly #stream: ChangeDataStream
   readonly #isMultiplexed: boolean
-  readonly #isOpenedBeforeV2: boolean
+  readonly #wasOpenedBeforeV2: boolean
   readonly #queue: ChangeQueue
   /** Keyed by {@link subscriptionKey}. An ended subscription stays until its last event is sent. */
   readonly #subscriptions = new Map<string, Subscription>()
@@ -91,7 +91,7 @@ export class EventFeed {
     this.#deps = deps
     this.#stream = stream
     this.#isMultiplexed = isMultiplexed
-    this.#isOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
+    this.#wasOpenedBeforeV2 = deps.apiVersion().name !== 'V2'
     this.#queue = new ChangeQueue({
       sharedQuota: deps.memoryQuota,
       maxStreamBytes: deps.memoryQuota.limitBytes * maxQuotaShare,
@@ -182,7 +182,7 @@ export class EventFeed {
    */
   #deregister({ regionId, requestId }: cdcpb.ChangeDataRequest): void {
     // StrataKV's client deregisters region id 0 with request id 0 to ask for an early resolved timestamp. This matches
-    // no subscription, because its request ids start at 1.
+    // no subscription, because that client's request ids start at 1.
     if (regionId === 0 && requestId === 0) this.#deps.onResolvedTsRequested()
     for (const subscription of this.#subscriptions.values()) {
       const { request } = subscription
@@ -213,7 +213,7 @@ export class EventFeed {
   #flush(): void {
     this.#batchTimer?.cancel()
     this.#batchTimer = undefined
-    if (this.#isOpenedBeforeV2 && this.#deps.apiVersion().name === 'V2') {
+    if (this.#wasOpenedBeforeV2 && this.#deps.apiVersion().name === 'V2') {
       // After the migration to API V2, applications write to keyspaces, which this stream does not cover. Its resolved
       // timestamp would keep advancing while it misses those writes.
       this.#fail(new RpcStatusError(rpcStatus.failedPrecondition, 'the store has migrated to API V2: subscribe again'))

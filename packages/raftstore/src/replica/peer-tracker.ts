@@ -5,15 +5,15 @@ import { createExtraMessage, type SenderContext } from './outgoing-message.ts'
 import { PeerActivity } from './peer-activity.ts'
 import type { PeerStorage } from './peer-storage.ts'
 
-/** The live replica state that {@link ReplicaMembers} reads. */
-export interface MembersContext extends SenderContext {
+/** The live replica state that {@link PeerTracker} reads. */
+export interface PeerTrackerContext extends SenderContext {
   readonly isLeader: boolean
   readonly isHibernating: boolean
   readonly log: Pick<PeerStorage, 'firstIndex'>
   readonly node: AsyncReadyNode
 }
 
-export interface ReplicaMembersDeps {
+export interface PeerTrackerDeps {
   readonly clock: Clock
   readonly send: (message: PeerMessage) => void
 }
@@ -21,28 +21,28 @@ export interface ReplicaMembersDeps {
 const noPeers: ReadonlySet<PeerId> = new Set()
 
 /** The peers of a replica's region, and their liveness as seen by that replica. */
-export class ReplicaMembers {
-  readonly #replica: MembersContext
-  readonly #deps: ReplicaMembersDeps
+export class PeerTracker {
+  readonly #replica: PeerTrackerContext
+  readonly #deps: PeerTrackerDeps
   readonly #activity = new PeerActivity()
   /** The peers passed to `watchUnhealthy`. */
   #unhealthy = noPeers
   #onRecovered = () => {}
 
-  constructor(replica: MembersContext, deps: ReplicaMembersDeps) {
+  constructor(replica: PeerTrackerContext, deps: PeerTrackerDeps) {
     this.#replica = replica
     this.#deps = deps
   }
 
   /**
-   * Looks up a member of the region, or a peer that has sent a message. An uninitialized replica has no member list, so
-   * it knows only the senders.
+   * Looks up a peer of the region, or a peer that has sent a message. An uninitialized replica has no peer list, so it
+   * knows only the senders.
    */
   byId(id: PeerId): Peer | undefined {
     return this.#replica.region.peers.find((peer) => peer.id === id) ?? this.#activity.peer(id)
   }
 
-  /** All members but the replica itself. */
+  /** All peers of the region except this replica's own. */
   get others(): Peer[] {
     const { region, meta } = this.#replica
     return region.peers.filter(({ id }) => id !== meta.id)

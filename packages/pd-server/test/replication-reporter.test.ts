@@ -1,7 +1,7 @@
 import { silentLogger } from '@stratakv/core'
 import { simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
-import { ReplicationMessages, ReplicationReporter } from '../src/replication-log.ts'
+import { ReplicationMessages, ReplicationReporter } from '../src/replication-reporter.ts'
 import type { ReplicationProgress } from '../src/schedule/replication.ts'
 
 const complete: ReplicationProgress = { regionCount: 4, replicatedCount: 4, voterCount: 3, draining: [] }
