@@ -21,10 +21,10 @@ import { tableRows } from '../markdown-table.ts'
 
 /**
  * The most open access that a request may have, stated independently of the routes. The first match applies, and all
- * other requests are for operators. TiKV's unauthenticated paths are in src/server/status_server/mod.rs of v6.1.0.
+ * other requests are for administrators. TiKV's unauthenticated paths are in src/server/status_server/mod.rs of v6.1.0.
  */
 const policy: readonly (readonly [request: RegExp, access: HttpAccess])[] = [
-  [/^(GET|HEAD) (\/pd\/api\/v1)?\/debug\/pprof\/cmdline$/, 'operators'],
+  [/^(GET|HEAD) (\/pd\/api\/v1)?\/debug\/pprof\/cmdline$/, 'admin'],
   [/^(GET|HEAD) \/(status|metrics|config)$/, 'scrapers'],
   [/^(GET|HEAD) \/debug\/pprof(\/|$)/, 'scrapers'],
   [/^(GET|HEAD) \/continuous_profiling\//, 'scrapers'],
@@ -36,13 +36,13 @@ const methods = ['GET', 'HEAD', 'OPTIONS', 'POST', 'PUT', 'PATCH', 'DELETE']
 const ports = ['status', 'pd'] as const
 
 function policyOf(method: string, path: string): HttpAccess {
-  return policy.find(([pattern]) => pattern.test(`${method} ${path}`))?.[1] ?? 'operators'
+  return policy.find(([pattern]) => pattern.test(`${method} ${path}`))?.[1] ?? 'admin'
 }
 
 /** The access levels as the guide names them, from the most open one. `scrapers` differs from `anyone` only with TLS. */
-const levels = ['anyone', 'clients', 'operators'] as const
+const levels = ['anyone', 'clients', 'admin'] as const
 type Level = (typeof levels)[number]
-const levelNames = { anyone: 'anyone', scrapers: 'anyone', 'pd-clients': 'clients', operators: 'operators' } as const
+const levelNames = { anyone: 'anyone', scrapers: 'anyone', 'pd-clients': 'clients', admin: 'admin' } as const
 
 const routes: ModuleRoute[] = [
   { method: 'ALL', path: '/pd/*', port: 'pd', access: 'pd-clients', handle: () => undefined },
@@ -87,7 +87,7 @@ afterAll(async () => {
 })
 
 /**
- * Sends `path` verbatim, without a token and with an unknown host name. A path for operators then asks for the token
+ * Sends `path` verbatim, without a token and with an unknown host name. A path for administrators then asks for the token
  * (401), and PD's API, which needs no token, rejects the host name (403).
  */
 function observedLevel(port: HttpPort, method: string, path: string): Promise<Level> {
@@ -95,7 +95,7 @@ function observedLevel(port: HttpPort, method: string, path: string): Promise<Le
   return new Promise((resolve, reject) => {
     request({ agent, host, port: number, method, path, headers: { host: 'evil.example' } }, (response) => {
       const { statusCode } = response.resume()
-      response.on('end', () => resolve(statusCode === 401 ? 'operators' : statusCode === 403 ? 'clients' : 'anyone'))
+      response.on('end', () => resolve(statusCode === 401 ? 'admin' : statusCode === 403 ? 'clients' : 'anyone'))
     })
       .once('error', reject)
       .end()
@@ -113,7 +113,7 @@ it('every route has exactly the access level of the policy', async () => {
       const [method, path] = [route.method === 'ALL' ? 'POST' : route.method, examplePath(route)]
       const name = `${port} ${route.method} ${route.path}`
       const level = await observedLevel(port, method, path)
-      expect([route.access ?? 'operators', level], name).toEqual([
+      expect([route.access ?? 'admin', level], name).toEqual([
         policyOf(method, path),
         levelNames[policyOf(method, path)],
       ])
@@ -158,13 +158,13 @@ it.each(ports)('on the %s port, no method or spelling of a path is more open tha
   expect(tooOpen).toEqual([])
 })
 
-it('every documented path has a route, and an unknown path is for operators', async () => {
+it('every documented path has a route, and an unknown path is for administrators', async () => {
   const rows = tableRows(page('compat.md'), '## HTTP paths') as [string, HttpPort][]
   expect(rows.length).toBeGreaterThan(50)
   const isRouted = (path: string, port: HttpPort) =>
     methods.some((method) => new HttpRouter(routesOf(port)).find(method, path.replace(/\{\w+\}/g, '1')))
   expect(rows.filter(([path, port]) => !isRouted(path, port))).toEqual([])
-  for (const port of ports) expect(await observedLevel(port, 'GET', '/a-new-path')).toBe('operators')
+  for (const port of ports) expect(await observedLevel(port, 'GET', '/a-new-path')).toBe('admin')
 })
 
 it('the guide documents the access level of each kind of path', async () => {

@@ -17,7 +17,8 @@ import type { Script } from './script.ts'
  * reader of that version must find the original contents.
  *
  * The directory includes rewrite queue files, and atomic groups if the writer creates them. The version 1 output must
- * not contain atomic groups, because the older crate reads that version and does not support them. Although the writer
+ * not contain atomic groups, because the Rust crate raft-engine 0.2.0 reads that version and does not support them.
+ * Although the writer
  * ends with a crash, our log checker must find no problem in the original or the converted directory.
  */
 export async function checkConversion(
@@ -36,7 +37,7 @@ export async function checkConversion(
       model,
       writeCount: 150,
       maxDataBytes: 60_000,
-      // The older crate cannot recover overwritten log tails once the file with the original entries has been purged.
+      // raft-engine 0.2.0 cannot recover overwritten log tails once the file with the original entries has been purged.
       overwritesLogTails: false,
       emptiesLogs: false,
       open: openOptions,

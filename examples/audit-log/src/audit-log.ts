@@ -25,7 +25,7 @@ export function auditLog() {
           }
         },
       })
-      route({ method: 'GET', path: '/audit-log', access: 'operators', handle: () => jsonResponse(200, entries) })
+      route({ method: 'GET', path: '/audit-log', access: 'admin', handle: () => jsonResponse(200, entries) })
       return { entries: () => [...entries] }
     },
   })

@@ -17,10 +17,10 @@ export { type CompressorComplianceOptions, compressorCompliance } from './compre
 export { type FileSystemComplianceOptions, type FileSystemUnderTest, fileSystemCompliance } from './file-system.ts'
 export {
   type EngineLoad,
-  type FlowSignalsComplianceOptions,
-  type FlowSignalsFixture,
-  flowSignalsCompliance,
-} from './flow-signals.ts'
+  type FlowControlFactorsComplianceOptions,
+  type FlowControlFactorsFixture,
+  flowControlFactorsCompliance,
+} from './flow-control-factors.ts'
 export { kvCompliance } from './kv.ts'
 export { type KvEngineComplianceOptions, type KvEngineFixture, kvEngineCompliance } from './kv-engine.ts'
 export type { KvComplianceOptions, KvFaults, KvFixture } from './kv-fixture.ts'

@@ -39,10 +39,10 @@ export type HttpHandler = (request: HttpRequest) => MaybePromise<HttpResponse | 
  * - `scrapers`: for metrics and status without user keys. Unauthenticated as in TiKV 6.1, because Prometheus and TiKV's
  *   tools send no token.
  * - `pd-clients`: for PD's HTTP API. Unauthenticated as in PD, whose clients send no token.
- * - `operators`: for everything that exposes keys or modifies state. Unless the port listens on loopback only, the
+ * - `admin`: for everything that exposes keys or modifies state. Unless the port listens on loopback only, the
  *   caller needs the cluster token or a client certificate.
  */
-export type HttpAccess = 'anyone' | 'scrapers' | 'pd-clients' | 'operators'
+export type HttpAccess = 'anyone' | 'scrapers' | 'pd-clients' | 'admin'
 
 /** A request that has matched an {@link HttpRoute}. */
 export interface RoutedRequest extends HttpRequest {
@@ -56,7 +56,7 @@ export interface HttpRoute {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE' | 'ALL'
   /** A path in Hono's syntax: `/locks`, `/region/:id`, `/region/:id{[0-9]+}` or `/dashboard/*`. */
   readonly path: string
-  /** Default: `operators`. */
+  /** Default: `admin`. */
   readonly access?: HttpAccess
   /** Returning `undefined` results in status 404, and throwing in status 500. */
   handle(request: RoutedRequest): MaybePromise<HttpResponse | undefined>

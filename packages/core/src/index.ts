@@ -67,8 +67,13 @@ export {
   openModeCheck,
   parentDirectory,
 } from './file-system.ts'
-export type { CompactionBacklog, FlowSignals, WriteStallThreshold, WriteStallThresholds } from './flow-signals.ts'
-export { compactionBacklogCheck, writeStallThresholdsCheck } from './flow-signals.ts'
+export type {
+  CompactionBacklog,
+  FlowControlFactors,
+  WriteStallThreshold,
+  WriteStallThresholds,
+} from './flow-control-factors.ts'
+export { compactionBacklogCheck, writeStallThresholdsCheck } from './flow-control-factors.ts'
 export { formatValueForError } from './format-value.ts'
 export { fromHex, InvalidHexError, toHex } from './hex.ts'
 export {

@@ -1,7 +1,7 @@
 import { is } from './arguments.ts'
 import type { ColumnFamily } from './column-family.ts'
 import { StrataError } from './errors.ts'
-import type { FlowSignals } from './flow-signals.ts'
+import type { FlowControlFactors } from './flow-control-factors.ts'
 import type { MaybePromise } from './maybe-promise.ts'
 
 /** A put or delete of one key. */
@@ -132,7 +132,7 @@ export interface KvEngine extends EngineReader {
    * Reports the engine's compaction backlog. Omitted if the engine has no compaction (e.g. an in-memory engine) or
    * cannot report its backlog.
    */
-  readonly flowSignals?: FlowSignals
+  readonly flowControlFactors?: FlowControlFactors
   /** Waits for in-flight writes and releases all snapshots and iterators. Idempotent. */
   close(): Promise<void>
 }

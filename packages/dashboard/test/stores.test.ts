@@ -25,7 +25,7 @@ it('stores are grouped by location label, with unlabeled stores alongside', () =
 it("operators are parsed from PD's format", () => {
   const text =
     'balance-region {mv peer: store [1] to [4]} (kind:region, region:42(7, 3), createAt:2026-12-23 03:12:00, startAt:2026-12-23 03:12:01, currentStep:0)'
-  expect(parseOperator(text)).toEqual({ reason: 'balance-region', change: 'mv peer: store [1] to [4]', regionId: 42 })
+  expect(parseOperator(text)).toEqual({ desc: 'balance-region', brief: 'mv peer: store [1] to [4]', regionId: 42 })
   expect(parseOperator('something else')).toBeUndefined()
   expect([40, 59 * 60, 3 * 3600 + 300].map(formatRemaining)).toEqual(['40 s', '59 min', '3 h 5 min'])
 })

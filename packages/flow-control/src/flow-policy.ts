@@ -3,9 +3,9 @@ import { type CompactionBacklog, compactionBacklogCheck, type Instant, is } from
 /** The input to a policy: the engine's state, and the client writes since the previous observation. */
 export interface FlowObservation {
   readonly now: Instant
-  /** See `FlowSignals.backlogs`. */
+  /** See `FlowControlFactors.backlogs`. */
   readonly backlogs: readonly CompactionBacklog[]
-  /** True while the engine removes a range of keys: see `FlowSignals.rangeDeletionCount`. */
+  /** True while the engine removes a range of keys: see `FlowControlFactors.rangeDeletionCount`. */
   readonly isDeletingRange: boolean
   /** Bytes charged for client writes, minus refunds. */
   readonly chargedBytes: number

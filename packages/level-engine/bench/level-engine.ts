@@ -162,17 +162,17 @@ async function benchPolls(engine: KvEngine, label: string): Promise<void> {
   for (let poll = 0; poll < pollCount; poll++) {
     await sleep(clock, 5)
     const start = clock.now()
-    engine.flowSignals!.backlogs()
+    engine.flowControlFactors!.backlogs()
     times.push((clock.now() - start) * 1000)
   }
   times.sort((left, right) => left - right)
   const mean = times.reduce((sum, time) => sum + time, 0) / pollCount
   const [p99, max] = [0.99, 1].map((quantile) => times[Math.floor(quantile * (pollCount - 1))]!)
   const summary = [mean, p99!, max!].map((time) => time.toFixed(0)).join(', ')
-  console.log(`${`poll of the flow signals, ${label}: mean, p99, max`.padEnd(64)}${summary} us`)
+  console.log(`${`poll of the flow control factors, ${label}: mean, p99, max`.padEnd(64)}${summary} us`)
 }
 
-async function benchFlowSignals(engine: KvEngine): Promise<void> {
+async function benchFlowControlFactors(engine: KvEngine): Promise<void> {
   await benchPolls(engine, 'idle')
   let isPolling = true
   const load = async () => {
@@ -211,7 +211,7 @@ console.log(
 )
 try {
   await withEngine('writes', {}, benchWrites)
-  await withEngine('flow signals', { compression: false }, benchFlowSignals)
+  await withEngine('flow control factors', { compression: false }, benchFlowControlFactors)
   await withEngine('reads', {}, load)
   await withEngine('reads', {}, (engine) => benchReads(engine, 'inline'))
   await withEngine('reads', { reads: 'threaded' }, async (engine) => {

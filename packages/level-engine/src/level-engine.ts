@@ -19,7 +19,7 @@ import {
 import { toDiskKey, toDiskLowerBound, toDiskUpperBound } from './key-space.ts'
 import { type LevelEngineOptions, levelEngineOptionsCheck, type ReadMode } from './level-engine-options.ts'
 import { fromLevelError } from './level-errors.ts'
-import type { LevelFlowSignals } from './level-flow-signals.ts'
+import type { LevelFlowControlFactors } from './level-flow-control-factors.ts'
 import { LevelIterator } from './level-iterator.ts'
 import { type LevelSnapshot, LevelVersion } from './level-version.ts'
 import { type OpenedDatabase, openDatabase } from './open-database.ts'
@@ -35,8 +35,8 @@ const batchCheck = is.arrayOf(keyChangeCheck)
  */
 export async function openLevelEngine(options: LevelEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, levelEngineOptionsCheck)
-  const { db, walSyncer, flowSignals } = await openDatabase(options)
-  return new LevelEngine({ db, walSyncer, flowSignals }, options.path, options.reads ?? 'inline')
+  const { db, walSyncer, flowControlFactors } = await openDatabase(options)
+  return new LevelEngine({ db, walSyncer, flowControlFactors }, options.path, options.reads ?? 'inline')
 }
 
 /** The engine or a snapshot. Closing it closes its iterators. */
@@ -51,7 +51,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
   readonly db: LevelDatabase
   readonly path: string
   readonly reads: ReadMode
-  readonly flowSignals: LevelFlowSignals
+  readonly flowControlFactors: LevelFlowControlFactors
   readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
   /**
@@ -62,11 +62,11 @@ class LevelEngine implements KvEngine, IteratorOwner {
   #isWriting = false
   #closing: Promise<void> | undefined
 
-  constructor({ db, walSyncer, flowSignals }: OpenedDatabase, path: string, reads: ReadMode) {
+  constructor({ db, walSyncer, flowControlFactors }: OpenedDatabase, path: string, reads: ReadMode) {
     this.db = db
     this.path = path
     this.reads = reads
-    this.flowSignals = flowSignals
+    this.flowControlFactors = flowControlFactors
     this.#walSyncer = walSyncer
     this.#queue = new WriteQueue({
       db,
@@ -135,7 +135,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
       checkBytes('start', start)
       checkBytes('end', end)
       checkArgument('options', options, engineWriteOptionsCheck)
-      return this.flowSignals.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
+      return this.flowControlFactors.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
     })
   }
 
@@ -213,7 +213,7 @@ class LevelEngine implements KvEngine, IteratorOwner {
     await this.#queue.drain()
     this.#dropVersion()
     await this.#walSyncer.close()
-    await this.flowSignals.close()
+    await this.flowControlFactors.close()
     await this.db.close()
   }
 }

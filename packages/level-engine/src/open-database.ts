@@ -5,7 +5,7 @@ import { ClassicLevel } from 'classic-level'
 import { formatVersion, formatVersionKey } from './key-space.ts'
 import type { LevelEngineOptions } from './level-engine-options.ts'
 import { createCorruptionError, fromLevelError } from './level-errors.ts'
-import { LevelFlowSignals } from './level-flow-signals.ts'
+import { LevelFlowControlFactors } from './level-flow-control-factors.ts'
 import { syncDirectory, WalSyncer } from './wal-syncer.ts'
 import type { LevelDatabase } from './write-queue.ts'
 
@@ -19,7 +19,7 @@ const tableFileBytes = MiB(8)
 export interface OpenedDatabase {
   readonly db: LevelDatabase
   readonly walSyncer: WalSyncer
-  readonly flowSignals: LevelFlowSignals
+  readonly flowControlFactors: LevelFlowControlFactors
 }
 
 export async function openDatabase(options: LevelEngineOptions): Promise<OpenedDatabase> {
@@ -42,7 +42,7 @@ export async function openDatabase(options: LevelEngineOptions): Promise<OpenedD
   }
   try {
     await checkFormat(db, path)
-    return { db, walSyncer: await WalSyncer.watch(path), flowSignals: await LevelFlowSignals.watch(path) }
+    return { db, walSyncer: await WalSyncer.watch(path), flowControlFactors: await LevelFlowControlFactors.watch(path) }
   } catch (thrown) {
     await db.close()
     throw fromLevelError(path, 'open', thrown)

@@ -16,7 +16,7 @@ export {
 export { createMemoryEngine } from './memory-engine.ts'
 export { createMemoryRaftLog } from './memory-raft-log.ts'
 export {
-  type ScriptedFlowSignals,
-  type ScriptedFlowSignalsOptions,
-  scriptedFlowSignals,
-} from './scripted-flow-signals.ts'
+  type ScriptedFlowControlFactors,
+  type ScriptedFlowControlFactorsOptions,
+  scriptedFlowControlFactors,
+} from './scripted-flow-control-factors.ts'

@@ -1,6 +1,6 @@
 import { noTelemetry } from '@stratakv/core'
 import { kvEngineCompliance } from '@stratakv/core/compliance'
-import { createMemoryEngine, scriptedFlowSignals } from '@stratakv/memory'
+import { createMemoryEngine, scriptedFlowControlFactors } from '@stratakv/memory'
 import { openRecordCache } from '@stratakv/mvcc'
 import { describe, expect, it } from 'vitest'
 
@@ -25,8 +25,8 @@ describe.each([
 })
 
 it("passes through the engine's flow control signals", () => {
-  const flowSignals = scriptedFlowSignals()
-  const engine = Object.assign(createMemoryEngine(), { flowSignals })
+  const flowControlFactors = scriptedFlowControlFactors()
+  const engine = Object.assign(createMemoryEngine(), { flowControlFactors })
   const cache = openRecordCache({ engine, telemetry: noTelemetry() }, { maxBytes: 100_000 })
-  expect(cache.flowSignals).toBe(flowSignals)
+  expect(cache.flowControlFactors).toBe(flowControlFactors)
 })

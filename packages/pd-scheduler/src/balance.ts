@@ -53,7 +53,7 @@ function moveReplica(
   if (target === undefined) return undefined
   const placement = placementOf(withMovedPeer(state, source.id, target.id))
   const leaderCandidateIds = leaderCandidates(view, placement.voters, region)
-  return { reason: 'balance-region', kind: 'region', state, ...placement, leaderCandidateIds }
+  return { desc: 'balance-region', kind: 'region', state, ...placement, leaderCandidateIds }
 }
 
 /** The minimum score difference that justifies a move. It grows with the number of regions. */

@@ -82,7 +82,7 @@ function findChecker(name: string): CheckerName {
 function leaveJointState(state: RegionState, view: ClusterView): OperatorPlan {
   const placement = placementOf(state)
   const leaderCandidateIds = leaderCandidates(view, placement.voters, state.region)
-  return { reason: 'leave-joint-state', kind: 'replica', state, ...placement, leaderCandidateIds }
+  return { desc: 'leave-joint-state', kind: 'replica', state, ...placement, leaderCandidateIds }
 }
 
 /** Rules and labels apply to whole regions, so a region that crosses one of their boundaries is split there. */
@@ -92,7 +92,7 @@ function splitAtBoundaries(state: RegionState, view: ClusterView): OperatorPlan 
   const keys = labelBoundaries.length > 0 ? labelBoundaries : view.rules.boundaries(region)
   if (keys.length === 0) return undefined
   return {
-    reason: labelBoundaries.length > 0 ? 'labeler-split-region' : 'rule-split-region',
+    desc: labelBoundaries.length > 0 ? 'labeler-split-region' : 'rule-split-region',
     kind: 'split',
     state,
     ...placementOf(state),

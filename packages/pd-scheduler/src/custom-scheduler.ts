@@ -140,7 +140,7 @@ function synchronous<T>(method: string, result: T): T {
 
 const isStoreIds = is.arrayOf(is.integer(1))
 const isPlan = is.object<Omit<OperatorPlan, 'finalStep'>>({
-  reason: is.nonEmptyString,
+  desc: is.nonEmptyString,
   kind: is.string,
   state: is.having({ region: is.having({ id: is.unsigned }) }),
   voters: isStoreIds,

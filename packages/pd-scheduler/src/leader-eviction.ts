@@ -46,12 +46,12 @@ const blockerMessages: Readonly<Record<Blocker, readonly [one: string, many: str
 
 /**
  * Plans to transfer the leaders of these stores to caught-up replicas, spreading them evenly over the other stores.
- * @param reason PD's operator description, such as `evict-leader`
+ * @param desc PD's operator description, such as `evict-leader`
  */
 export function evictLeaders(
   view: ClusterView,
   stores: readonly EvictedStore[],
-  reason: string,
+  desc: string,
   { freeSlots, random }: ScheduleContext,
 ): ScheduleResult {
   const plans: OperatorPlan[] = []
@@ -73,7 +73,7 @@ export function evictLeaders(
         continue
       }
       plannedCounts.set(target, (plannedCounts.get(target) ?? 0) + 1)
-      plans.push(createTransferPlan(state, target, reason))
+      plans.push(createTransferPlan(state, target, desc))
     }
   }
   if (plans.length === freeSlots)
@@ -117,13 +117,13 @@ export function leaderTargets(view: ClusterView, state: RegionState): StoreView[
 
 /**
  * Plans to transfer the leader to the store `to`, one of {@link leaderTargets}. The plan has the kind `leader`.
- * @param reason the operator's description in `pd-ctl operator show` and in metrics
+ * @param desc the operator's description in `pd-ctl operator show` and in metrics
  */
-export function createTransferPlan(state: RegionState, to: StoreId, reason: string): OperatorPlan {
+export function createTransferPlan(state: RegionState, to: StoreId, desc: string): OperatorPlan {
   checkArgument('state', state, is.anyObject)
   checkArgument('to', to, is.unsigned)
-  checkArgument('reason', reason, is.string)
-  return { reason, kind: 'leader', state, ...placementOf(state), leader: to, leaderCandidateIds: [to] }
+  checkArgument('desc', desc, is.string)
+  return { desc, kind: 'leader', state, ...placementOf(state), leader: to, leaderCandidateIds: [to] }
 }
 
 /** Returns the eligible follower store with the fewest leaders, or the reason why there is none. */
@@ -140,7 +140,8 @@ function pickTargetStore(
   if (followers.length === 0) return 'no-replica'
   const leaderCountOf = (id: StoreId) => leaderCount(view, id) + (plannedCounts.get(id) ?? 0)
   const allowed = followers.filter((id) => canHoldLeaders(view.store(id)) && rulesAllowLeader(state, id, view))
-  // The leader must be evicted, so fall back to a flapping or avoided store if no other store is eligible.
+  // The leader must be evicted, so if no other store is eligible, fall back to one that is flapping or on which a
+  // custom scheduler avoids leaders.
   const stable = allowed.filter((id) => isPreferredForLeaders(view.store(id)!))
   const [first, ...others] = stable.length > 0 ? stable : allowed
   if (first === undefined) return 'no-store'

@@ -38,7 +38,7 @@ export function checkMerge(state: RegionState, view: ClusterView): MergePlan | u
 export function createMergePlan(source: RegionState, target: RegionState, view: ClusterView): MergePlan {
   const placement = placementOf(target)
   const leaderCandidateIds = leaderCandidates(view, placement.voters, target.region)
-  const common = { kind: 'merge', reason: 'merge-region', ...placement, leaderCandidateIds } as const
+  const common = { kind: 'merge', desc: 'merge-region', ...placement, leaderCandidateIds } as const
   return {
     source: { ...common, state: source, finalStep: { type: 'merge-into', target: target.region } },
     target: {

@@ -141,7 +141,7 @@ export class OperatorController {
     if (this.#finished.size > maxRecords) this.#pruneRecords(now, maxRecords - evictionBatchSize)
     const { status } = operator
     this.#countEvent(operator, status === 'success' ? 'finish' : status === 'cancelled' ? 'cancel' : status)
-    if (status === 'success') this.#durations.observe((now - operator.startedAt) / 1000, operator.plan.reason)
+    if (status === 'success') this.#durations.observe((now - operator.startedAt) / 1000, operator.plan.desc)
   }
 
   #pruneRecords(now: Instant, maxCount = maxRecords): void {
@@ -152,6 +152,6 @@ export class OperatorController {
   }
 
   #countEvent(operator: Operator, event: string): void {
-    this.#eventCounter.add(1, operator.plan.reason, event)
+    this.#eventCounter.add(1, operator.plan.desc, event)
   }
 }

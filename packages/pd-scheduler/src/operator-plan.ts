@@ -11,7 +11,7 @@ export type OperatorKind = 'admin' | 'merge' | 'range' | 'replica' | 'split' | '
  */
 export interface OperatorPlan {
   /** PD's operator description, e.g. `add-rule-peer`. */
-  readonly reason: string
+  readonly desc: string
   readonly kind: OperatorKind
   readonly state: RegionState
   /** Target stores of the voters. */

@@ -17,7 +17,7 @@ export type OperatorStatus = 'running' | 'success' | 'timeout' | 'cancelled' | '
 /** A snapshot of a running or recently finished operator, for display. */
 export interface OperatorRecord {
   readonly regionId: RegionId
-  readonly reason: string
+  readonly desc: string
   /** A short description of the change. */
   readonly brief: string
   readonly moves: readonly OperatorMove[]
@@ -190,7 +190,7 @@ export class Operator {
   record(): OperatorRecord {
     return {
       regionId: this.regionId,
-      reason: this.plan.reason,
+      desc: this.plan.desc,
       brief: operatorBrief(this.plan),
       moves: operatorMoves(this.plan),
       kind: this.plan.kind,

@@ -46,7 +46,7 @@ export class RegionScatterer {
     const isInPlace = targetStores.every((id) => currentStores.includes(id))
     if (isInPlace && (leader === undefined || leader === state.leader?.storeId)) return 'in-place'
     return {
-      reason: 'scatter-region',
+      desc: 'scatter-region',
       kind: 'admin',
       state,
       ...placement,

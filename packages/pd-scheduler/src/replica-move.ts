@@ -38,7 +38,7 @@ export function createMovePeerPlan(
   state: RegionState,
   source: StoreView,
   target: StoreView,
-  descriptor: Pick<OperatorPlan, 'reason' | 'kind'>,
+  descriptor: Pick<OperatorPlan, 'desc' | 'kind'>,
 ): OperatorPlan {
   checkArgument('view', view, is.anyObject)
   checkArgument('state', state, is.anyObject)

@@ -195,7 +195,7 @@ class RuleCheck {
     return remaining.filter((each) => this.#isHealthy(each)).length > remaining.length / 2
   }
 
-  #plan(reason: string, { add, remove, promote, demote, leader }: PeerChanges): OperatorPlan {
+  #plan(desc: string, { add, remove, promote, demote, leader }: PeerChanges): OperatorPlan {
     const current = placementOf(this.#state)
     const stays = (storeId: StoreId) => ![remove, promote, demote].some((peer) => peer?.storeId === storeId)
     const voters = current.voters.filter(stays)
@@ -206,7 +206,7 @@ class RuleCheck {
     const healthyStores = storeIds(this.#state.region.peers.filter((peer) => this.#isHealthy(peer)))
     const leaderCandidateIds = leaderCandidates(this.#view, healthyStores, this.#state.region)
     return {
-      reason,
+      desc,
       kind: 'replica',
       state: this.#state,
       voters,

@@ -10,7 +10,7 @@ import { StoreStability } from './store-stability.ts'
 /** Defines when a store is unhealthy and when it has recovered. */
 export interface EvictionPolicy {
   /** PD's operator description for the transfers. */
-  readonly reason: string
+  readonly desc: string
   /** Selects the stores whose leaders should be evicted now. */
   selectUnhealthy(stores: readonly StoreView[]): readonly StoreView[]
   /**
@@ -81,7 +81,7 @@ class UnhealthyStoreEvictor implements SchedulerInstance {
     if (this.#evicted.length === 0)
       return { plans: [], explanation: this.#policy.idleMessage, nextRunMs: pollIntervalMs, ...change }
     const stores = this.#evicted.map((id) => ({ id, ranges: [allKeys] }))
-    const result = evictLeaders(view, stores, this.#policy.reason, context)
+    const result = evictLeaders(view, stores, this.#policy.desc, context)
     const cause = this.#evicted.map((id) => this.#policy.describe(id)).join(', ')
     return {
       ...result,

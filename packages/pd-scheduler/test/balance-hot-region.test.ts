@@ -104,7 +104,7 @@ describe('balance-hot-region', () => {
       const { plans } = scheduler.plan(view, { now: run * 200_000, freeSlots: 4, random })
       for (const plan of plans) {
         const moved = busy.find(({ id }) => id === plan.state.region.id)!
-        moves.push(`${moved.id} ${plan.reason}`)
+        moves.push(`${moved.id} ${plan.desc}`)
         moved.peers = peersAfter(plan)
         reportTraffic(view, moved, 0)
       }

@@ -12,7 +12,7 @@ const checkers = new CheckerController(simulatedClock())
 /** `checker: reason`. */
 function found(view: SampleView, state: ReturnType<typeof placed>): string {
   const finding = checkers.check(state, view, true)
-  return finding === undefined ? 'nothing' : `${finding.checker}: ${finding.plans[0]?.reason}`
+  return finding === undefined ? 'nothing' : `${finding.checker}: ${finding.plans[0]?.desc}`
 }
 
 /** Other rules apply from the key `m` on. */

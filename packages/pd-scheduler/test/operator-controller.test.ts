@@ -16,7 +16,7 @@ function sample() {
   const start = (peers: string, voters: readonly number[], fields: Partial<OperatorPlan> = {}) => {
     const state = placed(view, 10, wholeRange, peers)
     const plan: OperatorPlan = {
-      reason: 'test',
+      desc: 'test',
       kind: 'admin',
       state,
       voters,
@@ -47,7 +47,7 @@ describe('operator controller', () => {
     expect(operator.nextCommand(2)).toMatchObject({ epoch: { confVer: 2, version: 1 }, targetPeer: { id: 101 } })
     report(3, '1 2 3', { confVer: 3 })
     expect([operator.status, operators.runningCount, operators.countOf('admin')]).toEqual(['success', 0, 0])
-    expect(operators.record(10, 4)).toMatchObject({ status: 'success', reason: 'test', stepIndex: 2 })
+    expect(operators.record(10, 4)).toMatchObject({ status: 'success', desc: 'test', stepIndex: 2 })
     expect(operators.record(10, 700_000)).toBe(undefined)
   })
 
@@ -132,7 +132,7 @@ function merging() {
   const operators = new OperatorController(noTelemetry())
   const left = placed(view, 10, ['', 'b'], '1 2 3')
   const right = placed(view, 11, ['b', ''], '1 2 3')
-  const base = { reason: 'merge-region', kind: 'merge', voters: [1, 2, 3], leaderCandidateIds: [] } as const
+  const base = { desc: 'merge-region', kind: 'merge', voters: [1, 2, 3], leaderCandidateIds: [] } as const
   const into: OperatorPlan = { ...base, state: left, finalStep: { type: 'merge-into', target: right.region } }
   const from: OperatorPlan = {
     ...base,

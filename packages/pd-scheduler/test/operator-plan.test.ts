@@ -10,7 +10,7 @@ import { peersOf, placed, sampleView } from './sample-view.ts'
 function steps(peers: string, plan: Partial<OperatorPlan>, joint = true): string[] {
   const state = placed(sampleView(9), 10, wholeRange, peers)
   const whole: OperatorPlan = {
-    reason: 'test',
+    desc: 'test',
     kind: 'admin',
     state,
     voters: [],
@@ -77,7 +77,7 @@ describe('operator steps', () => {
       if (from.length === 0 || to.length === 0) return
       const view = sampleView(9)
       const state = placed(view, 10, wholeRange, from.join(' '))
-      const plan: OperatorPlan = { reason: 'test', kind: 'admin', state, voters: to, leaderCandidateIds: [...to] }
+      const plan: OperatorPlan = { desc: 'test', kind: 'admin', state, voters: to, leaderCandidateIds: [...to] }
       const ids = storesNeedingPeers(plan).map((id) => id + 100)
       let region = state.region
       let leader = state.leader!.storeId

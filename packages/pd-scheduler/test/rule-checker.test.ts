@@ -11,7 +11,7 @@ import { placed, type SampleView, sampleStore, sampleView } from './sample-view.
 function format(plan: OperatorPlan | undefined): string {
   if (plan === undefined) return 'nothing'
   const learners = plan.learners?.length ? ` / ${plan.learners.join(' ')}` : ''
-  return `${plan.reason}: ${plan.voters.join(' ')}${learners}`
+  return `${plan.desc}: ${plan.voters.join(' ')}${learners}`
 }
 
 const planned = (state: RegionState, view: SampleView) => checkRules(state, view.rules.forRegion(state.region)!, view)
@@ -137,11 +137,11 @@ describe('rule checker', () => {
       expect(check(learner, '5 1 3', { confVer: 2 })).toBe('fix-demote-voter: 1 3 / 5')
       const leader = zoned('leader 1 zone=b', 'voter 2 zone=a')
       const plan = planned(placed(leader, 10, wholeRange, '1 2 3'), leader)
-      expect([plan?.reason, plan?.leader]).toEqual(['fix-leader-role', 3])
+      expect([plan?.desc, plan?.leader]).toEqual(['fix-leader-role', 3])
       expect(check(leader, '1 2 3', { leader: 3, confVer: 2 })).toBe('nothing')
       const follower = zoned('voter 2 zone=a', 'follower 1 zone=c')
       const away = planned(placed(follower, 10, wholeRange, '5 1 2'), follower)
-      expect([away?.reason, away?.leader]).toEqual(['fix-follower-role', 1])
+      expect([away?.desc, away?.leader]).toEqual(['fix-follower-role', 1])
     })
 
     it('delays a role change until the peer has caught up', () => {

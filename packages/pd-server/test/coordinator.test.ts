@@ -67,7 +67,7 @@ describe('coordinator', () => {
       type: 'change-peer',
       change: { type: 'add-learner', peer: { storeId: 4 } },
     })
-    expect(pd.coordinator.record(2)?.reason).toBe('replace-rule-down-peer')
+    expect(pd.coordinator.record(2)?.desc).toBe('replace-rule-down-peer')
     await pd.close()
   })
 
@@ -78,7 +78,7 @@ describe('coordinator', () => {
       const range = [bounds[index]!, bounds[index + 1]!] as const
       await heartbeats.report(report(region(10 + index, range, { version: 3, stores: [1, 2] })))
     }
-    expect(pd.coordinator.operators.runningRecords().map(({ reason }) => reason)).toEqual([
+    expect(pd.coordinator.operators.runningRecords().map(({ desc }) => desc)).toEqual([
       'add-rule-peer',
       'add-rule-peer',
     ])
@@ -108,10 +108,7 @@ describe('coordinator', () => {
     await tick(50_000)
     expect(pd.coordinator.operators.runningCount).toBe(0)
     await tick(20_000)
-    expect(pd.coordinator.operators.runningRecords().map(({ reason }) => reason)).toEqual([
-      'merge-region',
-      'merge-region',
-    ])
+    expect(pd.coordinator.operators.runningRecords().map(({ desc }) => desc)).toEqual(['merge-region', 'merge-region'])
     await pd.close()
   })
 

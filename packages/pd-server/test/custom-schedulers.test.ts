@@ -83,7 +83,7 @@ describe('a custom scheduler', () => {
         const source = view.store(1)!
         for (const state of view.regions.regionsOnStore(1)) {
           const [target] = replicaTargets(view, state, source)
-          if (target) yield createMovePeerPlan(view, state, source, target, { reason: 'drain', kind: 'region' })
+          if (target) yield createMovePeerPlan(view, state, source, target, { desc: 'drain', kind: 'region' })
         }
       },
     }

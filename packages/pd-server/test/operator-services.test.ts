@@ -163,7 +163,7 @@ describe('operators requested by clients', () => {
     expect([reply.finishedPercentage, reply.failedRegionsId]).toEqual([100, []])
     await clock.advance(0)
     const planned = pd.coordinator.operators.runningRecords()
-    expect(planned.every(({ reason }) => reason === 'scatter-region')).toBe(true)
+    expect(planned.every(({ desc }) => desc === 'scatter-region')).toBe(true)
     // Twelve replicas on four stores are three each, so store 4 gets three; leaders are one each.
     const steps = planned.flatMap((record) => record.steps)
     expect(steps.filter((step) => /add learner peer \d+ on store 4/.test(step)).length).toBe(3)

@@ -24,7 +24,7 @@ import {
   rocksdbEngineOptionsCheck,
 } from './rocksdb-engine-options.ts'
 import { fromRocksdbError } from './rocksdb-errors.ts'
-import { RocksdbFlowSignals } from './rocksdb-flow-signals.ts'
+import { RocksdbFlowControlFactors } from './rocksdb-flow-control-factors.ts'
 import { RocksdbIterator } from './rocksdb-iterator.ts'
 import { RocksdbSharedSnapshot } from './rocksdb-shared-snapshot.ts'
 import type { WalSyncer } from './wal-syncer.ts'
@@ -41,8 +41,11 @@ const batchCheck = is.arrayOf(keyChangeCheck)
 export async function openRocksdbEngine(options: RocksdbEngineOptions): Promise<KvEngine> {
   checkArgument('options', options, rocksdbEngineOptionsCheck)
   const { db, walSyncer } = await openDatabase(options)
-  const flowSignals = await RocksdbFlowSignals.watch(db, options.maxMemtableCount ?? defaultMaxMemtableCount)
-  return new RocksdbEngine(db, walSyncer, options.path, flowSignals)
+  const flowControlFactors = await RocksdbFlowControlFactors.watch(
+    db,
+    options.maxMemtableCount ?? defaultMaxMemtableCount,
+  )
+  return new RocksdbEngine(db, walSyncer, options.path, flowControlFactors)
 }
 
 /** The engine or a snapshot. Closing it closes its iterators. */
@@ -55,7 +58,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   readonly iterators = new Set<RocksdbIterator>()
   readonly snapshots = new Set<RocksdbEngineSnapshot>()
   readonly path: string
-  readonly flowSignals: RocksdbFlowSignals
+  readonly flowControlFactors: RocksdbFlowControlFactors
   readonly #db: RocksdbDatabase
   readonly #walSyncer: WalSyncer
   readonly #queue: WriteQueue
@@ -63,10 +66,10 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   #sharedSnapshot: RocksdbSharedSnapshot | undefined
   #closing: Promise<void> | undefined
 
-  constructor(db: RocksdbDatabase, walSyncer: WalSyncer, path: string, flowSignals: RocksdbFlowSignals) {
+  constructor(db: RocksdbDatabase, walSyncer: WalSyncer, path: string, flowControlFactors: RocksdbFlowControlFactors) {
     this.#db = db
     this.path = path
-    this.flowSignals = flowSignals
+    this.flowControlFactors = flowControlFactors
     this.#walSyncer = walSyncer
     this.#queue = new WriteQueue({ db, walSyncer, path, afterChange: () => this.#retireSharedSnapshot() })
   }
@@ -122,7 +125,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
       checkBytes('start', start)
       checkBytes('end', end)
       checkArgument('options', options, engineWriteOptionsCheck)
-      return this.flowSignals.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
+      return this.flowControlFactors.countRangeDeletion(this.#queue.deleteRange(cf, start, end, options))
     })
   }
 
@@ -172,7 +175,7 @@ class RocksdbEngine implements KvEngine, IteratorOwner {
   }
 
   async #close(): Promise<void> {
-    this.flowSignals.close()
+    this.flowControlFactors.close()
     for (const iterator of [...this.iterators]) iterator.close()
     for (const snapshot of [...this.snapshots]) snapshot.release()
     await this.#queue.drain()

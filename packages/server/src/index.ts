@@ -2,7 +2,7 @@
  * Runs a StrataKV node inside your application: a store with its engine, Raft log and transactions, and by default PD.
  * Clients reach it through TiKV's and PD's own protocols, or call it in the same process without a socket.
  *
- * This package is the kernel: the configuration, the data directory, the default parts and the lifecycle of modules.
+ * This package is the runtime: the configuration, the data directory, the default parts and the lifecycle of modules.
  * The storage logic is in the packages beneath it. The status server and the dashboard are modules in other packages.
  *
  * @packageDocumentation
@@ -61,8 +61,8 @@ export {
 export { type ResolvedTs, resolvedTs } from './modules/resolved-ts.ts'
 export type { Endpoints } from './node/assemble-node.ts'
 export { CompositionError } from './node/errors.ts'
-export type { NodeOptions } from './node/kernel.ts'
 export { ListenAddressInUseError } from './node/ports.ts'
+export type { NodeOptions } from './node/runtime.ts'
 export { StorageNode, type StorageNodeOptions } from './node/storage-node.ts'
 export { productVersion } from './node/version.ts'
 export { IoBackendUnavailableError } from './parts/node-file-system.ts'

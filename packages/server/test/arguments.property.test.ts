@@ -409,7 +409,7 @@ const contextMethods: Record<string, ArgumentType> = {
       {
         method: oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'ALL'),
         path: scalar((value) => typeof value === 'string' && value.startsWith('/'), '/custom', '/custom/:id', '/*'),
-        access: oneOf('anyone', 'scrapers', 'pd-clients', 'operators'),
+        access: oneOf('anyone', 'scrapers', 'pd-clients', 'admin'),
         port: oneOf('status', 'pd', 'all'),
         handle: callback(() => textResponse(200, '')),
       },

@@ -387,7 +387,7 @@ describe('services and routes', () => {
   })
 
   it.each(['status', 'pd'] as const)('applies the access level of each route on the %s port', async (port) => {
-    const levels: (HttpAccess | undefined)[] = ['anyone', 'scrapers', 'pd-clients', 'operators', undefined]
+    const levels: (HttpAccess | undefined)[] = ['anyone', 'scrapers', 'pd-clients', 'admin', undefined]
     const routes = levels.map((access) => route(`/${access}`, { port: 'all', ...(access && { access }) }))
     const modules = [routing('routes', ...routes), named('auth', (node) => node.auth)]
     await using served = await serveTestNode({ ...withStatusPort, 'dashboard.access': 'token' }, { modules })

@@ -1,5 +1,5 @@
 import { type Logger, ServerIsBusyError } from '@stratakv/core'
-import { createMemoryEngine, type ScriptedFlowSignals, scriptedFlowSignals } from '@stratakv/memory'
+import { createMemoryEngine, type ScriptedFlowControlFactors, scriptedFlowControlFactors } from '@stratakv/memory'
 import { StorageNode } from '@stratakv/server'
 import { type SimulatedClock, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -9,18 +9,18 @@ import { flowReport } from '../src/flow-http.ts'
 
 const stallThresholds = { level0Files: { slow: 8, stop: 12 } }
 let clock: SimulatedClock
-let signals: ScriptedFlowSignals
+let signals: ScriptedFlowControlFactors
 let lines: string[]
 let node: StorageNode
 
 beforeEach(async () => {
   clock = simulatedClock()
   const random = seededRandom(1)
-  signals = scriptedFlowSignals({ trees: [['default', 'lock', 'write', 'raft']], stallThresholds })
+  signals = scriptedFlowControlFactors({ trees: [['default', 'lock', 'write', 'raft']], stallThresholds })
   lines = []
   const log = (message: string) => void lines.push(message)
   const logger: Logger = { debug: log, info: log, warn: log, error: log }
-  const engine = Object.assign(createMemoryEngine(), { flowSignals: signals })
+  const engine = Object.assign(createMemoryEngine(), { flowControlFactors: signals })
   const parts = { ...simulatedParts(clock, random), engine: () => engine }
   node = await StorageNode.open({ parts, logger, config: { 'storage.engine': 'memory' } })
 })

@@ -2,7 +2,7 @@ import {
   type CompactionBacklog,
   checkArgument,
   columnFamilies,
-  type FlowSignals,
+  type FlowControlFactors,
   is,
   MiB,
   type WriteStallThresholds,
@@ -45,7 +45,7 @@ const simulatedLsmTreeOptionsCheck = is.object<SimulatedLsmTreeOptions>({
  * (`db/version_set.cc`, `db/db_impl.cc`): one thread flushes full memtables to level 0 and compacts the level that most
  * exceeds its target size. Tests and the simulator can slow down, stop and resume its disk to exercise flow control.
  */
-export class SimulatedLsmTree implements FlowSignals {
+export class SimulatedLsmTree implements FlowControlFactors {
   readonly stallThresholds = stallThresholds
   rangeDeletionCount = 0
   /** Disk write throughput. It may be changed at any time; 0 stops flushes and compaction. */

@@ -99,7 +99,7 @@ class LoggedEngine implements KvEngine {
   readonly #file: File
   readonly #checksum: Checksum
   readonly #readDelay: ReadDelay | undefined
-  readonly flowSignals?: SimulatedCompaction
+  readonly flowControlFactors?: SimulatedCompaction
   /** Serializes appends. */
   #lastAppend: Promise<void> = Promise.resolve()
   #poisonCause: Error | undefined
@@ -110,7 +110,7 @@ class LoggedEngine implements KvEngine {
     this.#file = file
     this.#checksum = checksum
     this.#readDelay = readDelay
-    if (compaction !== undefined) this.flowSignals = compaction
+    if (compaction !== undefined) this.flowControlFactors = compaction
   }
 
   get(cf: ColumnFamily, key: Uint8Array): MaybePromise<Uint8Array | undefined> {
@@ -164,7 +164,7 @@ class LoggedEngine implements KvEngine {
     // Encode immediately, because the caller may reuse its buffers as soon as the write fails.
     const bytes = encodeRecord(record, this.#checksum)
     const appended = this.#lastAppend.then(async () => {
-      if (record.type === 'write') await this.flowSignals?.admit(record.batch)
+      if (record.type === 'write') await this.flowControlFactors?.admit(record.batch)
       this.#checkNotPoisoned()
       try {
         await this.#file.append([bytes])

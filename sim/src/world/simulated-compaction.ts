@@ -1,4 +1,4 @@
-import { type CompactionBacklog, type FlowSignals, type KeyChange, KiB, sleep } from '@stratakv/core'
+import { type CompactionBacklog, type FlowControlFactors, type KeyChange, KiB, sleep } from '@stratakv/core'
 import { SimulatedLsmTree } from '@stratakv/testkit'
 import type { MachineDisk } from './machine-disk.ts'
 import type { ProcessClock } from './process-clock.ts'
@@ -11,7 +11,7 @@ const stallPollIntervalMs = 5
  * The compaction backlog of a simulated engine. Compaction runs as fast as the machine's disk allows, and writes stall
  * when the backlog is too large.
  */
-export class SimulatedCompaction implements FlowSignals {
+export class SimulatedCompaction implements FlowControlFactors {
   readonly #disk: MachineDisk
   readonly #clock: ProcessClock
   readonly #lsmTree: SimulatedLsmTree

@@ -186,7 +186,8 @@ export class ChangeFeed implements SubscriptionOwner {
 
   onValueMissing(subscription: RegionSubscription): void {
     const { route } = subscription
-    const cause = new RetryableRegionError('value_dropped', route.region.id, '')
+    const detail = 'the client evicted a buffered prewrite value to save memory before its commit arrived'
+    const cause = new RetryableRegionError('value_dropped', route.region.id, detail)
     this.#resubscribe(subscription, { backoff: 'region-miss', cause, retryAfterMs: 0, routes: [route] })
   }
 

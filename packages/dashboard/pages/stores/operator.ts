@@ -2,9 +2,9 @@
 export interface RunningOperator {
   readonly regionId: number
   /** The scheduler or checker that created it, such as `balance-leader`. */
-  readonly reason: string
+  readonly desc: string
   /** What changes, such as `transfer leader: store 1 to 2`. */
-  readonly change: string
+  readonly brief: string
 }
 
 /**
@@ -13,7 +13,7 @@ export interface RunningOperator {
  */
 export function parseOperator(operator: string): RunningOperator | undefined {
   const match = /^(\S+) \{([^}]*)\} \(kind:.*?\bregion:(\d+)\(/.exec(operator)
-  return match === null ? undefined : { reason: match[1]!, change: match[2]!, regionId: Number(match[3]) }
+  return match === null ? undefined : { desc: match[1]!, brief: match[2]!, regionId: Number(match[3]) }
 }
 
 /** Formats a remaining time: `40 s`, `12 min`, `3 h 5 min`. */

@@ -120,7 +120,7 @@ function Operators() {
             columns={[
               { title: 'Region', cell: ({ regionId }) => regionId },
               { title: 'Change', cell: ({ change }) => change },
-              { title: 'Created by', cell: ({ reason }) => reason },
+              { title: 'Created by', cell: ({ desc }) => desc },
             ]}
             rows={texts.slice(0, maxOperators).flatMap((text) => parseOperator(text) ?? [])}
             keyOf={({ regionId }) => regionId}

@@ -43,7 +43,7 @@ export function clusterProfilesRoutes(cluster: ClusterAccess, clock: Clock): Htt
   const route = (method: 'GET' | 'POST', path: string, handler: Handler): HttpRoute => ({
     method,
     path: `/continuous_profiling${path}`,
-    access: method === 'GET' ? 'scrapers' : 'operators',
+    access: method === 'GET' ? 'scrapers' : 'admin',
     handle: (request) =>
       handler(cluster, request, clock).catch((error) =>
         jsonResponse(503, { status: 'error', message: error instanceof Error ? error.message : String(error) }),

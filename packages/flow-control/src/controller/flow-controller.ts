@@ -4,7 +4,7 @@ import {
   type Clock,
   type CompactionBacklog,
   checkArgument,
-  type FlowSignals,
+  type FlowControlFactors,
   type Instant,
   is,
   type MaybePromise,
@@ -39,7 +39,7 @@ export interface RecordedFlowAction extends FlowAction {
 }
 
 export interface FlowControllerDeps {
-  readonly signals: FlowSignals
+  readonly signals: FlowControlFactors
   readonly clock: Clock
   readonly random: Random
   /** Default: none. */
@@ -63,7 +63,7 @@ const maxRecordedActions = 1_000
 const metricsIntervalMs = 1_000
 
 const flowControllerDepsCheck = is.having<FlowControllerDeps>({
-  signals: is.implementing('FlowSignals', 'backlogs'),
+  signals: is.implementing('FlowControlFactors', 'backlogs'),
   clock: is.clock,
   random: is.random,
   telemetry: is.optional(is.telemetry),

@@ -83,7 +83,7 @@ export interface RecordCache extends KvEngine {
 class CachedEngine implements RecordCache {
   readonly supports: KvEngine['supports']
   readonly compactRange?: NonNullable<KvEngine['compactRange']>
-  readonly flowSignals?: NonNullable<KvEngine['flowSignals']>
+  readonly flowControlFactors?: NonNullable<KvEngine['flowControlFactors']>
   readonly records: CachedRecords
   readonly rawIndex?: SortedKeyIndex
   readonly lookups: Counter
@@ -98,7 +98,7 @@ class CachedEngine implements RecordCache {
     this.#rawVersions = rawVersions
     this.supports = engine.supports
     if (engine.compactRange !== undefined) this.compactRange = engine.compactRange.bind(engine)
-    if (engine.flowSignals !== undefined) this.flowSignals = engine.flowSignals
+    if (engine.flowControlFactors !== undefined) this.flowControlFactors = engine.flowControlFactors
     if (rawVersions !== undefined) this.rawIndex = new SortedKeyIndex(maxBytes * rawIndexShare)
     const share = rawVersions === undefined ? memoryShares : memorySharesWithRaw
     this.records = {

@@ -141,7 +141,7 @@ function createPlan(
 ): OperatorPlan {
   if (role === 'leader')
     return { ...createTransferPlan(state, target.id, `transfer-hot-${kind}-leader`), kind: 'hot-region' }
-  return createMovePeerPlan(view, state, source, target, { reason: `move-hot-${kind}-peer`, kind: 'hot-region' })
+  return createMovePeerPlan(view, state, source, target, { desc: `move-hot-${kind}-peer`, kind: 'hot-region' })
 }
 
 function computeLoads(

@@ -16,7 +16,7 @@ const fullThresholdBytes = MiB(64)
 const recoveredThresholdBytes = MiB(128)
 
 const diskFullPolicy: EvictionPolicy = {
-  reason: 'evict-full-store',
+  desc: 'evict-full-store',
   selectUnhealthy(stores) {
     const up = stores.filter(({ state }) => state === 'Up')
     // An in-memory store reports a capacity of 0, so its free space is unknown.

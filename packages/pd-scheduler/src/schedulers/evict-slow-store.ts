@@ -12,7 +12,7 @@ const suspectScore = 80
 const recoveredScore = 1
 
 const slowStorePolicy: EvictionPolicy = {
-  reason: 'evict-slow-store',
+  desc: 'evict-slow-store',
   selectUnhealthy(stores) {
     // If several stores are slow, the cause is the load or the network, and eviction would not help.
     const suspects = stores.filter(({ state, slowScore }) => state === 'Up' && slowScore >= suspectScore)

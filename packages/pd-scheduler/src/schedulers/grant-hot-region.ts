@@ -67,7 +67,7 @@ function planNextOperator(
     const source = stores.includes(storeId) ? undefined : view.store(storeId)
     const target = source && replicaTargets(view, state, source).find(({ id }) => stores.includes(id))
     if (source !== undefined && target !== undefined)
-      return createMovePeerPlan(view, state, source, target, { reason: 'grant-hot-region-move', kind: 'hot-region' })
+      return createMovePeerPlan(view, state, source, target, { desc: 'grant-hot-region-move', kind: 'hot-region' })
   }
   if (state.leader?.storeId === leader || !caughtUpFollowers(state).includes(leader)) return undefined
   if (view.hasOperator(state.region.id) || !view.hasLeaderStream(state) || !isHealthyAndReplicated(state, view))

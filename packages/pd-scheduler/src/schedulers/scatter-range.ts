@@ -135,7 +135,7 @@ class RangeBalancer {
         if (target === undefined || !shouldBalance(this.#replicaCounts, source, target)) continue
         addCount(this.#replicaCounts, source.id, -1)
         addCount(this.#replicaCounts, target.id, 1)
-        const descriptor = { reason: `scatter-range-region-${this.#name}`, kind: 'range' } as const
+        const descriptor = { desc: `scatter-range-region-${this.#name}`, kind: 'range' } as const
         const plan = createMovePeerPlan(this.#view, state, source, target, descriptor)
         if (plan.leader !== undefined) {
           addCount(this.#leaderCounts, source.id, -1)

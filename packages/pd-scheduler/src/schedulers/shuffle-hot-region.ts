@@ -28,7 +28,7 @@ export const shuffleHotRegionScheduler: SchedulerType = {
           const targets = source === undefined ? [] : replicaTargets(view, state, source)
           if (source === undefined || targets.length === 0) continue
           const target = targets[randomBelow(random, targets.length)]!
-          const descriptor = { reason: 'random-move-hot-leader', kind: 'hot-region' } as const
+          const descriptor = { desc: 'random-move-hot-leader', kind: 'hot-region' } as const
           return {
             plans: [createMovePeerPlan(view, state, source, target, descriptor)],
             nextRunMs: intervalMs,

@@ -45,7 +45,7 @@ export const shuffleRegionScheduler: SchedulerType = {
             const targets = replicaTargets(view, state, source)
             if (targets.length === 0) continue
             const target = targets[randomBelow(random, targets.length)]!
-            const plan = createMovePeerPlan(view, state, source, target, { reason: 'shuffle-region', kind: 'region' })
+            const plan = createMovePeerPlan(view, state, source, target, { desc: 'shuffle-region', kind: 'region' })
             return { plans: [plan], nextRunMs: shuffleIntervalMs, hasFixedInterval: true }
           }
         }

@@ -255,7 +255,7 @@ export class Coordinator {
     return this.#startAdminOperator(id, (state) => [
       {
         ...baseAdminPlan(state),
-        reason: 'region-splitter',
+        desc: 'region-splitter',
         finalStep: { type: 'split-region', from: state.region, policy, keys },
       },
     ])
@@ -269,13 +269,13 @@ export class Coordinator {
    */
   relocate(
     id: RegionId,
-    reason: string,
+    desc: string,
     voters: readonly StoreId[],
     leader?: StoreId,
     targetLearners?: readonly StoreId[],
   ): boolean {
     checkArgument('id', id, isId)
-    checkArgument('reason', reason, is.string)
+    checkArgument('desc', desc, is.string)
     checkArgument('voters', voters, isIds)
     checkArgument('leader', leader, is.optional(isId))
     checkArgument('targetLearners', targetLearners, is.optional(isIds))
@@ -284,7 +284,7 @@ export class Coordinator {
       const learners = targetLearners ?? remainingLearners
       const leaderCandidateIds = leaderCandidates(this.#view, voters, state.region)
       return [
-        { reason, kind: 'admin', state, voters, learners, leaderCandidateIds, ...(leader !== undefined && { leader }) },
+        { desc, kind: 'admin', state, voters, learners, leaderCandidateIds, ...(leader !== undefined && { leader }) },
       ]
     })
   }
@@ -522,6 +522,6 @@ export class Coordinator {
 }
 
 /** A plan that leaves the peers as they are. */
-function baseAdminPlan(state: RegionState): Omit<OperatorPlan, 'reason'> {
+function baseAdminPlan(state: RegionState): Omit<OperatorPlan, 'desc'> {
   return { kind: 'admin', state, ...placementOf(state), leaderCandidateIds: [] }
 }

@@ -30,7 +30,7 @@ export function operatorBindings(pd: EmbeddedPlacementDriver, clock: Clock): Met
       if (record === undefined) throw new HeaderError(ErrorType.REGION_NOT_FOUND, 'Not Found')
       return {
         regionId,
-        desc: new TextEncoder().encode(record.reason),
+        desc: new TextEncoder().encode(record.desc),
         kind: new TextEncoder().encode(record.kind),
         status: statuses[record.status],
       }

@@ -88,7 +88,7 @@ function formatFinishedOperator(record: OperatorRecord): string {
 
 /** Formats an operator as PD does. If the operator failed, the failure reason is appended. */
 function formatOperator(record: OperatorRecord): string {
-  const { reason, brief, kind, regionId, epoch, startedUnixMs, stepIndex, steps, status, failureReason } = record
+  const { desc, brief, kind, regionId, epoch, startedUnixMs, stepIndex, steps, status, failureReason } = record
   const started = new Date(startedUnixMs).toISOString()
   const stepsText = steps.map((step) => `{${step}}`).join(', ')
   const statusSuffix =
@@ -98,7 +98,7 @@ function formatOperator(record: OperatorRecord): string {
         ? ' finished'
         : ` ${status}${failureReason && `: ${failureReason}`}`
   return (
-    `${reason} {${brief}} (kind:${kind}, region:${regionId}(${epoch.version}, ${epoch.confVer}), createAt:${started}, ` +
+    `${desc} {${brief}} (kind:${kind}, region:${regionId}(${epoch.version}, ${epoch.confVer}), createAt:${started}, ` +
     `startAt:${started}, currentStep:${stepIndex}, size:${record.sizeMiB}, steps:[${stepsText}])${statusSuffix}`
   )
 }

@@ -1,4 +1,4 @@
-import type { ColumnFamily, FlowSignals, StoreStats, Telemetry } from '@stratakv/core'
+import type { ColumnFamily, FlowControlFactors, StoreStats, Telemetry } from '@stratakv/core'
 import type { KvFlow } from '../raft-kv.ts'
 
 export interface StoreMetrics {
@@ -9,7 +9,7 @@ export interface StoreMetrics {
   /** Records the total bytes written and read since the store was opened. */
   recordFlow(total: Pick<KvFlow, 'bytesWritten' | 'bytesRead'>): void
   /** Records the engine's compaction backlog. */
-  recordBacklog(signals: FlowSignals | undefined): void
+  recordBacklog(signals: FlowControlFactors | undefined): void
 }
 
 /**

@@ -60,7 +60,7 @@ const securityOffValues: ReadonlyMap<string, readonly unknown[]> = new Map([
 /** Maximum edit distance between an unknown key and the suggested one. */
 const maxSuggestionDistance = 6
 
-/** The config keys of a node: those of the kernel and those of its modules. Create one with `configSchema`. */
+/** The config keys of a node: those of the runtime and those of its modules. Create one with `configSchema`. */
 export class ConfigSchema {
   /** All keys by dotted name. */
   readonly keys: ReadonlyMap<string, ConfigKey>

@@ -24,7 +24,7 @@ import { raftKeys } from './raft-keys.ts'
 export type IoBackend = 'auto' | 'node' | 'native' | 'native-direct' | 'native-uring'
 
 /**
- * The config keys of the kernel. Modules add their own. Keys that also exist in TiKV have the same name and usually the
+ * The config keys of the runtime. Modules add their own. Keys that also exist in TiKV have the same name and usually the
  * same default.
  */
 export const configKeys = {
@@ -246,8 +246,8 @@ export const configKeys = {
 } as const
 
 export type ConfigKeyName = keyof typeof configKeys
-/** The validated value of every key of the kernel. Sizes are in bytes, durations in milliseconds. */
+/** The validated value of every key of the runtime. Sizes are in bytes, durations in milliseconds. */
 export type Config = ConfigValues<typeof configKeys>
 
-/** Values for some keys of the kernel and of modules, in the units of {@link Config}. */
+/** Values for some keys of the runtime and of modules, in the units of {@link Config}. */
 export type ConfigInput = Partial<Config> & Readonly<Record<string, unknown>>

@@ -62,7 +62,7 @@ export function checkHttpAccess(authRequest: HttpAuthRequest, policy: PortAccess
     return { status: 403, reason: 'certificate role error: the common name is not among security.cert-allowed-cn' }
   }
   const isAnonymousMutation = policy.certificates === 'none' && isMutation(method)
-  if (access === 'operators' ? !policy.allowsAnonymous : isAnonymousMutation) return unauthenticatedRejection
+  if (access === 'admin' ? !policy.allowsAnonymous : isAnonymousMutation) return unauthenticatedRejection
   const { host = '' } = authRequest.headers
   if (isTrustedHost(host, policy.hostNames)) return undefined
   return {

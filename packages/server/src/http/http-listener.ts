@@ -46,7 +46,7 @@ async function handleRequest(
   const { pathname: path, searchParams: query, search } = url
   try {
     const match = router().find(method, path)
-    const rejection = await httpAuthorizer.authorize(request, match?.route.access ?? 'operators')
+    const rejection = await httpAuthorizer.authorize(request, match?.route.access ?? 'admin')
     if (rejection !== undefined) return rejection
     if (match === undefined) return router().methodNotAllowed(path) ?? notFound()
     const body = await readBody(request)

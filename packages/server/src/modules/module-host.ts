@@ -28,7 +28,7 @@ const moduleCheck = is.object<Module>({
 const routeCheck = is.object<ModuleRoute>({
   method: is.oneOf('GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'ALL'),
   path: is.satisfying('a path that starts with /', (path) => typeof path === 'string' && path.startsWith('/')),
-  access: is.optional(is.oneOf('anyone', 'scrapers', 'pd-clients', 'operators')),
+  access: is.optional(is.oneOf('anyone', 'scrapers', 'pd-clients', 'admin')),
   port: is.optional(is.oneOf('status', 'pd', 'all')),
   handle: is.function,
 })
@@ -220,7 +220,7 @@ export class ModuleHost {
   #claim(owner: string, resource: string): void {
     const previous = this.#owners.get(resource)
     if (previous !== undefined) {
-      // The kernel claims its routes and methods after the modules, but a conflict with it is the module's fault.
+      // The runtime claims its routes and methods after the modules, but a conflict with it is the module's fault.
       const [atFault, other] = /^(module|part) /.test(owner) ? [owner, previous] : [previous, owner]
       throw new CompositionError(atFault, `the ${resource} is also defined by ${other}`)
     }

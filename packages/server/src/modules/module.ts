@@ -62,7 +62,7 @@ export interface ModuleRoute extends HttpRoute {
 }
 
 /**
- * Wrappers around the steps of a request. Each receives the next handler and returns the handler to use. It is
+ * Wrappers around the steps of a request. Each receives the next handler and returns the handler to use. A wrapper is
  * called when handlers are created and not for each request, but possibly more than once. The interceptor of the first
  * module in the list is the outermost.
  */
@@ -77,12 +77,12 @@ export interface Interceptors {
   readonly pdHttp?: (next: HttpHandler) => HttpHandler
   /** Wraps the execution of decoded raw requests. Called after the `beforeStart` hooks. */
   readonly raw?: (next: RawRequestHandler) => RawRequestHandler
-  /** Wraps the snapshots and replicated writes beneath all commands. */
+  /** Wraps the `Kv` through which all commands take snapshots and write. */
   readonly kv?: (next: Kv, storeId: StoreId) => Kv
   readonly keyFormat?: (next: KeyFormat) => KeyFormat
   /** Wraps the lookup of the highest timestamp at which a replica can serve stale reads. By default it returns 0. */
   readonly safeTs?: (next: SafeTsLookup) => SafeTsLookup
-  /** Wraps UnsafeDestroyRange, which deletes local data without Raft, so that region observers do not see it. */
+  /** Wraps UnsafeDestroyRange. That command bypasses Raft, so region observers are not notified of it. */
   readonly destroyRange?: (next: DestroyRange) => DestroyRange
 }
 
@@ -102,14 +102,14 @@ export interface NodeContext<Values extends Config = Config> {
   /** The node's file system. It is in memory if `storage.engine = "memory"`. */
   readonly fileSystem: FileSystem
   /**
-   * Registers a function that releases a resource when the node closes or fails to open. The functions of the kernel,
-   * the parts and the modules run one at a time, newest first, and `close` waits for each. If the node has already
+   * Registers a function that releases a resource when the node closes or fails to open. The cleanup functions of the node,
+   * its parts and its modules run one at a time, newest first, and `close` waits for each. If the node has already
    * closed, the function runs at once.
    */
   defer(dispose: () => unknown): void
 }
 
-/** Authentication between the nodes of a cluster and its operators. */
+/** Authentication between the nodes of a cluster and its administrators. */
 export interface ClusterAuth {
   /** Returns the cluster token, for the header `Authorization: Bearer TOKEN`. @throws if PD is unreachable */
   token(): Promise<string>
@@ -118,7 +118,7 @@ export interface ClusterAuth {
    * @throws if PD is unreachable
    */
   createSession(token: string): Promise<string | undefined>
-  /** True if the `operators` routes of this port require a token or a client certificate. */
+  /** True if this port's routes with `access: 'admin'` require a token or a client certificate. */
   isRequired(port: HttpPort): boolean
   /** TLS options for requests to other nodes. `undefined` without TLS. */
   readonly tls: ChannelSecurityOptions | undefined

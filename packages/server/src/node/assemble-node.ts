@@ -10,8 +10,8 @@ import { type OpenStore, openStore } from '../store/open-store.ts'
 import type { Store } from '../store/store.ts'
 import { DisposalStack } from './disposal-stack.ts'
 import { CompositionError } from './errors.ts'
-import { type Kernel, setUpModules } from './kernel.ts'
 import { Ports } from './ports.ts'
+import { type NodeRuntime, setUpModules } from './runtime.ts'
 import { productVersion } from './version.ts'
 
 /** The node's listen addresses, each as `host:port` with the bound port. */
@@ -31,34 +31,34 @@ export interface AssembledNode {
 }
 
 /**
- * Wires a storage node. Everything is registered on the kernel's disposal stack, so the node closes in the reverse
+ * Wires a storage node. Everything is registered on the runtime's disposal stack, so the node closes in the reverse
  * order of these steps.
  */
-export async function assembleNode(kernel: Kernel): Promise<AssembledNode> {
-  const { context, modules, stack, drainStack } = kernel
-  const directory = await openDirectory(kernel)
+export async function assembleNode(runtime: NodeRuntime): Promise<AssembledNode> {
+  const { context, modules, stack, drainStack } = runtime
+  const directory = await openDirectory(runtime)
   // The watchdog closes last, so that it also detects a disk that hangs during shutdown.
   const watchdogStack = new DisposalStack(context.logger)
   stack.defer(() => watchdogStack.dispose())
-  await setUpModules(kernel, { dataDir: directory?.path, hasStore: true })
+  await setUpModules(runtime, { dataDir: directory?.path, hasStore: true })
 
-  const ports = new Ports(kernel)
-  const { pd, ...cluster } = await openPd(kernel, ports, directory)
+  const ports = new Ports(runtime)
+  const { pd, ...cluster } = await openPd(runtime, ports, directory)
   const withRetries: NodePd['withStartupRetries'] = (phase) => pd?.withStartupRetries(phase) ?? phase()
-  const engines = await openEngines(kernel, directory)
+  const engines = await openEngines(runtime, directory)
 
   // The ports open last but must not close first: other stores have to reach this one while it transfers its leaders.
   const portStack = new DisposalStack(context.logger)
   const closePorts = () => portStack.dispose()
   const opened = await withRetries(async () => {
-    const opened = await openStore(kernel, { ...engines, ...cluster, directory, closePorts })
+    const opened = await openStore(runtime, { ...engines, ...cluster, directory, closePorts })
     const pdDirectories = pd?.serve === undefined ? [] : [placementDriverDirectory]
     await directory?.bindToCluster(opened.store.clusterId, await engines.requiredDirectories(pdDirectories))
     await modules.run('onStart', opened.store)
     return opened
   })
-  checkStatusPort(kernel)
-  const hung = directory && watchDirectory(kernel, directory, watchdogStack)
+  checkStatusPort(runtime)
+  const hung = directory && watchDirectory(runtime, directory, watchdogStack)
   let served: Promise<Endpoints> | undefined
   // A `serve` in progress ends before the modules stop, because it runs their `onServe` hooks.
   drainStack.defer(() => served?.catch(() => {}))
@@ -75,7 +75,7 @@ export async function assembleNode(kernel: Kernel): Promise<AssembledNode> {
     store: opened.store,
     failed: Promise.race([opened.failed, memberFailed, hung].filter((cause) => cause !== undefined)),
     serve() {
-      served ??= withRetries(() => serve(kernel, { ports, portStack, pd, opened })).catch(async (error) => {
+      served ??= withRetries(() => serve(runtime, { ports, portStack, pd, opened })).catch(async (error) => {
         await portStack.disposeAndLog()
         throw error
       })
@@ -85,7 +85,7 @@ export async function assembleNode(kernel: Kernel): Promise<AssembledNode> {
 }
 
 /** Opens and locks the data directory. Returns `undefined` for an in-memory node. */
-async function openDirectory({ parts, context, stack }: Kernel): Promise<DataDirectory | undefined> {
+async function openDirectory({ parts, context, stack }: NodeRuntime): Promise<DataDirectory | undefined> {
   const config = context.config.current
   if (config['storage.engine'] === 'memory') return undefined
   const directory = await openDataDirectory(
@@ -105,8 +105,8 @@ async function openDirectory({ parts, context, stack }: Kernel): Promise<DataDir
 }
 
 /** Creates the `placementDriver` part. `pd` is `undefined` if its factory has not created the default. */
-async function openPd(kernel: Kernel, ports: Ports, directory: DataDirectory | undefined) {
-  const { parts, context, options } = kernel
+async function openPd(runtime: NodeRuntime, ports: Ports, directory: DataDirectory | undefined) {
+  const { parts, context, options } = runtime
   const { 'pd.endpoints': endpoints, 'embedded-pd.join': join } = context.config.current
   const checkNoSchedulers = () => {
     if (!options.schedulers?.length) return
@@ -118,12 +118,12 @@ async function openPd(kernel: Kernel, ports: Ports, directory: DataDirectory | u
   const placementDriver = await createPart(parts, 'placementDriver', context, async () => {
     pd =
       endpoints.length > 0
-        ? remotePd(kernel, endpoints, async () => directory?.clusterId)
-        : await openEmbeddedPd(kernel, ports, directory?.placementDriverPath ?? '/pd')
+        ? remotePd(runtime, endpoints, async () => directory?.clusterId)
+        : await openEmbeddedPd(runtime, ports, directory?.placementDriverPath ?? '/pd')
     return pd.connect()
   })
-  kernel.pd.records = placementDriver.records ?? kernel.pd.records
-  if (pd !== undefined) return { pd, placementDriver, records: kernel.pd.records }
+  runtime.pd.records = placementDriver.records ?? runtime.pd.records
+  if (pd !== undefined) return { pd, placementDriver, records: runtime.pd.records }
   checkNoSchedulers()
   if (join.length > 0)
     throw new CompositionError('part placementDriver', 'it replaces the embedded PD, but embedded-pd.join is set')
@@ -131,14 +131,14 @@ async function openPd(kernel: Kernel, ports: Ports, directory: DataDirectory | u
 }
 
 /** Starts probing the disks of the data and the Raft log, and resolves if one of them hangs. */
-function watchDirectory({ context }: Kernel, directory: DataDirectory, stack: DisposalStack): Promise<Error> {
+function watchDirectory({ context }: NodeRuntime, directory: DataDirectory, stack: DisposalStack): Promise<Error> {
   const config = context.config.current
   const logPaths = config['raft-engine.enable'] && config['raft-engine.dir'] ? [config['raft-engine.dir']] : []
   const deps = { fs: context.fileSystem, clock: context.clock }
   return stack.use(watchDisks(deps, [directory.snapshotPath, ...logPaths], config['raftstore.disk-hang-timeout'])).hung
 }
 
-function checkStatusPort({ options, modules }: Kernel): void {
+function checkStatusPort({ options, modules }: NodeRuntime): void {
   if (modules.hasRoutes('status')) return
   for (const key of ['server.status-addr', 'server.advertise-status-addr'] as const) {
     const address = options.config?.[key]
@@ -149,7 +149,7 @@ function checkStatusPort({ options, modules }: Kernel): void {
 }
 
 async function serve(
-  kernel: Kernel,
+  runtime: NodeRuntime,
   {
     ports,
     portStack,
@@ -157,7 +157,7 @@ async function serve(
     opened,
   }: { ports: Ports; portStack: DisposalStack; pd: NodePd | undefined; opened: OpenStore },
 ): Promise<Endpoints> {
-  const { parts, context, modules } = kernel
+  const { parts, context, modules } = runtime
   const config = context.config.current
   const { methods } = opened
   const { address } = await createPart(
@@ -179,6 +179,6 @@ async function serve(
     ...(status && { status: ports.url('status', status) }),
     ...(pdAddress && { pd: ports.url('pd', pdAddress) }),
   })
-  kernel.logBackend()
+  runtime.logBackend()
   return { store: address, pd: pdAddress ?? config['pd.endpoints'][0] ?? '', status }
 }

@@ -7,7 +7,7 @@ import { createHttpListener } from '../http/http-listener.ts'
 import { type HttpPort, portAccessPolicy, reachableAddress } from '../http/port-access.ts'
 import { fileDescriptorLimit } from './descriptor-limit.ts'
 import type { DisposalStack } from './disposal-stack.ts'
-import type { Kernel } from './kernel.ts'
+import type { NodeRuntime } from './runtime.ts'
 
 /** A configured listen address is already in use. */
 export class ListenAddressInUseError extends StrataError {
@@ -38,11 +38,11 @@ const closeGracePeriodMs = 500
 
 /** Opens the ports of a node, with its TLS settings, limits and HTTP routes. */
 export class Ports {
-  readonly #kernel: Kernel
+  readonly #runtime: NodeRuntime
   #security: Promise<ServerSecurity | undefined> | undefined
 
-  constructor(kernel: Kernel) {
-    this.#kernel = kernel
+  constructor(runtime: NodeRuntime) {
+    this.#runtime = runtime
   }
 
   /**
@@ -52,7 +52,7 @@ export class Ports {
    * @throws ListenAddressInUseError, ListenError, SecurityFilesError, ConfigValueError
    */
   async listen(port: HttpPort | 'store', methods: readonly MethodBinding[], stack: DisposalStack): Promise<string> {
-    const { context, modules, token, responseQuota } = this.#kernel
+    const { context, modules, token, responseQuota } = this.#runtime
     const { clock, logger } = context
     const config = context.config.current
     const key = listenKeys[port]
@@ -88,7 +88,7 @@ export class Ports {
 
   /** The base URL at which clients reach an HTTP port. @param address what `listen` returned */
   url(port: HttpPort, address: string): string {
-    const config = this.#kernel.context.config.current
+    const config = this.#runtime.context.config.current
     return `${isTlsEnabled(config) ? 'https' : 'http'}://${reachableAddress(config, port, address)}`
   }
 }

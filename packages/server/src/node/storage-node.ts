@@ -22,7 +22,7 @@ import type { Module } from '../modules/module.ts'
 import { type Parts, partsCheck } from '../parts/parts.ts'
 import type { EmbeddedClientApi, Store } from '../store/store.ts'
 import { type AssembledNode, assembleNode, type Endpoints } from './assemble-node.ts'
-import { type Kernel, type NodeOptions, nodeOptionChecks, withKernel } from './kernel.ts'
+import { type NodeOptions, type NodeRuntime, nodeOptionChecks, withRuntime } from './runtime.ts'
 
 /** Options of a storage node. */
 export interface StorageNodeOptions extends NodeOptions {
@@ -57,7 +57,7 @@ const optionsObjectCheck = is.satisfying(
  * const { pd } = await node.serve()
  */
 export class StorageNode implements AsyncDisposable {
-  readonly #kernel: Kernel
+  readonly #runtime: NodeRuntime
   readonly #node: AssembledNode
   /** The node's store, with its regions and components. */
   readonly store: Store
@@ -68,8 +68,8 @@ export class StorageNode implements AsyncDisposable {
    */
   readonly failed: Promise<Error>
 
-  private constructor(kernel: Kernel, node: AssembledNode) {
-    this.#kernel = kernel
+  private constructor(runtime: NodeRuntime, node: AssembledNode) {
+    this.#runtime = runtime
     this.#node = node
     this.store = node.store
     this.failed = node.failed
@@ -95,7 +95,7 @@ export class StorageNode implements AsyncDisposable {
       throw new InvalidArgumentError('options.dataDir', reason)
     }
     const config = { ...options.config, ...(dataDir !== undefined && { 'storage.data-dir': dataDir }) }
-    return withKernel({ ...options, config }, async (kernel) => new StorageNode(kernel, await assembleNode(kernel)))
+    return withRuntime({ ...options, config }, async (runtime) => new StorageNode(runtime, await assembleNode(runtime)))
   }
 
   /** The in-process raw (non-transactional) client. */
@@ -159,7 +159,7 @@ export class StorageNode implements AsyncDisposable {
    */
   module<Api>(module: Module<Api> | string, ...extraArgs: []): Api {
     checkNoExtraArguments(1, extraArgs)
-    return this.#kernel.modules.api(module)
+    return this.#runtime.modules.api(module)
   }
 
   /** The low-level storage API beneath `txn` and `raw`. It does not retry, and the caller specifies the region. */
@@ -178,7 +178,7 @@ export class StorageNode implements AsyncDisposable {
 
   /** The current configuration, including the keys of the modules. */
   get config(): Config & Readonly<Record<string, unknown>> {
-    return this.#kernel.context.config.current
+    return this.#runtime.context.config.current
   }
 
   /**
@@ -187,8 +187,8 @@ export class StorageNode implements AsyncDisposable {
    */
   async changeConfig(values: Readonly<Record<string, unknown>>, ...extraArgs: []): Promise<void> {
     checkNoExtraArguments(1, extraArgs)
-    if (this.#kernel.closing.aborted) throw new ClosedError('storage node')
-    return this.#kernel.context.config.change(values)
+    if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
+    return this.#runtime.context.config.change(values)
   }
 
   /**
@@ -200,7 +200,7 @@ export class StorageNode implements AsyncDisposable {
    */
   async serve(...extraArgs: []): Promise<Endpoints> {
     checkNoExtraArguments(0, extraArgs)
-    if (this.#kernel.closing.aborted) throw new ClosedError('storage node')
+    if (this.#runtime.closing.aborted) throw new ClosedError('storage node')
     return this.#node.serve()
   }
 
@@ -210,7 +210,7 @@ export class StorageNode implements AsyncDisposable {
    * undetermined outcome. Idempotent.
    */
   close(): Promise<void> {
-    return this.#kernel.close()
+    return this.#runtime.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

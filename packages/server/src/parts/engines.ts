@@ -13,7 +13,7 @@ import {
   raftLogDirectory,
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
-import type { Kernel } from '../node/kernel.ts'
+import type { NodeRuntime } from '../node/runtime.ts'
 import { createPart, type DirectoryContext } from './parts.ts'
 
 /** Where a store keeps its data and its Raft log. */
@@ -29,13 +29,13 @@ const minMemtableBytes = MiB(4)
 const maxMemtableBytes = MiB(32)
 
 /** @param directory `undefined` for an in-memory node @throws CompositionError, EngineMismatchError, engine errors */
-export async function openEngines(kernel: Kernel, directory: DataDirectory | undefined): Promise<Engines> {
-  const { parts, context } = kernel
+export async function openEngines(runtime: NodeRuntime, directory: DataDirectory | undefined): Promise<Engines> {
+  const { parts, context } = runtime
   const checksum = await createPart(parts, 'checksum', context, () =>
     createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
   )
-  const { engine, engineName } = await openEngine(kernel, directory)
-  const { raftLog, name } = await openRaftLog(kernel, directory, checksum)
+  const { engine, engineName } = await openEngine(runtime, directory)
+  const { raftLog, name } = await openRaftLog(runtime, directory, checksum)
   const requiredDirectories = async (pdDirectories: readonly string[]) => {
     const isUsed = async (subdirectory: string) =>
       !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${subdirectory}`))
@@ -46,12 +46,12 @@ export async function openEngines(kernel: Kernel, directory: DataDirectory | und
   return { engine, raftLog, checksum, requiredDirectories }
 }
 
-async function openEngine(kernel: Kernel, directory: DataDirectory | undefined) {
-  const { fileSystem } = kernel.context
-  const config = kernel.context.config.current
+async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undefined) {
+  const { fileSystem } = runtime.context
+  const config = runtime.context.config.current
   let engineName: string = customEngineDirectory
-  const context = await directoryContext(kernel, 'engine', directory && `${directory.path}/${engineName}`)
-  const engine = await createPart(kernel.parts, 'engine', context, async () => {
+  const context = await directoryContext(runtime, 'engine', directory && `${directory.path}/${engineName}`)
+  const engine = await createPart(runtime.parts, 'engine', context, async () => {
     engineName = engineDirectory
     if (directory === undefined) return createMemoryEngine()
     await directory.claimEngine(config['storage.engine'])
@@ -76,15 +76,15 @@ async function openEngine(kernel: Kernel, directory: DataDirectory | undefined) 
   }
   if (!engine.supports.durable)
     throw invalid('it is not durable, but the node has a data directory: set storage.engine = "memory"')
-  if (kernel.parts.engine === undefined) return { engine, engineName }
+  if (runtime.parts.engine === undefined) return { engine, engineName }
   if (engineName === customEngineDirectory) await directory.claimEngine('custom')
   if (directory.clusterId !== undefined && (await engine.get('default', storeIdentKey)) === undefined)
     throw invalid(`it is empty, but ${directory.path} holds a store: use the engine that the store was created with`)
   return { engine, engineName }
 }
 
-async function openRaftLog(kernel: Kernel, directory: DataDirectory | undefined, checksum: Checksum) {
-  const { parts, context } = kernel
+async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | undefined, checksum: Checksum) {
+  const { parts, context } = runtime
   const config = context.config.current
   // Without custom codecs, Raft Engine runs its own WebAssembly kernels directly on its buffers.
   const codecs = {
@@ -98,7 +98,7 @@ async function openRaftLog(kernel: Kernel, directory: DataDirectory | undefined,
     throw new CompositionError('part raftLog', reason)
   }
   let name: string = customLogDirectory
-  const logContext = await directoryContext(kernel, 'raftLog', directory && `${directory.path}/${name}`)
+  const logContext = await directoryContext(runtime, 'raftLog', directory && `${directory.path}/${name}`)
   const raftLog = await createPart(parts, 'raftLog', Object.assign(logContext, codecs), async () => {
     if (parts.compressor && (directory === undefined || !config['raft-engine.enable']))
       throw new CompositionError('part compressor', 'only Raft Engine compresses data, and this node does not use it')
@@ -120,7 +120,7 @@ async function openRaftLog(kernel: Kernel, directory: DataDirectory | undefined,
 }
 
 async function directoryContext(
-  { parts, context }: Kernel,
+  { parts, context }: NodeRuntime,
   part: 'engine' | 'raftLog',
   path: string | undefined,
 ): Promise<DirectoryContext> {

@@ -1,4 +1,4 @@
-import type { Clock, FlowSignals, Logger, Random, Telemetry, WriteStallThresholds } from '@stratakv/core'
+import type { Clock, FlowControlFactors, Logger, Random, Telemetry, WriteStallThresholds } from '@stratakv/core'
 import {
   AdaptivePolicy,
   adaptiveThresholds,
@@ -13,7 +13,7 @@ import type { Config } from '../config/keys.ts'
 import type { LiveConfig } from '../config/live-config.ts'
 
 export interface FlowManagerDeps {
-  readonly signals: FlowSignals
+  readonly signals: FlowControlFactors
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry

@@ -77,7 +77,7 @@ export interface Parts {
   readonly checksum?: PartFactory<Checksum>
   /** LZ4 compression of the Raft log. Default: WebAssembly. */
   readonly compressor?: PartFactory<Compressor>
-  /** Admits or delays writes. Default: throttling on the engine's `flowSignals`, or no limit if it has none. */
+  /** Admits or delays writes. Default: throttling on the engine's `flowControlFactors`, or no limit if it has none. */
   readonly flowControl?: PartFactory<WriteAdmission>
   /** Holds in-memory pessimistic locks. Default: the table of `@stratakv/pessimistic-lock`. */
   readonly lockTable?: PartFactory<MemoryLockTable>

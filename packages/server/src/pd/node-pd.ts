@@ -28,8 +28,8 @@ import { pdConfigOverrides } from '../config/raft-options.ts'
 import { clientTlsOptions, isTlsEnabled } from '../config/security.ts'
 import { withPdLogLevelHandler } from '../http/log-level-http.ts'
 import type { DisposalStack } from '../node/disposal-stack.ts'
-import type { Kernel } from '../node/kernel.ts'
 import type { Ports } from '../node/ports.ts'
+import type { NodeRuntime } from '../node/runtime.ts'
 import { createLeaderForwarder } from './leader-forwarding.ts'
 
 /** The PD that a node uses: embedded with one member, embedded with several, or external. */
@@ -60,104 +60,104 @@ export class MissingJoinConfigError extends StrataError {
 }
 
 /** Opens an embedded PD with its metadata in `directory`. It has several members if `embedded-pd.join` is set. */
-export function openEmbeddedPd(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
-  const isMultiMember = kernel.context.config.current['embedded-pd.join'].length > 0
-  return isMultiMember ? openMember(kernel, ports, directory) : openSingleMember(kernel, ports, directory)
+export function openEmbeddedPd(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
+  const isMultiMember = runtime.context.config.current['embedded-pd.join'].length > 0
+  return isMultiMember ? openMember(runtime, ports, directory) : openSingleMember(runtime, ports, directory)
 }
 
 /** A PD that is reached over the network. @param expectedId resolves to the cluster id, if it is known */
 export function remotePd(
-  kernel: Kernel,
+  runtime: NodeRuntime,
   endpoints: readonly string[],
   expectedId: (signal: AbortSignal) => Promise<ClusterId | undefined>,
 ): NodePd {
-  const deps = { ...kernel.context, rpc: kernel.rpc }
-  const signal = kernel.startupSignal
+  const deps = { ...runtime.context, rpc: runtime.rpc }
+  const signal = runtime.startupSignal
   let connection: PdConnection | undefined
-  kernel.stack.defer(() => connection?.client.close())
+  runtime.stack.defer(() => connection?.client.close())
   return {
     async connect() {
       const clusterId = await awaitPlacementDriver(deps, endpoints, signal, await expectedId(signal))
       connection = new PdConnection(deps, { endpoints, clusterId })
-      kernel.pd.records = connection.client.records
+      runtime.pd.records = connection.client.records
       return connection.client
     },
     withStartupRetries: (phase) => connection!.withStartupRetries(phase, () => signal.aborted),
   }
 }
 
-async function openSingleMember(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
-  const { deps, options, logger } = pdArguments(kernel, directory)
+async function openSingleMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
+  const { deps, options, logger } = pdArguments(runtime, directory)
   const embedded = await openPlacementDriver(deps, options).catch((error) => {
     throw error instanceof GroupDirectoryError ? new MissingJoinConfigError(directory, { cause: error }) : error
   })
-  kernel.stack.use(embedded)
+  runtime.stack.use(embedded)
   logPdConfig(embedded, logger)
-  kernel.stack.use(new ReplicationReporter({ placementDriver: embedded, clock: deps.clock, logger }))
-  kernel.pd.records = embedded.records
-  kernel.pd.leader = () => embedded
-  addHttpApi(kernel, pdHttp(embedded))
+  runtime.stack.use(new ReplicationReporter({ placementDriver: embedded, clock: deps.clock, logger }))
+  runtime.pd.records = embedded.records
+  runtime.pd.leader = () => embedded
+  addHttpApi(runtime, pdHttp(embedded))
   return {
     embedded,
     connect: async () => embedded,
     withStartupRetries: (phase) => phase(),
     async serve(stack) {
-      const address = await listen(kernel, ports, pdServices(embedded, deps), stack)
-      embedded.setClientUrls([clientUrl(kernel, address)])
+      const address = await listen(runtime, ports, pdServices(embedded, deps), stack)
+      embedded.setClientUrls([clientUrl(runtime, address)])
       return address
     },
   }
 }
 
 /** Opens the member's port at once, because the other members can discover this one only through it. */
-async function openMember(kernel: Kernel, ports: Ports, directory: string): Promise<NodePd> {
-  const { stack, rpc } = kernel
-  const { deps, options, logger } = pdArguments(kernel, directory)
-  const config = kernel.context.config.current
+async function openMember(runtime: NodeRuntime, ports: Ports, directory: string): Promise<NodePd> {
+  const { stack, rpc } = runtime
+  const { deps, options, logger } = pdArguments(runtime, directory)
+  const config = runtime.context.config.current
   const join = config['embedded-pd.join']
-  const logEngine = stack.use(await openMemberLog(kernel, `${directory}/raft`))
+  const logEngine = stack.use(await openMemberLog(runtime, `${directory}/raft`))
   const member = stack.use(await PlacementDriverMember.open({ ...deps, rpc, logEngine }, { ...options, join }))
   stack.use(new PdMemberLogger({ member, clock: deps.clock, logger }))
   // The port authenticates requests before this member has joined, so it reads the token through a client of its own.
-  const connection = new PdConnection({ ...kernel.context, rpc }, { endpoints: join, clusterId: member.clusterId })
-  kernel.pd.records = stack.use(connection.client).records
-  kernel.pd.leader = () => member.current
+  const connection = new PdConnection({ ...runtime.context, rpc }, { endpoints: join, clusterId: member.clusterId })
+  runtime.pd.records = stack.use(connection.client).records
+  runtime.pd.leader = () => member.current
   const forward = createLeaderForwarder({ name: member.self.name, ...clientTlsOptions(config) })
-  addHttpApi(kernel, memberHttp(member, { rpc, forward }))
-  const address = await listen(kernel, ports, memberServices(member, { ...deps, rpc }), stack)
+  addHttpApi(runtime, memberHttp(member, { rpc, forward }))
+  const address = await listen(runtime, ports, memberServices(member, { ...deps, rpc }), stack)
   // The store always reaches the PD leader through the PD client, even if the leader is in this process.
-  return { ...remotePd(kernel, join, (signal) => waitUntilJoined(member, signal)), member, serve: async () => address }
+  return { ...remotePd(runtime, join, (signal) => waitUntilJoined(member, signal)), member, serve: async () => address }
 }
 
-function pdArguments(kernel: Kernel, directory: string) {
-  const { fileSystem: fs, clock, random, telemetry, logger } = kernel.context
-  const config = kernel.context.config.current
+function pdArguments(runtime: NodeRuntime, directory: string) {
+  const { fileSystem: fs, clock, random, telemetry, logger } = runtime.context
+  const config = runtime.context.config.current
   const options = {
     directory,
-    clientUrls: [clientUrl(kernel, config['embedded-pd.addr'])],
+    clientUrls: [clientUrl(runtime, config['embedded-pd.addr'])],
     placement: pdConfigOverrides(config),
     keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
-    schedulers: kernel.options.schedulers ?? [],
+    schedulers: runtime.options.schedulers ?? [],
   }
   return { deps: { fs, clock, random, telemetry }, options, logger: withComponent(logger, 'pd') }
 }
 
-function clientUrl({ context: { config } }: Kernel, address: string): string {
+function clientUrl({ context: { config } }: NodeRuntime, address: string): string {
   return `${isTlsEnabled(config.current) ? 'https' : 'http'}://${config.current['embedded-pd.advertise-addr'] || address}`
 }
 
-function addHttpApi({ modules, context, pd }: Kernel, api: HttpHandler): void {
+function addHttpApi({ modules, context, pd }: NodeRuntime, api: HttpHandler): void {
   const handle = modules.intercept('pdHttp', withPdLogLevelHandler(context.logger, api))
   pd.http = handle
   modules.addRoute('the embedded PD', { method: 'ALL', path: '/pd/*', port: 'pd', access: 'pd-clients', handle })
 }
 
-function listen(kernel: Kernel, ports: Ports, methods: readonly MethodBinding[], stack: DisposalStack) {
-  const intercepted = [...methods, ...healthService()].map((method) => kernel.modules.intercept('pdMethod', method))
+function listen(runtime: NodeRuntime, ports: Ports, methods: readonly MethodBinding[], stack: DisposalStack) {
+  const intercepted = [...methods, ...healthService()].map((method) => runtime.modules.intercept('pdMethod', method))
   return ports.listen('pd', intercepted, stack)
 }
 
-async function openMemberLog({ context }: Kernel, directory: string): Promise<RaftLogEngine> {
+async function openMemberLog({ context }: NodeRuntime, directory: string): Promise<RaftLogEngine> {
   const { fileSystem, clock, telemetry } = context
   if (context.config.current['storage.engine'] === 'memory') return createMemoryRaftLog()
   const { openRaftEngine } = await import('@stratakv/raft-engine')

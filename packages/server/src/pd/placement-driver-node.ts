@@ -3,8 +3,8 @@ import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
 import { DisposalStack } from '../node/disposal-stack.ts'
-import { type Kernel, type NodeOptions, nodeOptionChecks, setUpModules, withKernel } from '../node/kernel.ts'
 import { Ports } from '../node/ports.ts'
+import { type NodeOptions, type NodeRuntime, nodeOptionChecks, setUpModules, withRuntime } from '../node/runtime.ts'
 import { type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
 
 /** Options of a standalone PD. Config keys and modules that concern only stores have no effect. */
@@ -21,20 +21,20 @@ const optionsCheck = is.options<PlacementDriverNodeOptions>({ ...nodeOptionCheck
  * transactions wait while it is down.
  */
 export class PlacementDriverNode implements AsyncDisposable {
-  readonly #kernel: Kernel
+  readonly #runtime: NodeRuntime
   readonly #ports: Ports
   readonly #portStack: DisposalStack
   readonly #pd: NodePd
   #served: Promise<{ readonly address: string; readonly clusterId: ClusterId }> | undefined
 
-  private constructor(kernel: Kernel, ports: Ports, pd: NodePd) {
-    this.#kernel = kernel
+  private constructor(runtime: NodeRuntime, ports: Ports, pd: NodePd) {
+    this.#runtime = runtime
     this.#ports = ports
     this.#pd = pd
-    this.#portStack = new DisposalStack(kernel.context.logger)
-    kernel.stack.defer(() => this.#portStack.dispose())
-    kernel.drainStack.defer(() => this.#served?.catch(() => {}))
-    kernel.drainStack.defer(() => transferPdLeadership(pd.member, kernel.context.logger))
+    this.#portStack = new DisposalStack(runtime.context.logger)
+    runtime.stack.defer(() => this.#portStack.dispose())
+    runtime.drainStack.defer(() => this.#served?.catch(() => {}))
+    runtime.drainStack.defer(() => transferPdLeadership(pd.member, runtime.context.logger))
   }
 
   /**
@@ -47,25 +47,25 @@ export class PlacementDriverNode implements AsyncDisposable {
     checkArgument('options', options, is.record)
     checkArgument('options', options, optionsCheck)
     checkNoExtraArguments(1, extraArgs)
-    return withKernel(options, async (kernel) => {
-      const { config, fileSystem } = kernel.context
+    return withRuntime(options, async (runtime) => {
+      const { config, fileSystem } = runtime.context
       const isMemory = config.current['storage.engine'] === 'memory'
       if (!isMemory) checkArgument('options.directory', options.directory, is.nonEmptyString)
       const dataDir = isMemory ? undefined : options.directory
       await fileSystem.createDirectory(dataDir ?? '/pd')
-      await setUpModules(kernel, { dataDir, hasStore: false })
-      const ports = new Ports(kernel)
-      return new PlacementDriverNode(kernel, ports, await openEmbeddedPd(kernel, ports, dataDir ?? '/pd'))
+      await setUpModules(runtime, { dataDir, hasStore: false })
+      const ports = new Ports(runtime)
+      return new PlacementDriverNode(runtime, ports, await openEmbeddedPd(runtime, ports, dataDir ?? '/pd'))
     })
   }
 
   /** The PD instance. `undefined` while another member is the leader, or there is none. */
   get placementDriver(): EmbeddedPlacementDriver | undefined {
-    return this.#kernel.pd.leader?.()
+    return this.#runtime.pd.leader?.()
   }
 
   get config(): Config {
-    return this.#kernel.context.config.current
+    return this.#runtime.context.config.current
   }
 
   /**
@@ -79,7 +79,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   /** Returns what a module's `setup` returned. @throws CompositionError if the node does not have the module */
   module<Api>(module: Module<Api> | string, ...extraArgs: []): Api {
     checkNoExtraArguments(1, extraArgs)
-    return this.#kernel.modules.api(module)
+    return this.#runtime.modules.api(module)
   }
 
   /**
@@ -91,7 +91,7 @@ export class PlacementDriverNode implements AsyncDisposable {
    */
   async serve(...extraArgs: []): Promise<{ readonly address: string; readonly clusterId: ClusterId }> {
     checkNoExtraArguments(0, extraArgs)
-    if (this.#kernel.closing.aborted) throw new ClosedError('PD')
+    if (this.#runtime.closing.aborted) throw new ClosedError('PD')
     this.#served ??= this.#serve().catch(async (error) => {
       await this.#portStack.disposeAndLog()
       throw error
@@ -100,7 +100,7 @@ export class PlacementDriverNode implements AsyncDisposable {
   }
 
   async #serve() {
-    const { modules, logBackend } = this.#kernel
+    const { modules, logBackend } = this.#runtime
     const address = await this.#pd.serve!(this.#portStack)
     const client = await this.#pd.connect()
     return this.#pd.withStartupRetries(async () => {
@@ -112,7 +112,7 @@ export class PlacementDriverNode implements AsyncDisposable {
 
   /** Transfers leadership, terminates in-flight RPCs and releases the directory. Idempotent. */
   close(): Promise<void> {
-    return this.#kernel.close()
+    return this.#runtime.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {

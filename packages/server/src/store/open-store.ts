@@ -35,8 +35,8 @@ import type { Config } from '../config/keys.ts'
 import { pdWorkerOptions, raftStoreOptions } from '../config/raft-options.ts'
 import type { DataDirectory } from '../data-directory/data-directory.ts'
 import type { DestroyRange, SafeTsLookup } from '../modules/module.ts'
-import type { Kernel } from '../node/kernel.ts'
 import { createUnexpectedErrorLogger } from '../node/ports.ts'
+import type { NodeRuntime } from '../node/runtime.ts'
 import type { Engines } from '../parts/engines.ts'
 import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
 import { createPart } from '../parts/parts.ts'
@@ -75,18 +75,18 @@ export interface OpenStore {
 }
 
 /** Opens the layers of a store from the bottom up, and runs the modules' `beforeStart` hooks. */
-export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenStore> {
-  const { context, modules, stack, rpc } = kernel
+export async function openStore(runtime: NodeRuntime, deps: StoreDeps): Promise<OpenStore> {
+  const { context, modules, stack, rpc } = runtime
   const { placementDriver, records, checksum } = deps
-  const joined = await join(kernel, deps)
-  const replication = await openReplication(kernel, deps, joined)
+  const joined = await join(runtime, deps)
+  const replication = await openReplication(runtime, deps, joined)
   const { raftStore, raftKv, heartbeater, pdLog, recordCache } = replication
   // The PD worker starts later, but keeps reporting until the ports have closed.
   let pdWorker: PdWorker | undefined
   stack.defer(() => pdWorker?.close())
   stack.defer(deps.closePorts)
-  limitShutdownTime(kernel, raftStore)
-  const { safePointGuard, ...commands } = await openCommands(kernel, deps, joined, replication)
+  limitShutdownTime(runtime, raftStore)
+  const { safePointGuard, ...commands } = await openCommands(runtime, deps, joined, replication)
   const { storage, keyFormat } = commands
 
   await raftStore.waitForSoleVoterLeaders()
@@ -112,7 +112,7 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
     new EmbeddedClient({
       ...{ ...context, placementDriver, keyFormat, remoteRpc: rpc },
       ownAddress: () => address,
-      methods: () => clientMethods(kernel, store, { isInProcess: true }),
+      methods: () => clientMethods(runtime, store, { isInProcess: true }),
     }),
   )
   const store: Store = {
@@ -142,7 +142,7 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
     gcSafePoint: () => safePointGuard.gcSafePoint(),
   }
   await modules.run('beforeStart', store)
-  const methods = [...clientMethods(kernel, store, { isInProcess: false }), ...replication.methods]
+  const methods = [...clientMethods(runtime, store, { isInProcess: false }), ...replication.methods]
   client.enable()
   // Once the regions are reported, PD can route clients to them.
   await ensurePdWorker().reportAll()
@@ -168,7 +168,10 @@ export async function openStore(kernel: Kernel, deps: StoreDeps): Promise<OpenSt
 type JoinedStore = Awaited<ReturnType<typeof join>>
 
 /** Determines the store's API version, and registers the store with PD. */
-async function join({ parts, context, modules }: Kernel, { engine, raftLog, placementDriver, records }: StoreDeps) {
+async function join(
+  { parts, context, modules }: NodeRuntime,
+  { engine, raftLog, placementDriver, records }: StoreDeps,
+) {
   const config = context.config.current
   const workerOptions = pdWorkerOptions(config)
   const configured = await createPart(parts, 'apiVersion', context, () => apiVersionFromConfig(config))
@@ -198,8 +201,12 @@ async function join({ parts, context, modules }: Kernel, { engine, raftLog, plac
 type Replication = Awaited<ReturnType<typeof openReplication>>
 
 /** Opens the Raft layer, with its transport and its store heartbeats. */
-async function openReplication(kernel: Kernel, deps: StoreDeps, { identity, description, apiVersion }: JoinedStore) {
-  const { parts, context, modules, stack, budgets, rpc } = kernel
+async function openReplication(
+  runtime: NodeRuntime,
+  deps: StoreDeps,
+  { identity, description, apiVersion }: JoinedStore,
+) {
+  const { parts, context, modules, stack, budgets, rpc } = runtime
   const { clock, random, telemetry, fileSystem } = context
   const { placementDriver, directory } = deps
   const config = context.config.current
@@ -290,7 +297,7 @@ async function openReplication(kernel: Kernel, deps: StoreDeps, { identity, desc
  * Bounds the shutdown steps that are registered after this call. Without a quorum a write would block forever, and so
  * would these steps. Closing the Raft store fails such writes.
  */
-function limitShutdownTime({ context, closing, stack }: Kernel, raftStore: RaftStore): void {
+function limitShutdownTime({ context, closing, stack }: NodeRuntime, raftStore: RaftStore): void {
   let timer: { cancel(): void } | undefined
   closing.addEventListener('abort', () => {
     const afterMs = context.config.current['server.graceful-shutdown-timeout']
@@ -303,8 +310,13 @@ function limitShutdownTime({ context, closing, stack }: Kernel, raftStore: RaftS
 }
 
 /** Opens the layer that executes transactional and raw commands. */
-async function openCommands(kernel: Kernel, deps: StoreDeps, { identity, apiVersion }: JoinedStore, raft: Replication) {
-  const { parts, context, modules, stack, responseQuota, rpc } = kernel
+async function openCommands(
+  runtime: NodeRuntime,
+  deps: StoreDeps,
+  { identity, apiVersion }: JoinedStore,
+  raft: Replication,
+) {
+  const { parts, context, modules, stack, responseQuota, rpc } = runtime
   const { clock, telemetry, config } = context
   const { placementDriver, checksum } = deps
   // `storage.close` does not cancel the commands that wait for a lock or for flow control, so those two close first.
@@ -312,7 +324,7 @@ async function openCommands(kernel: Kernel, deps: StoreDeps, { identity, apiVers
   stack.defer(() => storage?.close())
   let flow = undefined as FlowManager | undefined
   const admission = await createPart(parts, 'flowControl', context, () => {
-    const signals = raft.engine.flowSignals
+    const signals = raft.engine.flowControlFactors
     if (signals === undefined) return unlimitedAdmission()
     flow = stack.use(openFlowControl({ ...context, signals, logger: withComponent(context.logger, 'flow-control') }))
     return flow.controller
@@ -370,7 +382,7 @@ function rangeDestroyer(deps: { engine: KvEngine; raftStore: RaftStore; lockTabl
 }
 
 /** The gRPC methods that clients call, with the modules' services and interceptors. */
-function clientMethods({ context, modules }: Kernel, store: Store, { isInProcess }: { isInProcess: boolean }) {
+function clientMethods({ context, modules }: NodeRuntime, store: Store, { isInProcess }: { isInProcess: boolean }) {
   const deps: TikvServiceDeps = {
     ...context,
     clusterId: store.clusterId,

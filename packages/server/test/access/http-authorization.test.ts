@@ -31,7 +31,7 @@ const send = (
   }: { headers?: object; port?: PortAccessPolicy; credential?: Credential } = {},
 ) => {
   const [method, path] = request.split(' ') as [string, string]
-  const access = levels[request] ?? (path.startsWith('/pd/') ? 'pd-clients' : 'operators')
+  const access = levels[request] ?? (path.startsWith('/pd/') ? 'pd-clients' : 'admin')
   const rejection = checkHttpAccess({ method, access, headers: { host, ...headers }, credential }, port)
   return rejection && `${rejection.status} ${rejection.reason}`
 }

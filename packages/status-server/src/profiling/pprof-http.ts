@@ -81,7 +81,7 @@ export function pprofRoutes(deps: PprofHttpDeps): ModuleRoute[] {
           ...common,
           path: `${prefix}/${name}`,
           // A process's command line can contain secrets.
-          ...(name === 'cmdline' && { access: 'operators' }),
+          ...(name === 'cmdline' && { access: 'admin' }),
           handle: (request) =>
             withProfiler(deps.profiler(), (activeProfiler) =>
               handle({ ...deps, activeProfiler, request, defaultFormat }),

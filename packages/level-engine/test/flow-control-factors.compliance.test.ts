@@ -3,22 +3,22 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { emptyBytes, type KeyChange, KiB, MiB, sleep, systemClock } from '@stratakv/core'
-import { flowSignalsCompliance } from '@stratakv/core/compliance'
+import { flowControlFactorsCompliance } from '@stratakv/core/compliance'
 import { openLevelEngine } from '@stratakv/level-engine'
 import { describe, expect, it } from 'vitest'
 
 const put = (): KeyChange => ({ type: 'put', cf: 'write', key: randomBytes(16), value: randomBytes(KiB(64)) })
 
 describe('level engine', () => {
-  flowSignalsCompliance(
+  flowControlFactorsCompliance(
     { describe, it, expect },
     {
       async create() {
-        const path = await mkdtemp(join(tmpdir(), 'level-flow-signals-'))
+        const path = await mkdtemp(join(tmpdir(), 'level-flow-control-factors-'))
         const engine = await openLevelEngine({ path, memtableBytes: MiB(1) })
         const deleteRange = () => engine.deleteRange('write', emptyBytes, emptyBytes, { sync: true })
         return {
-          signals: engine.flowSignals!,
+          signals: engine.flowControlFactors!,
           deleteRange,
           async deleteRangeWithFault() {
             // Without its directory the engine can delete, but not make that durable.

@@ -4,21 +4,21 @@ import {
   type CompactionBacklog,
   checkArgument,
   columnFamilies,
-  type FlowSignals,
+  type FlowControlFactors,
   is,
   type WriteStallThresholds,
   writeStallThresholdsCheck,
 } from '@stratakv/core'
 
-export interface ScriptedFlowSignalsOptions {
+export interface ScriptedFlowControlFactorsOptions {
   /** The column families of each LSM tree. Default: one tree per column family, as in TiKV. */
   readonly trees?: readonly (readonly ColumnFamily[])[]
   /** Default: no write stall thresholds. */
   readonly stallThresholds?: WriteStallThresholds
 }
 
-/** Fake {@link FlowSignals} whose compaction backlog is set by a test. */
-export interface ScriptedFlowSignals extends FlowSignals {
+/** Fake {@link FlowControlFactors} whose compaction backlog is set by a test. */
+export interface ScriptedFlowControlFactors extends FlowControlFactors {
   /** The number of in-flight range deletions to report. */
   rangeDeletionCount: number
   /** Sets the compaction backlog of the tree that contains `cf`. Omitted fields keep their values. */
@@ -27,14 +27,16 @@ export interface ScriptedFlowSignals extends FlowSignals {
   close(): void
 }
 
-const scriptedFlowSignalsOptionsCheck = is.options<ScriptedFlowSignalsOptions>({
+const scriptedFlowControlFactorsOptionsCheck = is.options<ScriptedFlowControlFactorsOptions>({
   trees: is.arrayOf(is.arrayOf(is.columnFamily)),
   stallThresholds: writeStallThresholdsCheck,
 })
 
-/** Creates {@link FlowSignals} for flow control tests. Initially no tree has a backlog. */
-export function scriptedFlowSignals(options: ScriptedFlowSignalsOptions = {}): ScriptedFlowSignals {
-  checkArgument('options', options, scriptedFlowSignalsOptionsCheck)
+/** Creates {@link FlowControlFactors} for flow control tests. Initially no tree has a backlog. */
+export function scriptedFlowControlFactors(
+  options: ScriptedFlowControlFactorsOptions = {},
+): ScriptedFlowControlFactors {
+  checkArgument('options', options, scriptedFlowControlFactorsOptionsCheck)
   const trees = options.trees ?? columnFamilies.map((cf) => [cf])
   const isComplete = columnFamilies.every((cf) => trees.flat().filter((name) => name === cf).length === 1)
   assert(isComplete, 'each column family must be in exactly one tree')

@@ -34,7 +34,7 @@ export interface WriteStallThresholds {
  * Reports an engine's compaction backlog, so that flow control can throttle clients before the engine stalls all
  * writes. All calls are synchronous and cheap enough to poll ten times a second.
  */
-export interface FlowSignals {
+export interface FlowControlFactors {
   readonly stallThresholds: WriteStallThresholds
   /**
    * Returns the backlog of each tree, in a stable order. If the engine cannot read its statistics synchronously, it

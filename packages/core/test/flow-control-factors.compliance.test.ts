@@ -1,14 +1,14 @@
-import type { FlowSignals } from '@stratakv/core'
-import { flowSignalsCompliance } from '@stratakv/core/compliance'
+import type { FlowControlFactors } from '@stratakv/core'
+import { flowControlFactorsCompliance } from '@stratakv/core/compliance'
 import { describe, expect, it } from 'vitest'
 
 // Tests the suite itself with a simple two-tree engine that compacts one file per idle period.
-flowSignalsCompliance(
+flowControlFactorsCompliance(
   { describe, it, expect },
   {
     create() {
       const state = { files: 0, deletions: 0, closed: false }
-      const signals: FlowSignals = {
+      const signals: FlowControlFactors = {
         stallThresholds: { level0Files: { slow: 8, stop: 12 }, pendingCompactionBytes: { slow: 100, stop: 100 } },
         backlogs() {
           if (state.closed) return []

@@ -1,5 +1,5 @@
 import { columnFamilies } from '../src/column-family.ts'
-import type { CompactionBacklog, FlowSignals, WriteStallThreshold } from '../src/flow-signals.ts'
+import type { CompactionBacklog, FlowControlFactors, WriteStallThreshold } from '../src/flow-control-factors.ts'
 import type { TestApi } from './test-api.ts'
 
 /** Builds up a compaction backlog in an engine, and lets it drain. */
@@ -11,10 +11,10 @@ export interface EngineLoad {
 }
 
 /**
- * The {@link FlowSignals} under test and the engine that they describe. The engine starts with no compaction backlog.
+ * The {@link FlowControlFactors} under test and the engine that they describe. The engine starts with no compaction backlog.
  */
-export interface FlowSignalsFixture {
-  readonly signals: FlowSignals
+export interface FlowControlFactorsFixture {
+  readonly signals: FlowControlFactors
   /** Calls `deleteRange` of the engine. */
   deleteRange(): Promise<void>
   /**
@@ -29,16 +29,16 @@ export interface FlowSignalsFixture {
   dispose?(): Promise<void>
 }
 
-export interface FlowSignalsComplianceOptions {
+export interface FlowControlFactorsComplianceOptions {
   /** Called once for each test. */
-  create(): FlowSignalsFixture | Promise<FlowSignalsFixture>
+  create(): FlowControlFactorsFixture | Promise<FlowControlFactorsFixture>
 }
 
-/** Compliance suite for {@link FlowSignals}. */
-export function flowSignalsCompliance(t: TestApi, options: FlowSignalsComplianceOptions): void {
+/** Compliance suite for {@link FlowControlFactors}. */
+export function flowControlFactorsCompliance(t: TestApi, options: FlowControlFactorsComplianceOptions): void {
   const { describe, it, expect } = t
 
-  const test = (name: string, body: (fixture: FlowSignalsFixture) => Promise<void>): void =>
+  const test = (name: string, body: (fixture: FlowControlFactorsFixture) => Promise<void>): void =>
     it(name, async () => {
       const fixture = await options.create()
       try {
@@ -53,7 +53,7 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
    * that the LSM trees are listed in the same order as in `baseline`.
    */
   const readBacklogs = (
-    signals: FlowSignals,
+    signals: FlowControlFactors,
     baseline?: readonly CompactionBacklog[],
   ): readonly CompactionBacklog[] => {
     const backlogs = signals.backlogs()
@@ -67,7 +67,7 @@ export function flowSignalsCompliance(t: TestApi, options: FlowSignalsCompliance
     return backlogs
   }
 
-  describe('flow signals compliance', () => {
+  describe('flow control factors compliance', () => {
     test('list each column family in exactly one tree, and the trees in a stable order', async ({
       signals,
       deleteRange,

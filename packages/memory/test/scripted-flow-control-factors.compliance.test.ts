@@ -1,8 +1,8 @@
-import { flowSignalsCompliance } from '@stratakv/core/compliance'
-import { type ScriptedFlowSignalsOptions, scriptedFlowSignals } from '@stratakv/memory'
+import { flowControlFactorsCompliance } from '@stratakv/core/compliance'
+import { type ScriptedFlowControlFactorsOptions, scriptedFlowControlFactors } from '@stratakv/memory'
 import { describe, expect, it } from 'vitest'
 
-const scripts: Record<string, ScriptedFlowSignalsOptions> = {
+const scripts: Record<string, ScriptedFlowControlFactorsOptions> = {
   'a tree for each column family': {},
   'one tree': {
     trees: [['default', 'lock', 'write', 'raft']],
@@ -11,12 +11,12 @@ const scripts: Record<string, ScriptedFlowSignalsOptions> = {
 }
 
 for (const [name, script] of Object.entries(scripts)) {
-  describe(`scripted flow signals, ${name}`, () => {
-    flowSignalsCompliance(
+  describe(`scripted flow control factors, ${name}`, () => {
+    flowControlFactorsCompliance(
       { describe, it, expect },
       {
         create() {
-          const signals = scriptedFlowSignals(script)
+          const signals = scriptedFlowControlFactors(script)
           return {
             signals,
             async deleteRange() {
@@ -39,7 +39,7 @@ for (const [name, script] of Object.entries(scripts)) {
 }
 
 it('changes only the given fields', () => {
-  const signals = scriptedFlowSignals({ trees: [['raft'], ['default', 'lock', 'write']] })
+  const signals = scriptedFlowControlFactors({ trees: [['raft'], ['default', 'lock', 'write']] })
   signals.setBacklog('lock', { level0Files: 7 })
   signals.setBacklog('write', { immutableMemtables: 2 })
   expect(signals.backlogs()).toMatchObject([
@@ -49,5 +49,5 @@ it('changes only the given fields', () => {
 })
 
 it('rejects trees that omit a column family', () => {
-  expect(() => scriptedFlowSignals({ trees: [['default', 'write', 'raft']] })).toThrow('exactly one tree')
+  expect(() => scriptedFlowControlFactors({ trees: [['default', 'write', 'raft']] })).toThrow('exactly one tree')
 })

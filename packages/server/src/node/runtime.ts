@@ -35,7 +35,7 @@ import { CompositionError } from './errors.ts'
 /** The options that storage nodes and standalone PD nodes share. */
 export interface NodeOptions {
   /**
-   * Values for the keys of the kernel and of `modules`. Omitted keys have their defaults. Sizes are in bytes, durations
+   * Values for the keys of the runtime and of `modules`. Omitted keys have their defaults. Sizes are in bytes, durations
    * in milliseconds. Use `configSchema(modules).check` to parse a file's values.
    */
   readonly config?: ConfigInput
@@ -77,7 +77,7 @@ interface PdAccess {
 }
 
 /** What every node has, with or without a store: config, basic parts, modules and the disposal stack. */
-export interface Kernel {
+export interface NodeRuntime {
   readonly options: NodeOptions
   readonly context: NodeContext
   readonly parts: Parts
@@ -101,10 +101,10 @@ export interface Kernel {
   close(): Promise<void>
 }
 
-/** Creates the kernel and passes it to `assemble`. If anything throws, all that has been opened is released. */
-export async function withKernel<T>(
+/** Creates the runtime and passes it to `assemble`. If anything throws, all that has been opened is released. */
+export async function withRuntime<T>(
   options: NodeOptions & { readonly parts?: Parts; readonly configFile?: string },
-  assemble: (kernel: Kernel) => Promise<T>,
+  assemble: (runtime: NodeRuntime) => Promise<T>,
 ): Promise<T> {
   const { modules = defaultModules(), logger = silentLogger() } = options
   const parts = { ...options.parts }
@@ -170,11 +170,11 @@ export async function withKernel<T>(
 }
 
 /** Runs the `setup` of every module. */
-export function setUpModules(kernel: Kernel, node: Pick<ModuleContext, 'dataDir' | 'hasStore'>): Promise<void> {
-  const { context, pd, token, closing } = kernel
+export function setUpModules(runtime: NodeRuntime, node: Pick<ModuleContext, 'dataDir' | 'hasStore'>): Promise<void> {
+  const { context, pd, token, closing } = runtime
   const config = context.config.current
   const { security } = clientTlsOptions(config)
-  return kernel.modules.setUp({
+  return runtime.modules.setUp({
     ...(context as Pick<ModuleContext, keyof NodeContext>),
     ...node,
     closing,

@@ -1,7 +1,12 @@
 import { fstatSync } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type CompactionBacklog, columnFamilies, type FlowSignals, type WriteStallThresholds } from '@stratakv/core'
+import {
+  type CompactionBacklog,
+  columnFamilies,
+  type FlowControlFactors,
+  type WriteStallThresholds,
+} from '@stratakv/core'
 import { estimatePendingBytes } from './level-sizes.ts'
 import { LevelTables } from './level-tables.ts'
 
@@ -14,7 +19,7 @@ import { LevelTables } from './level-tables.ts'
  * The `leveldb.stats` property also reports level sizes, but reading it acquires the mutex that LevelDB holds while
  * deleting files, which blocked the event loop for 100 ms or more under load.
  */
-export class LevelFlowSignals implements FlowSignals {
+export class LevelFlowControlFactors implements FlowControlFactors {
   /** At 8 level-0 files, LevelDB delays each write by 1 ms. At 12, writes stall when the memtable is full. */
   readonly stallThresholds: WriteStallThresholds = { level0Files: { slow: 8, stop: 12 } }
   readonly #manifest: FileHandle
@@ -34,9 +39,9 @@ export class LevelFlowSignals implements FlowSignals {
    * Starts tailing the MANIFEST in `directory`. The database must be open, because LevelDB starts a new MANIFEST on
    * open.
    */
-  static async watch(directory: string): Promise<LevelFlowSignals> {
+  static async watch(directory: string): Promise<LevelFlowControlFactors> {
     const name = (await readFile(join(directory, 'CURRENT'), 'latin1')).trim()
-    const signals = new LevelFlowSignals(await open(join(directory, name)))
+    const signals = new LevelFlowControlFactors(await open(join(directory, name)))
     await signals.#read()
     return signals
   }

@@ -1,7 +1,7 @@
 import {
   type CompactionBacklog,
   columnFamilies,
-  type FlowSignals,
+  type FlowControlFactors,
   GiB,
   type WriteStallThresholds,
 } from '@stratakv/core'
@@ -14,7 +14,7 @@ import type { RocksdbDatabase } from './rocksdb-binding.ts'
  * The binding is asynchronous, but the caller needs a synchronous result. So each poll returns the values read by the
  * previous poll.
  */
-export class RocksdbFlowSignals implements FlowSignals {
+export class RocksdbFlowControlFactors implements FlowControlFactors {
   readonly stallThresholds: WriteStallThresholds
   readonly #db: RocksdbDatabase
   #backlog: CompactionBacklog
@@ -37,8 +37,8 @@ export class RocksdbFlowSignals implements FlowSignals {
     }
   }
 
-  static async watch(db: RocksdbDatabase, maxMemtableCount: number): Promise<RocksdbFlowSignals> {
-    return new RocksdbFlowSignals(db, maxMemtableCount, await readBacklog(db))
+  static async watch(db: RocksdbDatabase, maxMemtableCount: number): Promise<RocksdbFlowControlFactors> {
+    return new RocksdbFlowControlFactors(db, maxMemtableCount, await readBacklog(db))
   }
 
   get rangeDeletionCount(): number {
