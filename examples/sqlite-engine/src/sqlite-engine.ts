@@ -3,6 +3,7 @@ import {
   assert,
   ClosedError,
   type ColumnFamily,
+  checkArgument,
   columnFamilies,
   type EngineIterator,
   EnginePoisonedError,
@@ -12,6 +13,7 @@ import {
   type FileLock,
   type FileSystem,
   type IterateOptions,
+  is,
   type KeyChange,
   type KvEngine,
 } from '@stratakv/core'
@@ -23,15 +25,23 @@ import { type Statements, schema, sqlStatements } from './sqlite-schema.ts'
 // declarations.
 const sqlite = createRequire(import.meta.url)('node-sqlite3-wasm') as typeof import('node-sqlite3-wasm')
 
+const depsCheck = is.satisfying(
+  'an object with a FileSystem, as in openSqliteEngine({ fs: fileSystem }, directory)',
+  (deps) => is.having({ fs: is.fileSystem })(deps) === undefined,
+)
+
 /**
  * Opens or creates the engine in `directory`. `fs` must be the real file system, because SQLite accesses its files
  * directly.
  *
  * SQLite runs on the calling thread, so a synced write blocks the event loop.
  *
+ * @throws InvalidArgumentError
  * @throws FileLockedError if another process has the directory open
  */
 export async function openSqliteEngine(deps: { readonly fs: FileSystem }, directory: string): Promise<KvEngine> {
+  checkArgument('deps', deps, depsCheck)
+  checkArgument('directory', directory, is.nonEmptyString)
   const { fs } = deps
   await fs.createDirectory(directory)
   const lock = await fs.lock(`${directory}/LOCK`)

@@ -24,6 +24,13 @@ async function inDirectory(body: (directory: string) => Promise<void>): Promise<
 }
 
 describe('SQLite engine', () => {
+  it('rejects invalid arguments', async () => {
+    await expect(openSqliteEngine('data' as never, undefined as never)).rejects.toThrow(
+      '({ fs: fileSystem }, directory)',
+    )
+    await expect(openSqliteEngine({ fs }, '')).rejects.toMatchObject({ argument: 'directory' })
+  })
+
   it('opens although a killed process has left the library’s lock behind', () =>
     inDirectory(async (directory) => {
       await mkdir(join(directory, 'engine.sqlite.lock'))

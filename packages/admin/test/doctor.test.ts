@@ -152,6 +152,11 @@ describe('the doctor rejects', () => {
     await expect(examine()).rejects.toThrow(ForeignDataDirectoryError)
   })
 
+  it('an empty directory, and asks for the directory of a node', async () => {
+    const directory = await mkdtemp(join(dataDir, 'empty-'))
+    await expect(examine({ directory })).rejects.toThrow('it is empty. Specify the data directory of a stopped node')
+  })
+
   it('a directory in use', async () => {
     await using node = await StorageNode.open({ dataDir })
     await expect(examine()).rejects.toThrow(DataDirectoryInUseError)

@@ -245,6 +245,12 @@ export const is = {
   abortSignal: satisfying('an AbortSignal', (value) => value instanceof AbortSignal),
   /** An object with any properties, but not an array, a Map or a Promise. */
   record: satisfying('an object', (value) => tagOf(value) === 'Object'),
+  /** Like `record`, but not an instance of a class, whose methods are lost when it is spread. */
+  plainObject: satisfying(
+    'a plain object, not an instance of a class',
+    (value) =>
+      tagOf(value) === 'Object' && Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype) === null,
+  ),
   rpc: implementing('Rpc', 'unary', 'stream'),
   telemetry: implementing('Telemetry', 'counter', 'histogram', 'span'),
   placementDriver: implementing('PlacementDriver', 'regionByKey', 'store'),

@@ -9,6 +9,7 @@ export const placementDriverDepsShape: Shape<PlacementDriverDeps> = {
   clock: is.clock,
   random: is.random,
   telemetry: is.telemetry,
+  onSchedulerFailed: is.optional(is.function),
 }
 
 export const placementDriverOptionsShape: Shape<PlacementDriverOptions> = {

@@ -94,6 +94,8 @@ export interface PlacementDriverDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
+  /** Called when the status of a custom scheduler becomes `failed`, with the status summary. Must not throw. */
+  readonly onSchedulerFailed?: (name: string, summary: string) => void
 }
 
 export interface PlacementDriverOptions {

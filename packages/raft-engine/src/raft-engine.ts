@@ -46,6 +46,7 @@ import { recoverQueue } from './recovery.ts'
 import { RecycledFiles, removeDurably } from './recycled-files.ts'
 import { LogReplayer } from './replay.ts'
 import { Rewriter } from './rewriter.ts'
+import { verifyCodecs } from './verify-codecs.ts'
 import { WriteQueue } from './write-queue.ts'
 
 /** The engine's dependencies. */
@@ -95,11 +96,13 @@ const changesCheck = is.arrayOf(raftLogChangeCheck)
 
 /**
  * Opens the log in `options.directory` and recovers it. The directory must not be in use by another engine.
+ * @throws InvalidArgumentError if a custom checksum or compressor fails {@link verifyCodecs}
  * @throws RaftEngineOptionError, RaftLogCorruptionError, FileLockedError, NoSpaceError, FileIoError
  */
 export async function openRaftEngine(deps: RaftEngineDeps, options: RaftEngineOptions): Promise<RaftEngine> {
   checkArgument('deps', deps, raftEngineDepsCheck)
   checkArgument('options', options, raftEngineOptionsCheck)
+  verifyCodecs(deps)
   const sanitized = sanitizeOptions(options)
   const { fileSystem, clock, listeners = [] } = deps
   const checksum = deps.checksum ?? createChecksum({ kernels: createKernels(), native: findNativeChecksum() })

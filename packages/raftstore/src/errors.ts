@@ -152,3 +152,11 @@ export class InvalidWriteError extends StrataError {
     super(`region ${regionId}: invalid write: ${detail}`)
   }
 }
+
+/** A callback of a `RegionObserver` threw, which stops the store. `cause` is what it threw. */
+export class RegionObserverError extends StrataError {
+  readonly code = 'RAFTSTORE_REGION_OBSERVER'
+  constructor(cause: unknown) {
+    super(`a region observer threw: ${String(cause)}`, { cause })
+  }
+}

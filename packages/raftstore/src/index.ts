@@ -24,6 +24,7 @@ export {
   InvalidWriteError,
   RaftLogLostError,
   RaftLogMismatchError,
+  RegionObserverError,
   SenderMismatchError,
   SnapshotRejectedError,
   StateRecordError,

@@ -30,6 +30,8 @@ import {
 } from '@stratakv/server'
 import { flushPromises, seededRandom, simulatedClock } from '@stratakv/testkit'
 import { describe, expect, it } from 'vitest'
+import { pdRoutes } from '../../pd-server/src/service/http.ts'
+import { shadowsPdApi } from '../src/pd/reserved-paths.ts'
 import {
   blames,
   failedOpen,
@@ -189,8 +191,8 @@ describe('the lifecycle of modules', () => {
     const { errors, logger } = errorLog()
     const failing = (name: string) => named(name, (node) => node.defer(() => Promise.reject(new Error(name))))
     const node = await StorageNode.open({ dataDir: directory.path, logger, modules: [failing('a'), failing('b')] })
-    await expect(node.close()).rejects.toThrow('b')
-    expect(errors).toEqual([{ error: 'Error: a' }])
+    await expect(node.close()).rejects.toEqual(blames('module b', 'failed: b'))
+    expect(errors).toEqual([{ error: 'CompositionError: module a: a deferred function failed: a' }])
     await (await StorageNode.open({ dataDir: directory.path })).close()
     const modules = [failing('a'), named('b', fail)]
     expect(await failedRestart({ modules })).toEqual(blames('module b', 'broken'))
@@ -254,6 +256,40 @@ describe('a wait that never ends', () => {
     clock.assertIdle()
   })
 
+  it.each([
+    ['hangs', never, 'did not finish'],
+    ['throws', () => Promise.reject(new ClosedError('file')), 'file'],
+  ])('is not caused by a deferred function that %s', async (_, dispose, reason) => {
+    const events: string[] = []
+    const first = named('first', ({ defer }) => defer(() => events.push('released')))
+    const { clock, options } = simulated([first, named('bad', ({ defer }) => defer(dispose))])
+    const node = await clock.settle(StorageNode.open(options), 60_000)
+    await expect(clock.settle(node.close(), 60_000)).rejects.toEqual(blames('module bad', reason))
+    expect(events).toEqual(['released'])
+    clock.assertIdle()
+  })
+
+  it('is not assumed of a deferred function that ends just after the shutdown timeout', async () => {
+    const slow = named('slow', ({ clock, config, defer, onStart }) => {
+      const afterMs = config.current['server.graceful-shutdown-timeout'] + 100
+      onStart(() => defer(() => new Promise<void>((resolve) => clock.after(afterMs, resolve))))
+    })
+    const { clock, options } = simulated([slow])
+    const node = await clock.settle(StorageNode.open(options), 60_000)
+    await clock.settle(node.close(), 60_000)
+    clock.assertIdle()
+  })
+
+  it('for the other PD members ends with the reason of the abort signal', async () => {
+    const startup = new AbortController()
+    const join = [await freeAddress(), '127.0.0.1:1', '127.0.0.1:2']
+    const config = { ...inMemory, 'embedded-pd.addr': join[0]!, 'embedded-pd.join': join }
+    await using pd = await PlacementDriverNode.open({ config, signal: startup.signal })
+    const serving = pd.serve()
+    startup.abort(new Error('stop'))
+    await expect(serving).rejects.toBe(startup.signal.reason)
+  })
+
   it('for PD does not keep the node from closing', async () => {
     await using world = await simulatedNode()
     const methods = ['timestamps', 'storeHeartbeat', 'gcSafePoint', 'putStore', 'store', 'regionByKey'] as const
@@ -267,7 +303,7 @@ describe('a wait that never ends', () => {
     const events: string[] = []
     const modules = [tracing('a', events), named('b', () => startup.abort())]
     const config = { 'pd.endpoints': ['127.0.0.1:1'] }
-    expect(await failedRestart({ config, modules, signal: startup.signal })).toMatchObject({ code: 'RPC_STATUS' })
+    expect(await failedRestart({ config, modules, signal: startup.signal })).toBe(startup.signal.reason)
     expect(events).toEqual(startAndStop(['setup a']))
   })
 })
@@ -342,6 +378,23 @@ describe('interceptors', () => {
     await served.store.call(tikvMethods.unsafeDestroyRange, kvrpcpb.UnsafeDestroyRangeRequest.create(range))
     expect(destroyed.sort()).toEqual(['default', 'lock', 'write'])
     expect(await served.node.raw.get('b')).toBeUndefined()
+  })
+
+  it('keep `this` if they are a class instance', async () => {
+    class Counter {
+      #count = 0
+      raw<T>(next: T): T {
+        this.#count++
+        return next
+      }
+      get count() {
+        return this.#count
+      }
+    }
+    const counter = new Counter()
+    await using node = await open(intercepting('counter', counter))
+    await node.raw.put('k', 'v')
+    expect(counter.count).toBeGreaterThan(0)
   })
 
   it('decide up to which timestamp stale reads are served', async () => {
@@ -492,6 +545,13 @@ describe('an invalid composition fails at open, names the module and releases ev
       'by module a',
     ],
     ['the route of PD', [routing('b', route('/pd/*', { port: 'pd' }))], 'b', 'by the embedded PD'],
+    ['a route of the PD API', [routing('b', route('/pd/api/v1/stores', { port: 'pd' }))], 'b', 'by the embedded PD'],
+    [
+      'a route with a pattern',
+      [routing('a', route('/x/:id{[0-9]{1,9}}')), routing('b', route('/x/:x'))],
+      'b',
+      'by module a',
+    ],
     ['a duplicate gRPC method', [serving('a', customService), serving('b', customService)], 'b', 'by module a'],
     ['a gRPC method of the store', [serving('b', [unary(tikvMethods.rawGet, fail)])], 'b', 'by the store'],
     ['a duplicate config key', [declaring('a', 'x.y'), declaring('b', 'x.y')], 'b', 'x.y'],
@@ -509,5 +569,89 @@ describe('an invalid composition fails at open, names the module and releases ev
     ['status-server', withStatusPort],
   ])('config for the absent module %s', async (name, config) => {
     expect(await failedRestart({ config, modules: [] })).toEqual(blames(`module ${name}`, Object.keys(config)[0]!))
+  })
+})
+
+describe('mistakes in an extension', () => {
+  function capturedLog() {
+    const lines: string[] = []
+    const write = (message: string, fields?: object) => void lines.push(`${message} ${JSON.stringify(fields)}`)
+    return { lines, logger: { ...silentLogger(), warn: write, error: write } }
+  }
+
+  it.each([
+    ['throws', fail, 'broken'],
+    ['rejects', async () => fail(), 'broken'],
+    ['returns nothing', () => {}, 'no response'],
+    ['resolves to nothing', async () => {}, 'no response'],
+  ])('logs the module whose command interceptor %s', async (_, mistake, reason) => {
+    const { lines, logger } = capturedLog()
+    let isBroken = false
+    const outer = intercepting('outer', { command: (next) => async (request, call) => next(request, call) })
+    const mine = intercepting('mine', {
+      command: (next) => (request, call) => {
+        if (!isBroken) return next(request, call)
+        isBroken = false
+        return mistake() as never
+      },
+    })
+    await using served = await serveTestNode({}, { modules: [outer, mine], logger })
+    isBroken = true
+    await served.node.raw.get('k')
+    isBroken = true
+    const request = kvrpcpb.RawGetRequest.create({ context: served.route.context, key: bytes('k') })
+    expect((await served.store.failure(tikvMethods.rawGet, tikvMethods.rawGet.request.encode(request))).code).toBe(13)
+    const line = expect.stringMatching(new RegExp(`^module mine: .*/RawGet failed .*${reason}`))
+    expect(lines.filter((each) => each.includes('interceptor'))).toEqual([line, line])
+  })
+
+  it('reserves the paths of PD, and no others', async () => {
+    await using pd = await StorageNode.open({ config: inMemory, modules: [named('context', (node) => node)] })
+    const paths = pdRoutes(pd.module<ModuleContext>('context').pdLeader()!).map(({ path }) => path)
+    const more = ['/pd/api/v1/admin/log', '/pd/api/v1/leader/resign', '/pd/api/*', '/pd/api/v1/:name']
+    expect([...paths, ...more].filter((path) => !shadowsPdApi(path))).toEqual([])
+    expect(['/pd/api/v1/debug/pprof/*', '/pd/api/v1/mine/:id', '/*'].filter(shadowsPdApi)).toEqual([])
+  })
+
+  it('blames a region observer that throws for stopping the store', async () => {
+    const { lines, logger } = capturedLog()
+    await using node = await StorageNode.open({ config: inMemory, logger })
+    node.store.observe({ onWrite: fail })
+    node.raw.put('k', 'v').catch(() => {})
+    expect(await node.failed).toMatchObject({ name: 'RegionObserverError', cause: { message: 'broken' } })
+    expect(lines).toContainEqual(expect.stringMatching(/has stopped.*a region observer threw: Error: broken/))
+    expect(lines.join()).not.toContain('disk')
+  })
+
+  it('logs a region observer that rejects, and refuses a misspelt one', async () => {
+    const { lines, logger } = capturedLog()
+    await using node = await StorageNode.open({ config: inMemory, logger })
+    expect(() => node.store.observe({ onwrite: fail } as never)).toThrow(/onwrite.*not a known callback/)
+    node.store.observe({ onWrite: async () => fail() })
+    await node.raw.put('k', 'v')
+    await expect.poll(() => lines).toContainEqual(expect.stringMatching(/region observer rejected.*broken/))
+  })
+
+  it.each(['single', 'multi'])('warns once about a failing scheduler in a %s-member PD', async (kind) => {
+    const { lines, logger } = capturedLog()
+    const address = await freeAddress()
+    const config = {
+      ...inMemory,
+      ...(kind === 'multi' && { 'embedded-pd.addr': address, 'embedded-pd.join': [address] }),
+    }
+    let runCount = 0
+    const plan = () => {
+      runCount++
+      return fail()
+    }
+    await using _node = await StorageNode.open({ config, logger, schedulers: [{ name: 'mine', kind: 'leader', plan }] })
+    await expect.poll(() => runCount, { timeout: 15_000 }).toBeGreaterThan(1)
+    expect(lines.filter((line) => line.startsWith('scheduler failed'))).toEqual([expect.stringMatching(/mine.*broken/)])
+  })
+
+  it('names the cdc module when a change feed reaches a store without it', async () => {
+    await using node = await open()
+    const feed = node.store.client.changes()
+    await expect(feed[Symbol.asyncIterator]().next()).rejects.toThrow('does not serve CDC: it needs the `cdc` module')
   })
 })

@@ -129,12 +129,18 @@ describe.each(['replaced', 'wrapped'])('a %s part is used, and the node still re
       if ('address' in part) listenerAddresses.push(part.address)
       return recording(part, calls)
     }
-    const open = (store: string, config = {}) =>
-      StorageNode.open({
+    const open = async (store: string, config = {}) => {
+      const earlierCalls = new Set(calls)
+      const node = await StorageNode.open({
         dataDir: `${directory.path}/${store}`,
         config: { ...anyPorts, ...fastReplication, ...config },
         parts: { [name]: factory },
       })
+      // The known-answer test at open does not count as a use.
+      if (name === 'checksum' || name === 'compressor')
+        for (const call of calls) if (!earlierCalls.has(call)) calls.delete(call)
+      return node
+    }
     await using first = await open('first')
     const { pd } = await first.serve()
     const large = 'compressible '.repeat(2000)
@@ -219,6 +225,69 @@ describe('a part factory', () => {
     }
     await using node = await StorageNode.open({ config: inMemory, parts: { placementDriver } })
     expect(node.store.records).toBe(records)
+  })
+})
+
+describe('a faulty part', () => {
+  const [checksum, compressor] = [createReferenceChecksum(), createReferenceCompressor()]
+
+  it.each<[string, string, object]>([
+    ['checksum', 'is signed', { ...checksum, crc32: (data: Uint8Array, seed = 0) => checksum.crc32(data, seed) | 0 }],
+    ['checksum', 'is async', { ...checksum, crc32: async (data: Uint8Array) => checksum.crc32(data) }],
+    ['checksum', 'has another polynomial', { ...checksum, crc32: checksum.crc32c }],
+    ['checksum', 'ignores the seed', { ...checksum, crc32c: (data: Uint8Array) => checksum.crc32c(data) }],
+    ['compressor', 'writes no LZ4', { ...compressor, compressInto: () => 1 }],
+    ['compressor', 'reads no LZ4', { ...compressor, decompress: (block: Uint8Array) => block }],
+  ])('%s that %s is rejected, and the data is kept', async (name, _, part) => {
+    expect(await failedRestart({ parts: { [name]: () => part } })).toEqual(blames(`part ${name}`, 'known-answer test'))
+  })
+
+  it('list that is an instance of a class is rejected', async () => {
+    class Custom {
+      engine() {
+        return createMemoryEngine()
+      }
+    }
+    await expect(StorageNode.open({ config: inMemory, parts: new Custom() })).rejects.toThrow('must be a plain object')
+  })
+
+  it.each<[string, () => object]>([
+    ['engine', createMemoryEngine],
+    ['raftLog', createMemoryRaftLog],
+    ['transport', () => new InProcessNetwork({ clock }).connect(1)],
+  ])('%s that another node uses is rejected, and that node keeps working', async (name, create) => {
+    const part = create()
+    const options = { config: inMemory, parts: { [name]: () => part } }
+    await using first = await StorageNode.open(options)
+    expect(await failedOpen(options)).toEqual(blames(`part ${name}`, 'another node uses'))
+    await first.raw.put('key', 'value')
+    expect(text(await first.raw.get('key'))).toBe('value')
+  })
+
+  it.each<[string, string, () => unknown]>([
+    ['admit', 'a promise', () => Promise.reject(new Error('broken'))],
+    ['admit', 'true', () => true],
+    ['admit', 'undefined', () => undefined],
+    ['charge', 'true', () => true],
+  ])('flowControl whose %s returns %s fails the write without a retry', async (method, result, decide) => {
+    let count = 0
+    const counted = () => {
+      count++
+      return decide()
+    }
+    const flowControl = () => ({ ...unlimitedAdmission(), [method]: counted })
+    await using node = await StorageNode.open({ config: inMemory, parts: { flowControl } })
+    await expect(node.raw.put('key', 'value')).rejects.toThrow(new RegExp(`${method} .flowControl.*got ${result}`))
+    await expect(node.txn((txn) => txn.put('key', 'value'))).rejects.toThrow('flowControl')
+    if (method === 'admit') expect(count).toBe(2)
+  })
+
+  it.each<[string, () => unknown]>([
+    ['broken', () => Promise.reject(new Error('broken'))],
+    ['result must be an object, got 5', () => 5],
+  ])('diskSpace is named in the error: %s', async (reason, measure) => {
+    const parts = { diskSpace: () => measure as never }
+    expect(await failedOpen({ config: inMemory, parts })).toEqual(blames('part diskSpace', reason))
   })
 })
 

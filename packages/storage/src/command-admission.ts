@@ -1,6 +1,7 @@
 import {
   type AdmissionRejection,
   type Instant,
+  InvalidArgumentError,
   isPromise,
   type MaybePromise,
   type Modify,
@@ -26,6 +27,16 @@ export function writeSizeBytes(changes: readonly Modify[]): number {
 type CommandInfo = Pick<WriteCommand<unknown>, 'name' | 'writeBytes' | 'purpose' | 'firstKey'>
 
 type ChargeResult = Awaited<ReturnType<WriteAdmission['charge']>>
+
+/** An invalid decision must not look like overload, because clients would retry it until their deadline. */
+function invalidDecision(method: 'admit' | 'charge', result: unknown): InvalidArgumentError {
+  // Nobody else handles a rejection of this promise.
+  if (isPromise(result)) result.then(undefined, () => {})
+  const expected =
+    method === 'admit' ? '"admitted" or { retryAfterMs } synchronously' : '"charged", "deadline" or { retryAfterMs }'
+  const actual = isPromise(result) ? 'a promise' : result instanceof Object ? 'another object' : String(result)
+  return new InvalidArgumentError(`WriteAdmission.${method}`, `(flowControl) must return ${expected}, got ${actual}`)
+}
 
 /** Decides whether a command may run and when it may write, and counts the commands in flight. */
 export class CommandAdmission {
@@ -55,9 +66,9 @@ export class CommandAdmission {
   }
 
   /** Counts the command as in flight until `leave`, or returns the error to reject it with. */
-  enter(command: CommandInfo, isHighPriority: boolean, requestSource: string): ServerIsBusyError | undefined {
-    const rejection = this.#checkAdmission(command, isHighPriority, requestSource)
-    if (rejection !== undefined) return this.#tooBusy(command, rejection)
+  enter(command: CommandInfo, isHighPriority: boolean, requestSource: string): Error | undefined {
+    const decision = this.#checkAdmission(command, isHighPriority, requestSource)
+    if (decision !== 'admitted') return this.#reject(command, 'admit', decision)
     this.#pendingBytes += command.writeBytes
     this.#pendingCount++
     this.updatePendingMetrics()
@@ -78,7 +89,7 @@ export class CommandAdmission {
    * Consumes flow control quota for a write. If the write is not allowed, consumes nothing and returns the error to
    * fail the command with.
    */
-  charge(command: CommandInfo, writeBytes: number, deadline: Instant): MaybePromise<ServerIsBusyError | undefined> {
+  charge(command: CommandInfo, writeBytes: number, deadline: Instant): MaybePromise<Error | undefined> {
     const { admission, clock } = this.#deps
     const result = admission.charge(writeBytes, deadline, command.purpose)
     if (!isPromise(result)) return this.#toError(command, result)
@@ -92,25 +103,28 @@ export class CommandAdmission {
     })
   }
 
-  #toError(command: CommandInfo, result: ChargeResult): ServerIsBusyError | undefined {
+  #toError(command: CommandInfo, result: ChargeResult): Error | undefined {
     if (result === 'charged') return undefined
-    return result === 'deadline' ? new ServerIsBusyError('deadline is exceeded') : this.#tooBusy(command, result)
+    return result === 'deadline'
+      ? new ServerIsBusyError('deadline is exceeded')
+      : this.#reject(command, 'charge', result)
   }
 
   #checkAdmission(
     { purpose, writeBytes, firstKey }: CommandInfo,
     isHighPriority: boolean,
     requestSource: string,
-  ): AdmissionRejection | undefined {
+  ): AdmissionRejection | 'admitted' {
     const { maxPendingCommandCount, pendingWriteThresholdBytes } = this.#options
     if (this.#pendingCount >= maxPendingCommandCount) return { retryAfterMs: 0 }
     if (!isHighPriority && this.#pendingBytes >= pendingWriteThresholdBytes) return { retryAfterMs: 0 }
-    if (purpose === 'release') return undefined
-    const result = this.#deps.admission.admit({ requestSource, writeBytes, firstKey, isHighPriority })
-    return result === 'admitted' ? undefined : result
+    if (purpose === 'release') return 'admitted'
+    return this.#deps.admission.admit({ requestSource, writeBytes, firstKey, isHighPriority })
   }
 
-  #tooBusy(command: CommandInfo, { retryAfterMs }: AdmissionRejection): ServerIsBusyError {
+  #reject(command: CommandInfo, method: 'admit' | 'charge', rejection: AdmissionRejection): Error {
+    const retryAfterMs = rejection?.retryAfterMs
+    if (!Number.isFinite(retryAfterMs)) return invalidDecision(method, rejection)
     this.#metrics.tooBusy.add(1, command.name)
     return new ServerIsBusyError('scheduler is busy', retryAfterMs)
   }

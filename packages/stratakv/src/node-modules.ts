@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { apiMigration } from '@stratakv/api-migration'
@@ -31,7 +32,7 @@ export function pluginOption(): Option {
   return new Option('--plugin <file>', description).argParser((path, paths: string[] = []) => [...paths, path])
 }
 
-const pluginCheck = is.options<Plugin>({ parts: is.record, schedulers: is.array, modules: is.array })
+const pluginCheck = is.options<Plugin>({ parts: is.plainObject, schedulers: is.array, modules: is.array })
 
 /**
  * Loads plugins and combines them with the standard modules. A plugin's module takes the place of the standard module
@@ -59,12 +60,29 @@ export async function loadPlugins(paths: readonly string[] = []): Promise<Requir
 }
 
 async function importPlugin(path: string): Promise<Plugin> {
+  let onStall = () => {}
+  const stalled = new Promise<never>((_, reject) => {
+    onStall = () => reject(new PluginError(path, 'its import never finished: a top-level await can never settle'))
+  })
+  process.once('beforeExit', onStall)
+  const imported = import(pathToFileURL(resolve(path)).href).catch((cause) => {
+    throw new PluginError(path, describeImportError(path, cause), { cause })
+  })
+  const { default: plugin } = await Promise.race([imported, stalled]).finally(() => process.off('beforeExit', onStall))
   try {
-    const { default: plugin } = await import(pathToFileURL(resolve(path)).href)
     checkArgument('its default export', plugin, is.record)
     checkArgument('its default export', plugin, pluginCheck)
     return plugin
   } catch (cause) {
     throw new PluginError(path, cause instanceof Error ? cause.message : String(cause), { cause })
   }
+}
+
+function describeImportError(path: string, error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  if ('code' in error && error.code === 'ERR_MODULE_NOT_FOUND') return error.message
+  // Node prints the position of a syntax error in an ES module, but does not put it in the error.
+  const check = error instanceof SyntaxError ? spawnSync(process.execPath, ['--check', resolve(path)]) : undefined
+  const details = check?.status ? String(check.stderr).split(/\n +at /)[0] : error.stack
+  return `${error.message}\n${details}`
 }

@@ -5,7 +5,15 @@ import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, PluginError, pluginOption } from './node-modules.ts'
 import { pdMembersCommand } from './pd-members-command.ts'
 import { pdStatusCommand } from './pd-status-command.ts'
-import { openLog, printBanner, waitForStopSignal, warnAboutUnknownKeys, withErrorReporting } from './run-node.ts'
+import {
+  isStopRequested,
+  openLog,
+  printBanner,
+  runAndExit,
+  startupSignal,
+  waitForStopSignal,
+  warnAboutUnknownKeys,
+} from './run-node.ts'
 
 interface PdFlags {
   readonly config?: string
@@ -46,7 +54,7 @@ export function pdCommand(): Command {
 }
 
 function runPd(flags: PdFlags): Promise<void> {
-  return withErrorReporting(async () => {
+  return runAndExit(async () => {
     const flagValues = Object.entries(configKeyByFlag).map(([flag, key]) => [
       key,
       flags[flag as keyof typeof configKeyByFlag],
@@ -63,15 +71,14 @@ function runPd(flags: PdFlags): Promise<void> {
     const logger = openLog(config)
     warnAboutUnknownKeys(unknownKeys, logger)
     const stopSignal = waitForStopSignal()
-    const startup = new AbortController()
-    void stopSignal.then(() => startup.abort())
+    const signal = startupSignal(stopSignal)
     const directory = `${config['storage.data-dir']}/pd`
-    const options = { ...composition, directory, config, logger, signal: startup.signal, processMetrics: true }
+    const options = { ...composition, directory, config, logger, signal, processMetrics: true }
     await using pd = await PlacementDriverNode.open(options)
     try {
       printBanner(formatBanner(pd, await pd.serve()), logger)
     } catch (error) {
-      if (!startup.signal.aborted) throw error
+      if (!isStopRequested(signal)) throw error
     }
     const failure = pd.failed.then((error) => {
       process.exitCode = 1

@@ -3,6 +3,7 @@ import type { Dashboard } from '@stratakv/dashboard'
 import { type FaultOptions, type Faults, faultInjection } from '@stratakv/fault-injection'
 import {
   type CheckedConfig,
+  CompositionError,
   type Config,
   DiskHangError,
   type Endpoints,
@@ -42,8 +43,7 @@ export async function runNode({
   const logger = openLog(config)
   warnAboutUnknownKeys(unknownKeys, logger)
   const stopReason = waitForStopSignal()
-  const abortController = new AbortController()
-  void stopReason.then(() => abortController.abort())
+  const signal = startupSignal(stopReason)
   let node: StorageNode
   try {
     node = await StorageNode.open({
@@ -51,12 +51,13 @@ export async function runNode({
       modules: [...(faults ? [faultInjection(faults)] : []), ...composition.modules],
       config,
       logger,
-      signal: abortController.signal,
+      signal,
       processMetrics: true,
       ...(configFile === undefined ? {} : { configFile }),
     })
   } catch (error) {
-    if (!abortController.signal.aborted) throw error
+    if (!isStopRequested(signal)) throw error
+    if (error !== signal.reason) logger.warn(String(error))
     logger.info(`${await stopReason}: startup aborted`)
     return
   }
@@ -132,9 +133,47 @@ export async function withErrorReporting(run: () => Promise<void>): Promise<void
     await run()
   } catch (error) {
     const text = error instanceof StrataError ? error.message : error instanceof Error ? error.stack : String(error)
-    process.stderr.write(`error: ${text}\n`)
+    const cause = error instanceof CompositionError ? error.cause : undefined
+    const isPluginBug = cause instanceof TypeError || cause instanceof ReferenceError
+    process.stderr.write(`error: ${text}\n${isPluginBug ? `${cause.stack}\n` : ''}`)
     process.exitCode = 1
   }
+}
+
+/** Like `withErrorReporting`, but then exits, because a plugin may have left a timer or a socket behind. */
+export async function runAndExit(run: () => Promise<void>): Promise<never> {
+  const reportStall = () => {
+    process.stderr.write(
+      'error: the node waits for a promise that can never settle, probably from a part of a plugin\n',
+    )
+    process.exitCode = 1
+  }
+  const watchExit = () => process.once('exit', reportStall)
+  process.once('beforeExit', watchExit)
+  await withErrorReporting(run)
+  process.off('beforeExit', watchExit).off('exit', reportStall)
+  for (const stream of [process.stdout, process.stderr]) {
+    await new Promise((resolve) => stream.on('error', resolve).write('', resolve))
+  }
+  process.exit()
+}
+
+const stalled = new Error('startup waits for a promise that can never settle')
+
+/**
+ * Returns the signal for a node's startup. It also aborts when the event loop runs empty, so that the node reports
+ * which module it is waiting for.
+ */
+export function startupSignal(stopReason: Promise<string>): AbortSignal {
+  const startup = new AbortController()
+  void stopReason.then(() => startup.abort())
+  process.once('beforeExit', () => startup.abort(stalled))
+  return startup.signal
+}
+
+/** True if a signal from `startupSignal` was aborted by a request to stop. */
+export function isStopRequested(signal: AbortSignal): boolean {
+  return signal.aborted && signal.reason !== stalled
 }
 
 /** The exit code that a shell reports for a process terminated by a signal: 128 plus the signal number. */

@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import { addFaultFlags, type FaultFlags, parseFaultFlags } from './fault-flags.ts'
 import { nodeConfig } from './node-flags.ts'
 import { loadPlugins, pluginOption } from './node-modules.ts'
-import { runNode, withErrorReporting } from './run-node.ts'
+import { runAndExit, runNode } from './run-node.ts'
 
 interface ServerFlags extends FaultFlags {
   readonly config?: string
@@ -78,7 +78,7 @@ export function serverCommand(): Command {
 }
 
 function runServer(flags: ServerFlags): Promise<void> {
-  return withErrorReporting(async () => {
+  return runAndExit(async () => {
     const flagValues = Object.entries(configKeyByFlag).map(([flag, key]) => [
       key,
       flags[flag as keyof typeof configKeyByFlag],

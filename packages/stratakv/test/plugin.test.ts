@@ -85,6 +85,33 @@ describe('--plugin', { tags: 'long' }, () => {
     expect(stderr).toMatch(/^error: cannot greet without a language\n$/m)
   })
 
+  it.each([
+    ['its import', "throw new Error('no license')", /plugin stack.mjs: no license/],
+    ['a bug in a module', "export default { modules: [{ name: 'bad', setup: () => null.x }] }", /module bad: failed/],
+  ])('shows the stack of an error from %s', async (_, text, message) => {
+    await write('stack.mjs', text)
+    const { status, stderr } = run('server', ...anyPorts, '--memory', '--plugin', 'stack.mjs')
+    expect([status, stderr]).toEqual([1, expect.stringMatching(message)])
+    expect(stderr).toMatch(/^ +at .*stack.mjs:1/m)
+  })
+
+  describe.each(['server', 'pd'] as const)('`%s` exits', (subcommand) => {
+    const flags = ['--memory', ...(subcommand === 'pd' ? ['--addr', '127.0.0.1:0'] : anyPorts), '--plugin']
+
+    it('although a plugin has left a timer', async () => {
+      const leak = await write('leak.mjs', 'setInterval(() => {}, 1000)\nexport default {}')
+      await using node = await NodeProcess.start({ command, subcommand, flags: [...flags, leak] })
+      expect(await node.stop('SIGTERM')).toMatchObject({ code: 0, stderr: expect.stringContaining('shutting down') })
+    })
+
+    it('and names a module whose hook can never finish', async () => {
+      await write('hang.mjs', "export default { modules: [{ name: 'hung', setup: () => new Promise(() => {}) }] }")
+      await write('short.toml', '[server]\ngraceful-shutdown-timeout = "0s"')
+      const { status, stderr } = run(subcommand, ...flags, 'hang.mjs', '--config', 'short.toml')
+      expect([status, stderr]).toEqual([1, expect.stringContaining('module hung: its setup hook did not finish')])
+    })
+  })
+
   it('rejects two plugins with the same part', () => {
     const { status, stderr } = run('config', '--plugin', plugin, '--plugin', plugin)
     expect([status, stderr]).toEqual([1, expect.stringContaining('also provides the part flowControl')])
@@ -94,7 +121,10 @@ describe('--plugin', { tags: 'long' }, () => {
     ['a missing file', undefined, /plugin bad.mjs: Cannot find module/],
     ['no default export', 'export const parts = {}', /plugin bad.mjs: its default export must be an object/],
     ['a misspelled property', 'export default { module: [] }', /plugin bad.mjs: .*\.module is not a known property/],
-    ['a throwing file', "throw new Error('no license')", /plugin bad.mjs: no license/],
+    ['a syntax error', 'export default {\n  modules: [ ;', /bad.mjs:2\n/],
+    ['an import that never ends', 'await new Promise(() => {})', /plugin bad.mjs: its import never finished/],
+    ['a part that never opens', 'export default { parts: { clock: () => new Promise(() => {}) } }', /never settle/],
+    ['a leaked timer', 'setInterval(() => {}, 1000)', /its default export must be an object/],
     ['a module that is not one', 'export default { modules: [null] }', /modules\[\d+\] must be an object/],
     ['an unknown part', 'export default { parts: { motor() {} } }', /parts.motor is not a known property/],
     [

@@ -31,7 +31,7 @@ export interface VerifyOptions {
 
 /** Options of {@link backUpCluster}. */
 export interface BackupOptions extends VerifyOptions, KeyspaceOptions {
-  /** Default: `txn`. */
+  /** The one kind of data that the backup holds: transactional keys or raw keys. Default: `txn`. */
   readonly mode?: BackupMode | undefined
   /** The keys to back up. An omitted or empty bound means unbounded. */
   readonly range?: Partial<KeyRange> | undefined
@@ -82,6 +82,10 @@ const restoreOptionsCheck = is.options<RestoreOptions>({
 
 /**
  * Backs up a running cluster. The backup is durable when the promise resolves.
+ *
+ * **One backup holds one kind of data.** By default it has only the transactional keys, and with `mode: 'raw'` only the
+ * raw keys. Back up a cluster that has both twice, into two directories. If the cluster has no keys of the chosen kind,
+ * the backup succeeds with a `count` of 0.
  *
  * @param directory a new or empty directory, or one with an interrupted backup, which is resumed at its timestamp
  * @throws InvalidArgumentError, BackupDirectoryError, BackupResumeError, FutureTimestampError,

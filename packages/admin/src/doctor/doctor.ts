@@ -75,15 +75,17 @@ export class DataDirectoryNotFoundError extends StrataError {
  * directory.
  */
 async function checkIsDataDirectory(fs: FileSystem, path: string): Promise<void> {
+  const foreign = (detail: string) =>
+    new ForeignDataDirectoryError(path, detail, { advice: 'Specify the data directory of a stopped node' })
   const status = await fs.stat(path)
   if (status === undefined) throw new DataDirectoryNotFoundError(path)
-  if (status.kind !== 'directory') throw new ForeignDataDirectoryError(path, 'it is a file')
+  if (status.kind !== 'directory') throw foreign('it is a file')
   const readResult = await readMarker(fs, path)
-  if (readResult?.kind === 'too-new' || readResult?.kind === 'foreign')
-    validateMarker(path, readResult, createMarker('level', ''))
+  if (readResult?.kind === 'foreign') throw foreign(`its ${markerFileName} file was not written by StrataKV`)
+  if (readResult?.kind === 'too-new') validateMarker(path, readResult, createMarker('level', ''))
   if (readResult !== undefined) return
   const names = (await fs.list(path)).map(({ name }) => name)
   const hasEngine = names.includes(engineDirectory) || names.includes(customEngineDirectory)
   if (hasEngine && names.includes(placementDriverDirectory)) return
-  throw new ForeignDataDirectoryError(path, `it contains neither a ${markerFileName} file nor kv/ and pd/`)
+  throw foreign(names.length === 0 ? 'it is empty' : `it contains neither a ${markerFileName} file nor kv/ and pd/`)
 }

@@ -6,7 +6,8 @@ import {
   type PlacementDriver,
   type RegionWithLeader,
   type Rpc,
-  type RpcStatusError,
+  RpcStatusError,
+  rpcStatus,
   type Timestamp,
 } from '@stratakv/core'
 import { changeDataMethods } from '@stratakv/proto'
@@ -175,7 +176,10 @@ export class ChangeFeed implements SubscriptionOwner {
   onDisconnected(subscription: RegionSubscription, error: RpcStatusError | undefined): void {
     const store = this.#deps.stores.entry(pickTargetPeer(subscription.route).storeId)
     if (error !== undefined && isFatal(error)) {
-      this.close(new CallRejectedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, error))
+      const reason = 'this store does not serve CDC: it needs the `cdc` module'
+      const cause =
+        error.status === rpcStatus.unimplemented ? new RpcStatusError(error.status, reason, { cause: error }) : error
+      this.close(new CallRejectedError(store.address ?? `store ${store.id}`, changeDataMethods.eventFeed.path, cause))
       return
     }
     // The store may have restarted at a different address, and the leader may have changed.

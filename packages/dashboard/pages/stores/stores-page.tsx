@@ -119,7 +119,7 @@ function Operators() {
             caption="Operators in progress"
             columns={[
               { title: 'Region', cell: ({ regionId }) => regionId },
-              { title: 'Change', cell: ({ change }) => change },
+              { title: 'Change', cell: ({ brief }) => brief },
               { title: 'Created by', cell: ({ desc }) => desc },
             ]}
             rows={texts.slice(0, maxOperators).flatMap((text) => parseOperator(text) ?? [])}

@@ -57,6 +57,7 @@ export interface CoordinatorDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
+  readonly onSchedulerFailed?: (name: string, summary: string) => void
   readonly regions: RegionLookup
   readonly stores: StoreLookup
   readonly rules: RuleManager

@@ -26,6 +26,7 @@ export interface SchedulerControllerDeps {
   readonly clock: Clock
   readonly random: Random
   readonly telemetry: Telemetry
+  readonly onSchedulerFailed?: (name: string, summary: string) => void
   readonly view: ClusterView
   /**
    * @param maxRunning the scheduler's own limit. It overrides PD's default limit for `kind`, but not a limit that a
@@ -216,6 +217,8 @@ export class SchedulerController {
   }
 
   #setStatus(activity: SchedulerActivity, summary: string): void {
+    if (activity === 'failed' && this.#activity !== 'failed')
+      this.#deps.onSchedulerFailed?.(this.#scheduler.name, summary)
     this.#activity = activity
     this.#summary = summary
     this.#updatedAtMs = this.#deps.clock.unixMs()

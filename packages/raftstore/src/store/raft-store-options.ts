@@ -37,6 +37,8 @@ export interface RaftStoreDeps {
    * snapshot. Must not throw.
    */
   readonly onSnapshotCorrupted?: (regionId: RegionId, error: Error) => void
+  /** Called when an async callback of a region observer rejects. Must not throw. Default: the store stops. */
+  readonly onObserverRejected?: (error: unknown) => void
   /** Schedules the store's next poll round. Must not run it synchronously. Default: `queueMicrotask`. */
   readonly schedule?: (run: () => void) => void
 }
@@ -120,6 +122,7 @@ export const raftStoreDepsCheck = is.object<RaftStoreDeps>({
   fileSystem: is.fileSystem,
   canAckEarly: is.optional(is.function),
   onSnapshotCorrupted: is.optional(is.function),
+  onObserverRejected: is.optional(is.function),
   schedule: is.optional(is.function),
 })
 export const raftStoreOptionsCheck = is.object<RaftStoreOptions>({

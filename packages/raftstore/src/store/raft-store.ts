@@ -15,7 +15,7 @@ import {
   StoreStoppedError,
 } from '@stratakv/core'
 import { eraftConfChangeCodec } from '@stratakv/raft/wire'
-import { SnapshotRejectedError } from '../errors.ts'
+import { RegionObserverError, SnapshotRejectedError } from '../errors.ts'
 import type { PeerMessage } from '../peer-message.ts'
 import { loadRegionRecords } from '../region-records.ts'
 import { isSoleVoter } from '../region-voters.ts'
@@ -81,7 +81,7 @@ export class RaftStore {
   readonly #spaceReclaimer: SpaceReclaimer
   readonly #snapshots: SnapshotManager
   readonly #lifecycle: ReplicaLifecycle
-  readonly #observers = new RegionObservers()
+  readonly #observers: RegionObservers
   #readGuard: ReplicaReadGuard | undefined
   /**
    * Resolves when the store has stopped after an engine failure or an unexpected exception. It must then be closed and
@@ -117,6 +117,9 @@ export class RaftStore {
       destroy: (replica) => this.#lifecycle.destroy(replica),
     })
     const onFailed = (error: Error) => this.#fail(error)
+    this.#observers = new RegionObservers(
+      deps.onObserverRejected ?? ((cause) => onFailed(new RegionObserverError(cause))),
+    )
     this.#spaceReclaimer = new SpaceReclaimer(deps)
     this.#consistency = new ConsistencyChecker(
       { ...deps, replicas: this.replicas, onFailed },
@@ -293,7 +296,7 @@ export class RaftStore {
   observe(observer: RegionObserver): () => void {
     checkArgument('observer', observer, regionObserverCheck)
     for (const { leaderTerm, region } of this.replicas.values()) {
-      if (leaderTerm !== undefined) observer.onBecomeLeader?.(region, leaderTerm, false)
+      if (leaderTerm !== undefined) this.#observers.watch(observer.onBecomeLeader?.(region, leaderTerm, false))
     }
     return this.#observers.add(observer)
   }

@@ -1,5 +1,6 @@
 import type { AppliedWrite, Modify, Region, RegionObserver, WriteBeforeHandover } from '@stratakv/core'
 import type { AppliedEntry, EngineMutation } from '../apply/apply-entry.ts'
+import { RegionObserverError } from '../errors.ts'
 import { logicalEndKey, logicalKey } from '../keys.ts'
 
 /** The observers of a store. */
@@ -7,6 +8,11 @@ export class RegionObservers {
   /** Copy-on-write, so that observers can be added and removed during an iteration. */
   #observers: readonly RegionObserver[] = []
   #observesWrites = false
+  readonly #onRejected: (error: unknown) => void
+
+  constructor(onRejected: (error: unknown) => void) {
+    this.#onRejected = onRejected
+  }
 
   /** Returns a function that removes the observer. */
   add(observer: RegionObserver): () => void {
@@ -24,8 +30,18 @@ export class RegionObservers {
     return this.#observesWrites
   }
 
-  notify(call: (observer: RegionObserver) => void): void {
-    for (const observer of this.#observers) call(observer)
+  /** Reports the rejection of a callback that returned a promise, which the store does not wait for. */
+  watch(result: unknown): void {
+    if (result instanceof Promise) result.catch(this.#onRejected)
+  }
+
+  /** @throws RegionObserverError */
+  notify(call: (observer: RegionObserver) => unknown): void {
+    try {
+      for (const observer of this.#observers) this.watch(call(observer))
+    } catch (cause) {
+      throw new RegionObserverError(cause)
+    }
   }
 
   /** Must be called for each applied entry while `observesWrites` is true. */

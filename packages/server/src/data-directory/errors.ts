@@ -40,11 +40,9 @@ export class DataDirectoryTooNewError extends StrataError {
 export class ForeignDataDirectoryError extends StrataError {
   readonly code = 'SERVER_FOREIGN_DATA_DIRECTORY'
   readonly directory: string
-  constructor(directory: string, detail: string, options?: ErrorOptions) {
-    super(
-      `${directory} is not a StrataKV data directory: ${detail}. Set storage.data-dir to an empty or new directory`,
-      options,
-    )
+  constructor(directory: string, detail: string, options?: ErrorOptions & { readonly advice?: string }) {
+    const advice = options?.advice ?? 'Set storage.data-dir to an empty or new directory'
+    super(`${directory} is not a StrataKV data directory: ${detail}. ${advice}`, options)
     this.directory = directory
   }
 }

@@ -11,7 +11,9 @@ import { HttpRouter } from '@stratakv/grpc/http-router'
 import type { ConfigKey } from '../config/key-types.ts'
 import type { HttpPort } from '../http/port-access.ts'
 import { CompositionError, runComponent } from '../node/errors.ts'
+import { shadowsPdApi } from '../pd/reserved-paths.ts'
 import type { Store } from '../store/store.ts'
+import { guardCommand, type Handler } from './command-guard.ts'
 import type { Interceptors, Module, ModuleContext, ModuleRoute, NodeContext, PortUrls } from './module.ts'
 
 const keyCheck = is.having<Pick<ConfigKey, 'doc' | 'parse' | 'format'>>({
@@ -82,7 +84,10 @@ interface HookArguments {
 type HookName = keyof HookArguments
 type Contributions = 'module' | 'route' | 'service' | 'intercept' | HookName
 type Intercepted<Name extends keyof Interceptors> = Parameters<NonNullable<Interceptors[Name]>>
-type HostDeps = Pick<NodeContext, 'clock' | 'config'> & { readonly startupSignal: AbortSignal }
+type HostDeps = Pick<NodeContext, 'clock' | 'config' | 'logger'> & { readonly startupSignal: AbortSignal }
+
+/** A deferred function may wait for a write that fails only at the shutdown timeout, so it needs time beyond that. */
+const cleanupGraceMs = 2000
 
 /** Runs the modules of a node, and collects what they contribute. */
 export class ModuleHost {
@@ -128,7 +133,12 @@ export class ModuleHost {
   async setUp(shared: Omit<ModuleContext, Contributions>): Promise<void> {
     for (const module of this.#modules) {
       const owner = `module ${module.name}`
-      const context = { ...shared, logger: withComponent(shared.logger, module.name), ...this.#contributions(owner) }
+      const defer: ModuleContext['defer'] = (dispose, ...extraArgs: []) => {
+        checkArgument(`${owner}: dispose`, dispose, is.function)
+        shared.defer(() => this.#release(owner, dispose), ...extraArgs)
+      }
+      const logger = withComponent(shared.logger, module.name)
+      const context = { ...shared, logger, defer, ...this.#contributions(owner) }
       this.#apis.set(module.name, await this.#runHook(owner, 'setup', () => module.setup(context)))
     }
     this.#isSetUp = true
@@ -161,6 +171,23 @@ export class ModuleHost {
     })
   }
 
+  async #release(owner: string, dispose: () => unknown): Promise<void> {
+    const { clock, config } = this.#deps
+    let timer: Timer | undefined
+    const timeout = new Promise<never>((_, reject) => {
+      const afterMs = config.current['server.graceful-shutdown-timeout'] + cleanupGraceMs
+      timer = clock.after(afterMs, () => reject(new Error('it did not finish within server.graceful-shutdown-timeout')))
+    })
+    try {
+      await Promise.race([dispose(), timeout])
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause)
+      throw new CompositionError(owner, `a deferred function failed: ${reason}`, { cause })
+    } finally {
+      timer?.cancel()
+    }
+  }
+
   /** Wraps `base` in all interceptors of one kind. @throws CompositionError */
   intercept<Name extends keyof Interceptors, Base extends Intercepted<Name>[0]>(
     name: Name,
@@ -168,15 +195,21 @@ export class ModuleHost {
     detail?: Intercepted<Name>[1],
   ): Base {
     return this.#interceptors.reduceRight((next, { owner, interceptors }) => {
-      const wrap = interceptors[name] as ((next: Base, detail: unknown) => Base) | undefined
-      let wrapped: Base
-      try {
-        wrapped = wrap === undefined ? next : wrap(next, detail)
-      } catch (cause) {
-        throw new CompositionError(owner, `its ${name} interceptor failed: ${String(cause)}`, { cause })
+      const interceptor = interceptors[name] as ((next: unknown, detail: unknown) => unknown) | undefined
+      if (interceptor === undefined) return next
+      const wrap = <T>(inner: T): T => {
+        let wrapped: unknown
+        try {
+          wrapped = interceptor.call(interceptors, inner, detail)
+        } catch (cause) {
+          throw new CompositionError(owner, `its ${name} interceptor failed: ${String(cause)}`, { cause })
+        }
+        if (typeof wrapped === typeof inner && wrapped !== null && !(wrapped instanceof Promise)) return wrapped as T
+        throw new CompositionError(owner, `its ${name} interceptor must return \`next\` or a replacement for it`)
       }
-      if (typeof wrapped === typeof next && wrapped !== null && !(wrapped instanceof Promise)) return wrapped
-      throw new CompositionError(owner, `its ${name} interceptor must return \`next\` or a replacement for it`)
+      if (name !== 'command') return wrap(next)
+      const subject = `${owner}: its command interceptor for ${(detail as Intercepted<'command'>[1]).path}`
+      return guardCommand(this.#deps.logger, subject, next as Handler, wrap) as Base
     }, base)
   }
 
@@ -188,10 +221,15 @@ export class ModuleHost {
   addRoute(owner: string, route: ModuleRoute): void {
     checkArgument(`${owner}: route`, route, routeCheck)
     const { port = 'status', method, path } = route
+    if (port !== 'status' && owner.startsWith('module ') && shadowsPdApi(path))
+      throw new CompositionError(owner, `the route ${path} overlaps paths that are defined by the embedded PD`)
     for (const each of port === 'all' ? (['status', 'pd'] as const) : [port]) {
-      // Routes that differ only in the names of their parameters match the same requests.
+      // Routes that differ only in the names or patterns of their parameters compete for the same requests.
       for (const claimed of method === 'ALL' ? ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] : [method])
-        this.#claim(owner, `route ${claimed} ${path.replace(/:\w+/g, ':name')} on the ${each} port`)
+        this.#claim(
+          owner,
+          `route ${claimed} ${path.replace(/:\w+(\{.*?\}(?=\??(\/|$)))?/g, ':name')} on the ${each} port`,
+        )
       this.#routes[each].push({ ...route, handle: route.handle.bind(route) })
       this.#routers.delete(each)
     }

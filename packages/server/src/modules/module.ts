@@ -128,6 +128,7 @@ export interface ClusterAuth {
  * A module's view of its node. The node runs `setup` and then each kind of hook for all modules in list order. If one
  * throws, `open` or `serve` fails. A standalone PD has no store, and so runs only `setup` and `onServe`.
  * Once the node closes or `NodeOptions.signal` aborts, a running hook has `server.graceful-shutdown-timeout` to finish.
+ * Each deferred function has 2 s more than that. If it throws or times out, `close` rejects with a `CompositionError`.
  */
 export interface ModuleContext<Keys extends ConfigKeys = ConfigKeys> extends NodeContext<Config & ConfigValues<Keys>> {
   /** The node's data directory on `fileSystem`, where a module may keep files. `undefined` for an in-memory node. */

@@ -1,6 +1,7 @@
-import { StrataError } from '@stratakv/core'
+import { RpcStatusError, StrataError } from '@stratakv/core'
+import { PdUnavailableError } from '@stratakv/grpc/pd-client'
 
-/** The parts, modules and config of a node do not fit together, or one of them failed to start. */
+/** The parts, modules and config of a node do not fit together, or one of them failed to start or stop. */
 export class CompositionError extends StrataError {
   readonly code = 'SERVER_COMPOSITION'
   /** What is at fault, such as `part engine` or `module audit-log`. */
@@ -9,6 +10,12 @@ export class CompositionError extends StrataError {
     super(`${component}: ${reason}`, options)
     this.component = component
   }
+}
+
+/** Returns the reason of `signal` if it has ended the wait for PD that failed with `error`, and otherwise `error`. */
+export function startupError(error: unknown, signal: AbortSignal | undefined): unknown {
+  const isFromPd = error instanceof RpcStatusError || error instanceof PdUnavailableError
+  return signal?.aborted && isFromPd ? signal.reason : error
 }
 
 /** Runs code of a part or module. Typed errors pass through, and any other error is attributed to `component`. */

@@ -30,7 +30,7 @@ import { ModuleHost } from '../modules/module-host.ts'
 import { openNodeFileSystem } from '../parts/node-file-system.ts'
 import { createPart, type Parts } from '../parts/parts.ts'
 import { DisposalStack } from './disposal-stack.ts'
-import { CompositionError } from './errors.ts'
+import { CompositionError, startupError } from './errors.ts'
 
 /** The options that storage nodes and standalone PD nodes share. */
 export interface NodeOptions {
@@ -46,8 +46,8 @@ export interface NodeOptions {
   /** Default: logs nothing. */
   readonly logger?: Logger
   /**
-   * Aborts the wait for PD at startup, and after `server.graceful-shutdown-timeout` also the wait for a module. Without
-   * a signal, the node waits indefinitely.
+   * Aborts the wait for PD at startup, which then rejects with the signal's reason. A module that is still starting
+   * after `server.graceful-shutdown-timeout` causes a `CompositionError`. Without a signal, the node waits indefinitely.
    */
   readonly signal?: AbortSignal
   /**
@@ -158,14 +158,15 @@ export async function withRuntime<T>(
     const token = new ClusterToken({ records, clock, random: systemRandom() }, values['dashboard.token'])
     return await assemble({
       ...{ options, context, parts, stack, drainStack, startupSignal, rpc, pd, token, budgets, logBackend, close },
-      modules: new ModuleHost(modules, { clock, config, startupSignal }),
+      modules: new ModuleHost(modules, { clock, config, logger, startupSignal }),
       closing: closing.signal,
       responseQuota: new ByteQuota(budgets.maxResponseBytes),
     })
   } catch (error) {
+    const failure = startupError(error, options.signal)
     closing.abort()
     await stack.disposeAndLog()
-    throw error
+    throw failure
   }
 }
 

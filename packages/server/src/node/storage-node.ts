@@ -82,8 +82,8 @@ export class StorageNode implements AsyncDisposable {
    * @throws InvalidArgumentError, ConfigValueError, CompositionError, JoinAddressError, MissingJoinConfigError,
    * IoBackendUnavailableError, DataDirectoryInUseError, DataDirectoryTooNewError, ForeignDataDirectoryError,
    * MarkerCorruptionError, EngineMismatchError, DataDirectoryIncompleteError, DataDirectoryClusterMismatchError,
-   * ClusterApiVersionError, or a typed error of PD, a part or a module. On failure, everything is closed and the
-   * directory is unlocked.
+   * ClusterApiVersionError, a typed error of PD, a part or a module, or the reason of `options.signal`. On failure,
+   * everything is closed and the directory is unlocked.
    */
   static async open(options: StorageNodeOptions = {}, ...extraArgs: []): Promise<StorageNode> {
     checkArgument('options', options, optionsObjectCheck)
@@ -208,6 +208,7 @@ export class StorageNode implements AsyncDisposable {
    * Transfers leaders, stops the modules, lets in-flight calls finish, closes the ports and releases the data
    * directory. Writes that still wait for replication after `server.graceful-shutdown-timeout` fail with an
    * undetermined outcome. Idempotent.
+   * @throws CompositionError if a module's deferred function throws or times out. Everything else is still released.
    */
   close(): Promise<void> {
     return this.#runtime.close()

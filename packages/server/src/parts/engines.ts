@@ -1,4 +1,4 @@
-import { type Checksum, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
+import { type Checksum, type Compressor, type KvEngine, MiB, type RaftLogEngine, withComponent } from '@stratakv/core'
 import { createMemoryEngine, createMemoryRaftLog } from '@stratakv/memory'
 import { storeIdentKey } from '@stratakv/raftstore'
 import { createChecksum, createCompressor, createKernels, findNativeChecksum } from '@stratakv/wasm'
@@ -14,7 +14,7 @@ import {
 } from '../data-directory/data-directory.ts'
 import { CompositionError } from '../node/errors.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
-import { createPart, type DirectoryContext } from './parts.ts'
+import { blamePart, createPart, type DirectoryContext } from './parts.ts'
 
 /** Where a store keeps its data and its Raft log. */
 export interface Engines {
@@ -25,6 +25,8 @@ export interface Engines {
   requiredDirectories(pdDirectories: readonly string[]): Promise<string[]>
 }
 
+type Codecs = { checksum?: Checksum; compressor?: Compressor }
+
 const minMemtableBytes = MiB(4)
 const maxMemtableBytes = MiB(32)
 
@@ -34,8 +36,17 @@ export async function openEngines(runtime: NodeRuntime, directory: DataDirectory
   const checksum = await createPart(parts, 'checksum', context, () =>
     createChecksum({ kernels: createKernels(), native: findNativeChecksum() }),
   )
+  // Without custom codecs, Raft Engine runs its own WebAssembly kernels directly on its buffers.
+  const codecs = {
+    ...(parts.checksum && { checksum }),
+    ...(parts.compressor && { compressor: await createPart(parts, 'compressor', context, createCompressor) }),
+  }
+  for (const [name, codec] of Object.entries(codecs)) {
+    const { verifyCodecs } = await import('@stratakv/raft-engine')
+    await blamePart(name, () => verifyCodecs({ [name]: codec }))
+  }
   const { engine, engineName } = await openEngine(runtime, directory)
-  const { raftLog, name } = await openRaftLog(runtime, directory, checksum)
+  const { raftLog, name } = await openRaftLog(runtime, directory, codecs)
   const requiredDirectories = async (pdDirectories: readonly string[]) => {
     const isUsed = async (subdirectory: string) =>
       !(await isEmptyOrMissing(context.fileSystem, `${directory!.path}/${subdirectory}`))
@@ -83,14 +94,9 @@ async function openEngine(runtime: NodeRuntime, directory: DataDirectory | undef
   return { engine, engineName }
 }
 
-async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | undefined, checksum: Checksum) {
+async function openRaftLog(runtime: NodeRuntime, directory: DataDirectory | undefined, codecs: Codecs) {
   const { parts, context } = runtime
   const config = context.config.current
-  // Without custom codecs, Raft Engine runs its own WebAssembly kernels directly on its buffers.
-  const codecs = {
-    ...(parts.checksum && { checksum }),
-    ...(parts.compressor && { compressor: await createPart(parts, 'compressor', context, createCompressor) }),
-  }
   const rejectIfLogIn = (...names: string[]) => {
     const name = names.find((each) => directory?.requiredDirectories.includes(each))
     if (name === undefined) return

@@ -26,7 +26,7 @@ import {
 } from '@stratakv/core'
 import type { PrometheusTelemetry } from '@stratakv/telemetry'
 import type { NodeContext } from '../modules/module.ts'
-import { runComponent } from '../node/errors.ts'
+import { CompositionError, runComponent } from '../node/errors.ts'
 
 /**
  * Creates a part. To replace the default, return another implementation. To wrap it, call `createDefault`, which
@@ -139,14 +139,41 @@ const partChecks: { readonly [Name in keyof Parts]-?: Check } = {
   telemetry: is.implementing('PrometheusTelemetry', 'counter', 'gauge', 'histogram', 'exposition'),
 }
 
-export const partsCheck = is.options<Record<string, unknown>>(
+const factoriesCheck = is.options<Record<string, unknown>>(
   Object.fromEntries(Object.keys(partChecks).map((name) => [name, is.function])),
 )
+
+/** The methods of a class instance would be lost when `parts` is copied. */
+export const partsCheck: Check = (value) => factoriesCheck(value) ?? is.optional(is.plainObject)(value)
+
+/** The parts that a node in this process is going to close. */
+const partsInUse = new WeakSet<object>()
 
 const closedByNode: ReadonlySet<keyof Parts> = new Set(['engine', 'raftLog', 'transport'])
 
 type PartOf<Name extends keyof Parts> = Awaited<ReturnType<NonNullable<Parts[Name]>>>
 type ContextOf<Name extends keyof Parts> = Omit<Parameters<NonNullable<Parts[Name]>>[0], 'createDefault'>
+
+/** Calls a part that has been created, and attributes any error to it. @throws CompositionError */
+export async function blamePart<T>(name: string, call: () => MaybePromise<T>): Promise<T> {
+  try {
+    return await call()
+  } catch (cause) {
+    throw new CompositionError(`part ${name}`, cause instanceof Error ? cause.message : String(cause), { cause })
+  }
+}
+
+const diskSpaceCheck = is.having<DiskSpace>({ capacityBytes: is.nonNegative, availableBytes: is.nonNegative })
+
+/** Wraps a custom `diskSpace` part, so that its errors and invalid results name it. */
+export function checkedDiskSpace(measure: () => Promise<DiskSpace>): () => Promise<DiskSpace> {
+  return () =>
+    blamePart('diskSpace', async () => {
+      const space = await measure()
+      checkArgument('result', space, diskSpaceCheck)
+      return space
+    })
+}
 
 /** Creates one part with the user's factory, or else with `createDefault`. @throws InvalidArgumentError, CompositionError */
 export async function createPart<Name extends keyof Parts>(
@@ -157,9 +184,14 @@ export async function createPart<Name extends keyof Parts>(
 ): Promise<PartOf<Name>> {
   const owned = new Set<unknown>()
   const own = (part: PartOf<Name>) => {
-    const closable = part as { close?(): unknown } | undefined
-    if (closedByNode.has(name) && !owned.has(part)) context.defer(() => closable?.close?.())
+    if (!closedByNode.has(name) || owned.has(part)) return part
+    const closable: { close?(): unknown } = Object(part)
+    if (partsInUse.has(closable))
+      throw new CompositionError(`part ${name}`, 'another node uses this object: create one for each node')
+    partsInUse.add(closable)
     owned.add(part)
+    context.defer(() => partsInUse.delete(closable))
+    context.defer(() => closable.close?.())
     return part
   }
   let defaultPart: Promise<PartOf<Name>> | undefined

@@ -139,7 +139,10 @@ function pdArguments(runtime: NodeRuntime, directory: string) {
     keyVisualizer: { columnMs: config['embedded-pd.key-visualizer-interval'] },
     schedulers: runtime.options.schedulers ?? [],
   }
-  return { deps: { fs, clock, random, telemetry }, options, logger: withComponent(logger, 'pd') }
+  const pdLogger = withComponent(logger, 'pd')
+  const onSchedulerFailed = (scheduler: string, error: string) =>
+    pdLogger.warn('scheduler failed', { scheduler, error })
+  return { deps: { fs, clock, random, telemetry, onSchedulerFailed }, options, logger: pdLogger }
 }
 
 function clientUrl({ context: { config } }: NodeRuntime, address: string): string {

@@ -3,6 +3,7 @@ import type { EmbeddedPlacementDriver } from '@stratakv/pd-server'
 import type { Config } from '../config/keys.ts'
 import type { Module } from '../modules/module.ts'
 import { DisposalStack } from '../node/disposal-stack.ts'
+import { startupError } from '../node/errors.ts'
 import { Ports } from '../node/ports.ts'
 import { type NodeOptions, type NodeRuntime, nodeOptionChecks, setUpModules, withRuntime } from '../node/runtime.ts'
 import { type NodePd, openEmbeddedPd, transferPdLeadership } from './node-pd.ts'
@@ -86,15 +87,15 @@ export class PlacementDriverNode implements AsyncDisposable {
    * Listens at `embedded-pd.addr` and waits for a PD leader. Repeated calls return the same result.
    *
    * @returns the address as `host:port`, with the bound port, and the id of the cluster
-   * @throws ListenAddressInUseError, ListenError, SecurityFilesError, JoinListError, ClosedError, or RpcStatusError
-   * CANCELLED if `options.signal` aborts the wait
+   * @throws ListenAddressInUseError, ListenError, SecurityFilesError, JoinListError, ClosedError, or the reason of
+   * `options.signal` if it aborts the wait
    */
   async serve(...extraArgs: []): Promise<{ readonly address: string; readonly clusterId: ClusterId }> {
     checkNoExtraArguments(0, extraArgs)
     if (this.#runtime.closing.aborted) throw new ClosedError('PD')
     this.#served ??= this.#serve().catch(async (error) => {
       await this.#portStack.disposeAndLog()
-      throw error
+      throw startupError(error, this.#runtime.options.signal)
     })
     return this.#served
   }

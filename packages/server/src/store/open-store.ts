@@ -24,6 +24,7 @@ import {
   PdWorker,
   RaftKv,
   RaftStore,
+  RegionObserverError,
   type StoreDescription,
   StoreHeartbeater,
   StoreTransport,
@@ -39,7 +40,7 @@ import { createUnexpectedErrorLogger } from '../node/ports.ts'
 import type { NodeRuntime } from '../node/runtime.ts'
 import type { Engines } from '../parts/engines.ts'
 import { type FlowManager, openFlowControl } from '../parts/flow-manager.ts'
-import { createPart } from '../parts/parts.ts'
+import { checkedDiskSpace, createPart } from '../parts/parts.ts'
 import { createStoreTransport } from '../parts/store-transport.ts'
 import { apiVersionFromConfig, enableRawWriteCaching, rawVersionKeyRange, storageOptions } from './api-version.ts'
 import { checkMigration, claimClusterApiVersion, publishClusterApiVersion } from './cluster-api-version.ts'
@@ -219,9 +220,10 @@ async function openReplication(
     schedule: (poll: () => void) => void setImmediate(poll),
     monitorDelay: createLoopDelayMonitor,
   }))
-  const diskSpace = await createPart(parts, 'diskSpace', context, () =>
+  const measureDisk = await createPart(parts, 'diskSpace', context, () =>
     directory ? () => fileSystem.diskSpace(directory.path) : () => memorySpace(engine, budgets.maxMemoryEngineBytes),
   )
+  const diskSpace = parts.diskSpace ? checkedDiskSpace(measureDisk) : measureDisk
   const diskSpaceGuard = new DiskSpaceGuard({
     reserveBytes: () => context.config.current['storage.reserve-space'],
     // The memory engine stores each key and value only once, so it has no write amplification.
@@ -251,6 +253,7 @@ async function openReplication(
       // Do not acknowledge a write before it is applied if the disk is nearly full: the engine might run out of space
       // while applying it.
       canAckEarly: () => diskSpaceGuard.hasDiskHeadroom,
+      onObserverRejected: (error) => logger.error('an async region observer rejected', { error: String(error) }),
       onSnapshotCorrupted: (regionId, error) =>
         logger.warn('snapshot file is corrupted; requesting it again (check the disk)', {
           regionId,
@@ -261,8 +264,9 @@ async function openReplication(
   )
   storeTransport.deliverTo(raftStore)
   const failed = raftStore.failed.then((error) => {
-    const message = 'the store has stopped: fix the cause, usually a failed or full disk, and restart it'
-    logger.error(message, { error: String(error) })
+    const cause =
+      error instanceof RegionObserverError ? 'a region observer that threw' : 'usually a failed or full disk'
+    logger.error(`the store has stopped: fix the cause, ${cause}, and restart it`, { error: String(error) })
     return error
   })
   const maxWriteBytes = Math.min(maxHandoverWriteBytes, config['raftstore.raft-entry-max-size'] / 2)

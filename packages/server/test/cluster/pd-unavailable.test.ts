@@ -40,8 +40,9 @@ it('a store that is waiting for PD can be aborted', async () => {
   const stop = new AbortController()
   const config = { 'storage.engine': 'memory', 'pd.endpoints': [await freeAddress()] } as const
   const opening = StorageNode.open({ logger, config, signal: stop.signal })
-  const ended = expect(opening).rejects.toMatchObject({ code: 'RPC_STATUS' })
+  const reason = new Error('stop')
+  const ended = expect(opening).rejects.toBe(reason)
   await warned
-  stop.abort()
+  stop.abort(reason)
   await ended
 })

@@ -81,7 +81,10 @@ function startLazily(node: ProfilerContext): Profiler['get'] {
     if (closing.aborted || !config.current['continuous-profiling.enable']) return
     get().catch((error) => logger.warn('failed to start the profiler', { error: String(error) }))
   }
-  let timer = node.hasStore ? undefined : clock.after(startDelayMs, startIfEnabled)
+  let timer: { cancel(): void } | undefined
+  node.onServe(() => {
+    timer ??= clock.after(startDelayMs, startIfEnabled)
+  })
   node.onStart((started) => {
     store = started
     timer = clock.after(startDelayMs, startIfEnabled)

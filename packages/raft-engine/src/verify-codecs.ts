@@ -1,0 +1,87 @@
+import {
+  type Checksum,
+  type Compressor,
+  checkArgument,
+  equalBytes,
+  InvalidArgumentError,
+  is,
+  isPromise,
+} from '@stratakv/core'
+import { createChecksum, createCompressor, createKernels } from '@stratakv/wasm'
+
+type Codecs = { readonly checksum?: Checksum | undefined; readonly compressor?: Compressor | undefined }
+
+const codecsCheck = is.having<Codecs>({
+  checksum: is.optional(is.checksum),
+  compressor: is.optional(is.implementing('Compressor', 'compressBound', 'compressInto', 'decompress')),
+})
+
+/** Implementations often switch algorithms with the length. LZ4's window is 64 KiB. */
+const sampleLengths = [0, 1, 9, 31, 256, 4099, 70_001]
+
+/**
+ * Compares a custom checksum and compressor with the built-in ones on sample data. `openRaftEngine` does this before it
+ * opens a file, because recovery would take a wrong checksum for a torn write and truncate the log.
+ *
+ * @throws InvalidArgumentError if one of them throws or gives a wrong result
+ */
+export function verifyCodecs(deps: Codecs): void {
+  checkArgument('deps', deps, codecsCheck)
+  const { checksum, compressor } = deps
+  if (checksum !== undefined) {
+    const builtIn = createChecksum({ kernels: createKernels() })
+    verify('deps.checksum', (data) => verifyChecksum(checksum, builtIn, data))
+  }
+  if (compressor !== undefined) {
+    const builtIn = createCompressor()
+    verify('deps.compressor', (data) => verifyCompressor(compressor, builtIn, data))
+  }
+}
+
+function verify(argument: string, test: (data: Uint8Array) => void): void {
+  for (const length of sampleLengths) {
+    // The engine passes views into larger buffers, so the sample does not start at offset 0 either.
+    const data = new Uint8Array(length + 3).map((_, at) => Math.imul(at % 1021, 0x9e3779b1) >>> 24).subarray(3)
+    try {
+      test(data)
+    } catch (cause) {
+      const detail = cause instanceof Error ? cause.message : String(cause)
+      const reason = `fails a known-answer test with ${length} bytes: ${detail}`
+      throw Object.assign(new InvalidArgumentError(argument, reason), { cause })
+    }
+  }
+}
+
+function verifyChecksum(custom: Checksum, builtIn: Checksum, data: Uint8Array): void {
+  const compare = (method: keyof Checksum, compute: (checksum: Checksum) => number | bigint) => {
+    // The engine itself needs only crc32.
+    if (custom[method] === undefined) return
+    const [actual, expected] = [synchronous(method, compute(custom)), compute(builtIn)]
+    if (actual === expected) return
+    throw new Error(`${method} returned the ${typeof actual} ${actual} instead of the ${typeof expected} ${expected}`)
+  }
+  for (const method of ['crc32', 'crc32c', 'crc64'] as const) compare(method, (each) => each[method](data))
+  for (const seed of [1, 0xfedc_ba98]) {
+    compare('crc32', (each) => each.crc32(data, seed))
+    compare('crc32c', (each) => each.crc32c(data, seed))
+    compare('crc64', (each) => each.crc64(data, BigInt(seed) * 0x1_0000_0001n))
+  }
+}
+
+function verifyCompressor(custom: Compressor, builtIn: Compressor, data: Uint8Array): void {
+  const target = new Uint8Array(synchronous('compressBound', custom.compressBound(data.length)) + 3).subarray(3)
+  const end = synchronous('compressInto', custom.compressInto(data, target, 0))
+  checkArgument('the result of compressInto', end, is.integer(1, target.length))
+  if (!equalBytes(builtIn.decompress(target.subarray(0, end), data.length), data))
+    throw new Error('compressInto wrote an LZ4 block with other data')
+  const restored = synchronous('decompress', custom.decompress(builtIn.compress(data), data.length))
+  checkArgument('the result of decompress', restored, is.bytes)
+  if (!equalBytes(restored, data)) throw new Error('decompress returned other data')
+}
+
+function synchronous<T>(method: string, result: T): T {
+  if (!isPromise(result)) return result
+  // An unhandled rejection would end the process before the caller sees the error below.
+  result.then(undefined, () => {})
+  throw new Error(`${method} returned a promise, but must be synchronous`)
+}
